@@ -123,10 +123,10 @@ async def test_what_is_neither_version_nor_constraint_is_the_authors_mistake(
 @pytest.mark.parametrize(
     ("url", "said"),
     [
-        ("https://robot:word-of-mouth@charts.example.com", "holds credentials"),
-        ("ftp://charts.example.com", "not of the form https://HOST/PATH"),
+        ("https://robot:word-of-mouth@127.0.0.1:1", "holds credentials"),
+        ("ftp://127.0.0.1:1", "not of the form https://HOST/PATH"),
         ("https://[::1", "is none"),
-        ("oci://charts.example.com/Upper", "not of the form oci://HOST/PATH"),
+        ("oci://127.0.0.1:1/Upper", "not of the form oci://HOST/PATH"),
         ("file:///etc", "not of the form https://HOST/PATH"),
     ],
 )

@@ -1,12 +1,16 @@
 """What a pull does not reach, and whom it does not trust."""
 
+import socket
 from collections.abc import Callable
 from ipaddress import ip_network
+from pathlib import Path
 from typing import Any
 
 import pytest
 
 from manager.stakater.charts import Chart, Charts, Release
+from manager.stakater.pulling.__main__ import answer
+from manager.stakater.pulling.job import Job
 from tests.manager.stakater.charts.refusals import RIGHT, refused
 from tests.support.charts import Answer, Host, Registry, Repository, chart, served
 
@@ -15,31 +19,66 @@ Start = Callable[..., Charts]
 Serve = Callable[[Registry], Any]
 
 
-@pytest.mark.parametrize("scheme", ["http", "https", "oci"])
-@pytest.mark.parametrize(
-    ("host", "what"),
-    [
-        ("127.0.0.1", "a loopback address"),
-        ("localhost", "a loopback address"),
-        ("[::1]", "a loopback address"),
-        ("2130706433", "a loopback address"),
-        ("169.254.169.254", "a cloud's metadata address"),
-        ("0.0.0.0", "an unspecified address"),
-        ("[::ffff:127.0.0.1]", "a loopback address"),
-        ("[fe80::1]", "a link-local address"),
-    ],
-)
-async def test_an_address_inside_is_not_reached(start: Start, scheme: str, host: str, what: str) -> None:
+SCHEMES = pytest.mark.parametrize("scheme", ["http", "https", "oci"])
+
+
+@SCHEMES
+@pytest.mark.parametrize("host", ["127.0.0.1", "localhost", "[::1]", "2130706433", "[::ffff:127.0.0.1]"])
+async def test_a_loopback_address_is_not_reached(start: Start, scheme: str, host: str) -> None:
     """Unless it is allowed; the message names the address and the flag."""
     problem = await refused(start(allowed=[]), Chart(f"{scheme}://{host}:1/charts", "hello", "1.0.0"))
-    assert what in problem.message
+    assert "a loopback address" in problem.message
     assert "--chart-address" in problem.message
 
 
-async def test_an_api_server_is_not_reached(start: Start, host: Host, hello: Hello) -> None:
-    """The API server of the manager is none of a chart's business, wherever it is."""
-    problem = await refused(start(servers=["192.0.2.7"]), Chart("https://192.0.2.7/charts", "hello", "1.0.0"))
+async def test_an_api_server_is_not_reached(start: Start) -> None:
+    """The process that pulls is given the addresses of the API servers."""
+    problem = await refused(start(allowed=[], servers=["127.0.0.2"]), Chart("https://127.0.0.2:1/charts", "hello", "1.0.0"))
     assert "the address of an API server" in problem.message
+
+
+@pytest.fixture
+def dialled(monkeypatch: pytest.MonkeyPatch) -> list[tuple[Any, ...]]:
+    """The addresses that this process tries to connect to. Every attempt fails before a packet is sent."""
+    addresses = []
+
+    def connect(_socket: socket.socket, address: tuple[Any, ...]) -> None:
+        addresses.append(address)
+        raise ConnectionRefusedError
+
+    monkeypatch.setattr(socket.socket, "connect", connect)
+    return addresses
+
+
+def failure(url: str, folder: Path) -> str:
+    """Pull in this process, where `dialled` replaces the connection, and return the error message."""
+    return str(answer(Job(url, "hello", "1.0.0", str(folder / "chart.tgz"), servers=("192.0.2.7",)))["unreachable"])
+
+
+@SCHEMES
+@pytest.mark.parametrize(
+    ("host", "what"),
+    [
+        ("169.254.169.254", "a cloud's metadata address"),
+        ("0.0.0.0", "an unspecified address"),
+        ("[fe80::1]", "a link-local address"),
+        ("192.0.2.7", "the address of an API server"),
+    ],
+)
+def test_a_refused_address_is_not_dialled(dialled: list[Any], tmp_path: Path, scheme: str, host: str, what: str) -> None:
+    """The message names the address and the flag."""
+    message = failure(f"{scheme}://{host}:1/charts", tmp_path)
+    assert what in message
+    assert "--chart-address" in message
+    assert dialled == []
+
+
+@SCHEMES
+def test_the_stand_in_sees_every_connection(dialled: list[Any], tmp_path: Path, scheme: str) -> None:
+    """An allowed address reaches the stand-in, so a broken guard would reach it too."""
+    found = answer(Job(f"{scheme}://127.0.0.1:1/charts", "hello", "1.0.0", str(tmp_path / "chart.tgz"), allowed=("127.0.0.1",)))
+    assert "cannot be reached" in found["unreachable"]
+    assert dialled == [("127.0.0.1", 1)]
 
 
 async def test_a_redirect_inside_is_not_followed(start: Start, repository: Repository, host: Host, hello: Hello) -> None:
