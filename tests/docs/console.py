@@ -11,6 +11,7 @@ from pathlib import Path
 from time import monotonic, sleep
 
 from tests.support.patience import patient
+from tests.support.tether import tethered
 
 CLUSTER = ("make up", ".venv/bin/copyhold up", "copyhold up")
 """Commands that bring a cluster."""
@@ -117,7 +118,8 @@ class Terminal:
         log = self.log / f"line-{step.line}"
         with log.open("wb") as out:
             process = subprocess.Popen(
-                ["bash", "-c", f"exec {step.command}"],
+                # make passes SIGTERM on to its command; SIGKILL would leave that command running.
+                tethered("bash", "-c", f"exec {step.command}", stop=signal.SIGTERM),
                 cwd=self.folder,
                 env=self.environment,
                 stdin=subprocess.DEVNULL,

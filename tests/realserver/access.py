@@ -24,6 +24,7 @@ class Access:
     ca: Path
     tokens: Mapping[str, str]
     programs: Path | None  # None where no programs are needed: the embedded cluster
+    plain: str = ""  # the same server without TLS, if it offers that
 
     @property
     def token(self) -> str:
@@ -83,6 +84,7 @@ class Access:
             ca=Path(fields["ca"]),
             tokens=fields["tokens"],
             programs=Path(fields["programs"]) if fields["programs"] else None,
+            plain=fields["plain"],
         )
 
 

@@ -1,12 +1,10 @@
 """Starts etcd, kube-apiserver and kube-controller-manager on loopback, and takes them down again."""
 
 import base64
-import os
 import secrets
 import shutil
 import socket
 import subprocess
-import sys
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack
 from pathlib import Path
@@ -18,9 +16,9 @@ import httpx
 from tests.realserver.access import ADMIN, ORDINARY, Access, client, write_private
 from tests.realserver.scratch import scratch
 from tests.support.patience import patient
+from tests.support.tether import tethered
 
 DEADLINE = patient(60.0)
-TETHER = Path(__file__).with_name("tether.py")
 CONTROLLERS = (
     "namespace-controller",
     "garbage-collector-controller",
@@ -154,6 +152,8 @@ class RealServer:
             f"--service-account-signing-key-file={key}",
             "--service-account-issuer=https://kubernetes.default.svc",
             "--service-cluster-ip-range=10.0.0.0/24",
+            # A webhook's Service is resolved to its endpoints, which no test has. The default would dial the cluster IP.
+            "--enable-aggregator-routing=true",
             "--disable-admission-plugins=ServiceAccount",
             *self._apiserver,
         )
@@ -183,7 +183,7 @@ class RealServer:
         )
 
     def _run(self, name: str, *flags: str) -> None:
-        command = [sys.executable, "-I", "-S", str(TETHER), str(os.getpid()), str(self._programs / name), *flags]
+        command = tethered(str(self._programs / name), *flags)
         with (self._folder / f"{name}.log").open("wb") as log:
             # A session of its own: Ctrl-C on the terminal is for us, and we end them.
             self._processes[name] = subprocess.Popen(

@@ -5,12 +5,13 @@ killed and started again as it was.
 """
 
 import asyncio
-import os
+import gc
 import signal
 import subprocess
 import sys
 from argparse import ArgumentParser
 from collections.abc import Callable, Collection
+from dataclasses import replace
 from datetime import datetime, timedelta
 from itertools import count
 from pathlib import Path
@@ -21,8 +22,9 @@ import uvloop
 
 from tests.realserver.access import ORDINARY, Access, client, write_private
 from tests.realserver.scratch import scratch
-from tests.realserver.server import TETHER, NotReady, RealServer
+from tests.realserver.server import NotReady, RealServer
 from tests.support.patience import patient
+from tests.support.tether import tethered
 
 DEADLINE = patient(30.0)
 ROOT = Path(__file__).parents[2]
@@ -34,13 +36,18 @@ class EmbeddedServer:
 
     `durable` keeps its objects in SQLite, so that `restart` finds them again; without it, they are in memory. `unserved` are
     resources that it does not know. With `ticking` its clock is a second later at every reading, whatever time passes.
+    With `plain` it also listens without TLS: a controller opens a connection for each watch, and in a short scenario the
+    handshakes cost more than the reconciles.
     """
 
     access: Access
 
-    def __init__(self, *, durable: bool = False, ticking: bool = False, unserved: Collection[str] = ()) -> None:
+    def __init__(
+        self, *, durable: bool = False, ticking: bool = False, plain: bool = False, unserved: Collection[str] = ()
+    ) -> None:
         self._durable = durable
         self._ticking = ticking
+        self._plain = plain
         self._unserved = unserved
 
     def __enter__(self) -> Self:
@@ -80,20 +87,11 @@ class EmbeddedServer:
     def _run(self, port: int = 0) -> None:
         flags = [str(self._folder), f"--port={port}", *(["--durable"] if self._durable else [])]
         flags += ["--ticking"] if self._ticking else []
+        flags += ["--plain"] if self._plain else []
         flags += [f"--unserved={resource}" for resource in self._unserved]
         with (self._folder / LOG).open("ab") as log:
             self._process = subprocess.Popen(
-                [
-                    sys.executable,
-                    "-I",
-                    "-S",
-                    str(TETHER),
-                    str(os.getpid()),
-                    sys.executable,
-                    "-m",
-                    "tests.support.embedded",
-                    *flags,
-                ],
+                tethered(sys.executable, "-m", "tests.support.embedded", *flags),
                 cwd=ROOT,
                 stdin=subprocess.DEVNULL,
                 stdout=log,
@@ -132,8 +130,9 @@ def _ticking(start: datetime) -> Callable[[], datetime]:
     return lambda: start + timedelta(seconds=next(seconds))
 
 
-async def _serve(folder: Path, port: int, *, durable: bool, ticking: bool, unserved: Collection[str]) -> None:
-    from manager.embedded.cluster import Embedded, utc_now  # only the serving process needs it
+async def _serve(folder: Path, port: int, *, durable: bool, ticking: bool, plain: bool, unserved: Collection[str]) -> None:
+    from manager.embedded.cluster import Embedded, utc_now  # only the serving process needs them
+    from manager.embedded.http import HOST, Connection
 
     stopped = asyncio.Event()
     loop = asyncio.get_running_loop()
@@ -143,7 +142,11 @@ async def _serve(folder: Path, port: int, *, durable: bool, ticking: bool, unser
     async with Embedded(data=data, port=port, users=users, clock=clock, unserved=unserved) as cluster:
         ca = folder / "ca.crt"
         ca.write_text(cluster.ca)
-        write_private(folder / ACCESS, Access(cluster.url, ca, cluster.tokens, None).dump())
+        access = Access(cluster.url, ca, cluster.tokens, None)
+        if plain:
+            listener = await loop.create_server(lambda: Connection(cluster._face), HOST, 0)
+            access = replace(access, plain=f"http://{HOST}:{listener.sockets[0].getsockname()[1]}")
+        write_private(folder / ACCESS, access.dump())
         await stopped.wait()
 
 
@@ -154,10 +157,12 @@ def main() -> None:
     parser.add_argument("--port", type=int, default=0)
     parser.add_argument("--durable", action="store_true")
     parser.add_argument("--ticking", action="store_true")
+    parser.add_argument("--plain", action="store_true")
     parser.add_argument("--unserved", action="append", default=[])
     given = parser.parse_args()
+    gc.set_threshold(50_000)  # the server keeps most of what it allocates
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
-        runner.run(_serve(given.folder, given.port, durable=given.durable, ticking=given.ticking, unserved=given.unserved))
+        runner.run(_serve(**vars(given)))
 
 
 if __name__ == "__main__":

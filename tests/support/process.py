@@ -27,6 +27,7 @@ from tests.support.names import fresh
 from tests.support.patience import patient
 from tests.support.rbac import bind, in_force
 from tests.support.stage import GROUP, RBAC, VERSION
+from tests.support.tether import tethered
 
 ROOT = Path(__file__).parents[2]
 NAMESPACE, ACCOUNT = "copyhold-system", "copyhold"
@@ -330,7 +331,7 @@ def children(pid: int) -> list[int]:
 
 def command(kubeconfig: Path, *options: str) -> list[str]:
     """The command line of a replica."""
-    return [sys.executable, "-m", "manager.cli", "run", "--kubeconfig", str(kubeconfig), "--log-json", *options]
+    return tethered(sys.executable, "-m", "manager.cli", "run", "--kubeconfig", str(kubeconfig), "--log-json", *options)
 
 
 def environment() -> dict[str, str]:
@@ -606,7 +607,7 @@ def failed_start(kubeconfig: Path, *options: str, timeout: float = 60) -> tuple[
 def uninstalled(kubeconfig: Path, *options: str, timeout: float = 60) -> tuple[int, str]:
     """Run `copyhold uninstall`; its exit code and what it said."""
     ended = subprocess.run(
-        [sys.executable, "-m", "manager.cli", "uninstall", "--kubeconfig", str(kubeconfig), *options],
+        tethered(sys.executable, "-m", "manager.cli", "uninstall", "--kubeconfig", str(kubeconfig), *options),
         cwd=ROOT,
         env=environment(),
         stdin=subprocess.DEVNULL,

@@ -13,6 +13,7 @@ from pathlib import Path
 from time import monotonic
 
 from tests.realserver.lock import held
+from tests.support.tether import tethered
 
 BUILD_TIMEOUT = 30 * 60.0
 """Seconds that one process waits for another's build."""
@@ -89,7 +90,7 @@ class Programs:
         environment = os.environ | {"GOBIN": str(into), "CGO_ENABLED": "0"}
         started = monotonic()
         with tempfile.TemporaryFile("w+") as log:
-            command = [go, "install", "-trimpath", f"-ldflags={flags}", "tool"]
+            command = tethered(go, "install", "-trimpath", f"-ldflags={flags}", "tool")
             process = subprocess.Popen(
                 command, cwd=self.module, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log
             )

@@ -6,7 +6,6 @@ import subprocess
 import sys
 from collections.abc import Callable
 from datetime import UTC, datetime
-from functools import partial
 from pathlib import Path
 from xml.etree import ElementTree
 
@@ -16,6 +15,7 @@ from click.testing import CliRunner, Result
 from manager.cli import main
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.patience import patient
+from tests.support.tether import tethered
 
 CLUSTER = """
 apiVersion: v1
@@ -186,12 +186,8 @@ def test_an_example_is_not_played_beside_a_manager(run: Play, folder: Folder, na
 def test_an_interrupted_example_is_cleared_up(kubeconfig: str, folder: Folder, name: str, api: Api) -> None:
     """Ctrl-C in the middle of a step: nothing is left behind."""
     place = folder(f"- expect: {{absent: {{apiVersion: v1, kind: Namespace, name: {name}}}, within: 1h}}\n")
-    given = [sys.executable, "-m", "manager.cli", "test", str(place), "--kubeconfig", kubeconfig]
-    # A run of tests in the background may have been told to ignore Ctrl-C, and its children inherit that.
-    heard = partial(signal.signal, signal.SIGINT, signal.SIG_DFL)
-    with subprocess.Popen(
-        given, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, cwd=ROOT, preexec_fn=heard
-    ) as process:
+    given = tethered(sys.executable, "-m", "manager.cli", "test", str(place), "--kubeconfig", kubeconfig)
+    with subprocess.Popen(given, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, cwd=ROOT) as process:
         assert process.stdout is not None
         assert any("set up" in line for line in process.stdout)
         process.send_signal(signal.SIGINT)
