@@ -25,7 +25,7 @@ POLICIES = policies(manager_namespace=MANAGER_NAMESPACE, allowed=[ALLOWED])
 
 def older_embedded() -> EmbeddedServer:
     """An embedded cluster that does not know the kind."""
-    return EmbeddedServer(unserved=[f"{plural}.{GROUP}" for plural in UNSERVED])
+    return EmbeddedServer(plain=True, unserved=[f"{plural}.{GROUP}" for plural in UNSERVED])
 
 
 def older_real(programs: Path) -> RealServer:

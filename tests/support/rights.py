@@ -1,5 +1,6 @@
 """The fixture that gives the manager under test its own account, with the rights that the product asks for and no more."""
 
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
@@ -21,7 +22,7 @@ def manager_access(admin: Api, server: Access, crds: tuple[Kind, ...]) -> Access
     """The real server as the manager may use it: what `kubectl apply -k deploy/manager` gives, and a token of that account."""
     _install(admin, FOLDER)
     token = server.account_token(NAMESPACE, ACCOUNT, seconds=7200)
-    return Access(server.url, server.ca, {"admin": token}, server.programs)
+    return replace(server, tokens={"admin": token})
 
 
 @pytest.fixture(scope="session")

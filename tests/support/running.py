@@ -6,6 +6,7 @@ from collections.abc import Callable, Coroutine
 from dataclasses import dataclass, field, replace
 from datetime import timedelta
 from typing import Any, TypeVar
+from urllib.parse import urlsplit
 
 import uvloop
 
@@ -19,7 +20,7 @@ from manager.cluster import ApiCluster
 from manager.controller import Controller, Options
 from manager.controller import Told as Tellings
 from manager.elector import Alone
-from manager.endpoint import Endpoint
+from manager.endpoint import Bearer, Endpoint
 from manager.http import Client
 from manager.inprocess import Clock as Passing
 from manager.permits.desk import Ears, Permits
@@ -242,6 +243,9 @@ class Running:
 
 def endpoint(access: Access) -> Endpoint:
     """Where our client finds the server, with the token of this access."""
+    if access.plain:
+        where = urlsplit(access.plain)
+        return Endpoint(where.hostname or "", where.port or 80, None, credentials=Bearer(access.token))
     return connect.endpoint(access.url, access.ca.read_text(), access.token)
 
 

@@ -212,15 +212,20 @@ class Stage:
         for each in held:
             self.api.delete(each).expect(200, 202, 404)
         if any(manager.alive for manager in self.managers):
-            # What a test left in a state that cannot be taken back must not fail its end.
+            # What a test left in a state that cannot be taken back must not fail or delay its end.
             with suppress(AssertionError):
-                eventually(lambda: all(self.api.get(each).status == 404 for each in held), timeout=5)
+                eventually(lambda: all(map(self._is_finished, held)), timeout=0.5)
         self.stack.close()
         for each in held:
             self._let_go(each)
         # Namespaces first: what is still held passes in a terminating one.
         for manifest in sorted(self.made, key=lambda each: each["kind"] != "Namespace"):
             self.api.delete(manifest).expect(200, 202, 404)
+
+    def _is_finished(self, parent: Manifest) -> bool:
+        """Whether a parent is deleted, or is a permit that stays only as a record."""
+        reply = self.api.get(parent)
+        return reply.status == 404 or "keepUntil" in (reply.body.get("status") or {})
 
     def _let_go(self, parent: Manifest) -> None:
         """What the manager would have let go, had the test not stopped it, must not hang."""
