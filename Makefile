@@ -1,5 +1,6 @@
 # Everything that is done to this project, by name. `make` alone says what there is.
 #
+#   make soak AREA=permits                          the long tests of one area; several are separated by spaces
 #   make test PYTHON=python3.13 VENV=.venv-3.13     with another Python, beside the first
 #   make test TESTS=tests/manager ARGS='-k events'  a part of the tests
 
@@ -7,6 +8,7 @@ PYTHON ?= python3
 VENV ?= .venv
 TESTS ?= tests
 ARGS ?=
+AREA ?= $$($(BIN)/python -m tests.tiers)
 # Tests wait more than they work (for servers, Leases, watches), so there are more workers than cores.
 WORKERS ?= $(shell $(PYTHON) -c 'import os; print(2 * (os.cpu_count() or 1) + 1)')
 UV ?= uv
@@ -16,11 +18,12 @@ unexport PYTHONDONTWRITEBYTECODE
 
 BIN := $(VENV)/bin
 READY := $(VENV)/.ready
-# A worker that has nothing left takes over what waits for another: the longest tests stand side by side.
-PYTEST := $(BIN)/python -m pytest -n $(WORKERS) --dist worksteal
+PYTEST := $(BIN)/python -m pytest -n $(WORKERS)
+# The same answer every time: sets iterate in one order, and the real server runs one test at a time (see tests/tiers.py).
+REPEATABLE := PYTHONHASHSEED=0 $(PYTEST) --dist loadfile --no-loadscope-reorder --hypothesis-profile quick
 
 .DEFAULT_GOAL := help
-.PHONY: help setup check format test fast bench crds chart docs facts up lock realserver programs clean
+.PHONY: help setup check format test fast soak bench crds chart docs facts up lock realserver programs soak-programs clean
 .DELETE_ON_ERROR:
 
 help: ## Show this list
@@ -56,11 +59,19 @@ format: $(READY) ## Format the code and repair what ruff can repair
 	$(BIN)/ruff format .
 	$(BIN)/ruff check --fix .
 
-test: $(READY) programs ## All tests, those on a real control plane and the slow ones too
-	$(PYTEST) $(ARGS) $(TESTS)
+test: $(READY) programs ## The tests for every change: under ten minutes on two cores
+	$(REPEATABLE) -m "not soak" $(ARGS) $(TESTS)
 
-fast: $(READY) ## The tests that need neither a control plane nor patience
-	$(PYTEST) -m "not real and not slow" $(ARGS) $(TESTS)
+fast: $(READY) ## The part of `make test` that needs neither the real control plane nor helm
+	$(REPEATABLE) -m "not soak and not real and not helm" $(ARGS) $(TESTS)
+
+# A failed area does not stop the following ones.
+soak: $(READY) soak-programs ## All other tests, area by area; AREA=permits runs one area
+	@failed=; for area in $(AREA); do \
+	  printf '\n== soak: %s\n' "$$area"; \
+	  $(PYTEST) --dist worksteal -o console_output_style=count -m "soak or hypothesis" --area "$$area" $(ARGS) $(TESTS) || failed="$$failed $$area"; \
+	done; \
+	test -z "$$failed" || { echo "soak: failed areas:$$failed" >&2; exit 1; }
 
 bench: $(READY) ## Measure, and print what was measured
 	$(BIN)/python -m bench $(ARGS)
@@ -112,11 +123,13 @@ lock: ## Resolve the dependencies of pyproject.toml anew (needs uv)
 realserver: $(READY) ## A real control plane in the foreground, to try things by hand
 	$(BIN)/python -m tests.realserver
 
-# Built before pytest starts, so that six minutes of building are seen and no test waits for them. Where they cannot be had, the
+# Built before pytest starts, so that the progress is seen and no test waits for a build. Where they cannot be had, the
 # tests that need them are skipped; with CI set that is a failure.
 programs: $(READY)
 	@$(BIN)/python -m tests.realserver.assets >/dev/null || test -z "$$CI"
 	@$(BIN)/python -m tests.helm.assets >/dev/null || test -z "$$CI"
+
+soak-programs: programs
 	@$(BIN)/python -m tests.helm4.assets >/dev/null || test -z "$$CI"
 	@$(BIN)/python -m tests.gotemplate.assets >/dev/null || test -z "$$CI"
 

@@ -1,27 +1,50 @@
 """Fixtures for all tests: an embedded cluster per process and one real control plane per run, names and namespaces in them.
 
-A test that asks for `server` (or for what stands on it: `api`, `stage`) runs twice, on each kind of server.
+A test that asks for `server` (or for what stands on it: `api`, `stage`) exists twice, once for each kind of server.
+`tiers.py` decides which of them `make test` runs.
 """
 
 import gc
 from collections.abc import Callable, Iterator
 from pathlib import Path
+from typing import Any
 
 import pytest
 from hypothesis import HealthCheck, settings
+from hypothesis.internal.conjecture import providers
 
+from manager import credentials
 from tests.realserver.access import Access
 from tests.realserver.assets import find
 from tests.realserver.shared import Shared
 from tests.support.api import Api, Manifest, ref
+from tests.support.crds import crds, family_crds
 from tests.support.embedded import EmbeddedServer
 from tests.support.finding import found
 from tests.support.logs import beside_output
 from tests.support.names import fresh
+from tests.support.policies import family_policies, policies
+from tests.support.rights import families_access, manager_access
+from tests.support.tether import tie
 
-# Machines are shared and noisy: no test asserts a time, and hypothesis asserts none either.
-settings.register_profile("copyhold", deadline=None, suppress_health_check=[HealthCheck.too_slow])
+pytest_plugins = ["tests.tiers"]
+
+# Imported here only: pytest takes each further import for another fixture, and would install everything again.
+__all__ = ["crds", "families_access", "family_crds", "family_policies", "manager_access", "policies"]
+
+# Collecting tests allocates millions of objects that stay. At the default threshold the collector walks them again and again.
+gc.set_threshold(50_000)
+
+# Every run draws the same examples. Machines are shared and noisy, so Hypothesis asserts no time.
+settings.register_profile(
+    "copyhold", derandomize=True, database=None, deadline=None, suppress_health_check=[HealthCheck.too_slow]
+)
 settings.load_profile("copyhold")
+# `make test` draws fewer examples where a test names no number. `make soak` runs every property test again, with all examples.
+settings.register_profile("quick", settings.default, max_examples=25)
+# Hypothesis also draws literals from the modules that are imported at the moment, which depends on the tests that the worker
+# ran before. It has no setting for that; `test_tiers.py` fails if this replacement stops working.
+providers._get_local_constants = lambda: providers._local_constants
 
 RUN = pytest.StashKey[Shared]()
 
@@ -30,6 +53,8 @@ def pytest_configure(config: pytest.Config) -> None:
     """Know the run that this process belongs to: its own, or the one whose xdist worker it is."""
     beside_output()
     given = getattr(config, "workerinput", {}).get("realserver")
+    if given:
+        tie(given[1])
     config.stash[RUN] = Shared(Path(given[0]), given[1]) if given else Shared.begin()
 
 
@@ -44,15 +69,6 @@ def pytest_unconfigure(config: pytest.Config) -> None:
     """Stop the control plane when the run is over; its workers are gone by now, crashed or not."""
     if not hasattr(config, "workerinput"):
         config.stash[RUN].end()
-
-
-@pytest.hookimpl(tryfirst=True)
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Mark what needs a real server, so that `-m "not real"` is all it takes to go without."""
-    for item in items:
-        chosen = item.callspec.params.get("server") if isinstance(item, pytest.Function) and hasattr(item, "callspec") else None
-        if chosen == "realserver" or {"realserver", "kubectl"} & set(getattr(item, "fixturenames", ())):
-            item.add_marker(pytest.mark.real)
 
 
 def pytest_collection_finish() -> None:
@@ -71,7 +87,7 @@ def server(request: pytest.FixtureRequest) -> Access:
 @pytest.fixture(scope="session")
 def embedded() -> Iterator[Access]:
     """An embedded cluster that the tests of this process share."""
-    with EmbeddedServer() as running:
+    with EmbeddedServer(plain=True) as running:
         yield running.access
 
 
@@ -95,7 +111,7 @@ def _found(pytestconfig: pytest.Config) -> Path:
 @pytest.fixture(scope="session")
 def admin(server: Access) -> Iterator[Api]:
     """The administrator's client of a server, shared by the whole session."""
-    with Api(server.url, server.ca, server.token) as api:
+    with Api(server.plain or server.url, server.ca, server.token) as api:
         yield api
 
 
@@ -103,6 +119,21 @@ def admin(server: Access) -> Iterator[Api]:
 def api(admin: Api) -> Api:
     """The administrator's client; a test says whatever it likes with it, inside what is its own."""
     return admin
+
+
+@pytest.fixture(autouse=True)
+def kubeconfig_reader() -> Iterator[None]:
+    """Commands that run inside a test read their kubeconfig without a child process, which would cost a second each time.
+
+    `test_credentials.py` and every command that runs as a process use the child.
+    """
+
+    async def read(paths: str, context: str | None) -> dict[str, Any]:
+        return credentials.read(paths, context)
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(credentials, "_ask_child", read)
+        yield
 
 
 @pytest.fixture

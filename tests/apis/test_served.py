@@ -64,6 +64,7 @@ def _tried(api: Api, manifest: Manifest) -> Reply:
 
 
 @pytest.mark.parametrize("name", ["Established", "NamesAccepted"])
+@pytest.mark.essential
 def test_every_kind_is_accepted(crds: tuple[Kind, ...], api: Api, name: str) -> None:
     """Structural, within the cost budget of CEL, and without a clash of names."""
     for kind in crds:
@@ -78,6 +79,7 @@ def test_every_kind_is_accepted(crds: tuple[Kind, ...], api: Api, name: str) -> 
     [EXAMPLE, gtr(), tr(), tenant(), tenant(namespaceSelector={"matchLabels": {"team": "sun"}}), record()],
     ids=["the example of the design", "a global one", "a local one", "a bare tenant", "a tenant by its own label", "a record"],
 )
+@pytest.mark.essential
 def test_a_good_object_is_stored(api: Api, manifest: Manifest) -> None:
     """The shapes that the documents show."""
     _tried(api, manifest).expect(201)
@@ -165,6 +167,7 @@ def test_a_field_that_is_empty_is_its_default(api: Api) -> None:
     assert stored["spec"]["resources"][0]["policy"]["creation"] == "Owner"
 
 
+@pytest.mark.essential
 def test_the_manager_can_write_its_status(
     api: Api, temporary: Callable[[Manifest], Manifest], unique: Callable[[str], str]
 ) -> None:

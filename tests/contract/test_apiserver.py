@@ -13,6 +13,8 @@ import pytest
 from tests.support.api import METADATA, METADATA_LIST, TABLE, Api, Manifest, Reply, eventually, ref
 from tests.support.rbac import in_force
 
+pytestmark = pytest.mark.essential
+
 Make = Callable[[Manifest], Manifest]
 Name = Callable[[str], str]
 

@@ -39,7 +39,7 @@ from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, Reply, eventually
 from tests.support.names import fresh
 
-pytestmark = [pytest.mark.slow]
+pytestmark = [pytest.mark.soak]
 
 SEQUENCES = int(os.environ.get("COPYHOLD_DIFFERENTIAL", "504"))
 """How many in all; every kind has the same share."""

@@ -40,7 +40,7 @@ from tests.support.api import Api, Manifest, Reply
 from tests.support.exchange import AGENT
 from tests.support.names import fresh
 
-pytestmark = [pytest.mark.slow]
+pytestmark = [pytest.mark.soak]
 
 EXAMPLES = 20
 

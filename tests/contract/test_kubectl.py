@@ -15,7 +15,7 @@ from tests.support.api import eventually
 from tests.support.kubectl import Kubectl, Said
 from tests.support.names import fresh
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.soak
 
 CONFIG = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: settings, labels: {app: shop}}\ndata: {colour: before, size: '1'}\n"
 DEPLOYMENT = """

@@ -24,6 +24,7 @@ from tests.support.marks import hold_of, holders, marks
 from tests.support.patience import patient
 from tests.support.process import ROOT, environment
 from tests.support.stage import GROUP, VERSION, group
+from tests.support.tether import tethered
 
 NAMESPACE = "tools"
 QUOTA = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "bounds"}, "spec": {"hard": {"pods": "7"}}}
@@ -49,7 +50,7 @@ class Pod:
         self._log = folder / f"{pod['serviceAccountName']}.log"
         with self._log.open("wb") as out:
             self.process = subprocess.Popen(
-                [*_sealed(scratch), sys.executable, "-m", "manager.cli", *container["args"], *given],
+                tethered(*_sealed(scratch), sys.executable, "-m", "manager.cli", *container["args"], *given),
                 cwd=ROOT,
                 env=environment() | {"TMPDIR": str(scratch)} | variables(tmp=scratch),
                 stdin=subprocess.DEVNULL,
@@ -102,7 +103,6 @@ def running(pod: Pod) -> Iterator[Pod]:
         pod.process.wait()
 
 
-@pytest.mark.slow
 def test_a_release_is_installed_works_with_its_rights_and_goes(server: Access, helm: Helm, tmp_path: Path) -> None:
     """From `helm install` to `helm uninstall`: the manager does its work as its ServiceAccount, and what it gave stays free."""
     with beside(server) as own, Api(own.access.url, own.access.ca, own.access.token) as api:
@@ -134,7 +134,7 @@ CONFIG_MAPS = {
 }
 
 
-@pytest.mark.slow
+@pytest.mark.soak
 def test_families_work_with_the_rights_of_a_release(server: Access, helm: Helm, tmp_path: Path) -> None:
     """Instances of all three, as the accounts that the chart makes for them; those of v2 render what was added for them."""
     values = {"families": [family.value for family in EVERY - NATIVE], "templatesV2": {"additionalRules": [CONFIG_MAPS]}}

@@ -27,6 +27,7 @@ def taken(api: Api, manifest: Manifest) -> None:
 
 
 @pytest.mark.parametrize("values", [pytest.param(values, id=name) for name, values in SETS.items()])
+@pytest.mark.essential
 def test_every_object_of_the_chart_is_taken(helm: Helm, api: Api, namespace: str, values: Manifest) -> None:
     """As a dry run, hooks and definitions among them."""
     for manifest in helm.rendered(values, namespace=namespace):

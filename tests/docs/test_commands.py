@@ -22,6 +22,7 @@ ELSEWHERE = (
     "make setup",
     "make check",
     "make fast",
+    "make soak",
     "make facts",
     "make format",
     ".ci/run",
@@ -45,8 +46,11 @@ def environment(kubectl: Path, tmp_path: Path) -> dict[str, str]:
     return {"PATH": path, "HOME": str(home), "VENV": str(Path(sys.executable).parents[1]), "KUBE_EDITOR": "true"}
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("page", RUN, ids=lambda page: str(page.relative_to(ROOT)))
+@pytest.mark.parametrize(
+    "page",
+    [pytest.param(page, marks=() if page.parent == ROOT else pytest.mark.soak) for page in RUN],
+    ids=lambda page: str(page.relative_to(ROOT)),
+)
 def test_the_commands_of_a_page_run(page: Path, environment: dict[str, str], tmp_path: Path) -> None:
     """A reader who types what a page shows, from top to bottom, sees what it shows; who has a cluster, has an empty one."""
     for section in sections(page.read_text()):

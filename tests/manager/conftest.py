@@ -10,13 +10,8 @@ from manager.render.pool import Renderer
 from tests.realserver.access import Access
 from tests.support import stage as stages
 from tests.support.api import Api, Manifest
-from tests.support.crds import crds
-from tests.support.policies import policies
 from tests.support.rendering import Shared
-from tests.support.rights import manager_access
 from tests.support.stage import Stage
-
-__all__ = ["crds", "manager_access", "policies", "stage"]
 
 
 @pytest.fixture

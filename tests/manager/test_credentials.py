@@ -23,6 +23,11 @@ from tests.realserver.access import Access
 Files = Callable[..., str]
 
 
+@pytest.fixture
+def kubeconfig_reader() -> None:
+    """Overrides the fixture in `conftest.py`: these tests read kubeconfigs through the real child process."""
+
+
 @pytest.fixture(scope="module")
 def pems(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """A self-signed certificate (`cert.pem`) with its key, an encrypted key, and a key that belongs to nothing."""

@@ -22,6 +22,7 @@ from tests.support.api import Api, Manifest
 from tests.support.objects import Objects
 from tests.support.patience import patient
 from tests.support.real import connect
+from tests.support.tether import tethered
 
 LEASES = Resource("coordination.k8s.io", "v1", "Lease", "leases", namespaced=True)
 QUICK = Terms(lease=3.0, renew=0.2, retry=0.1, margin=0.3, drain=0.5, forget=3.5)
@@ -125,6 +126,7 @@ async def test_one_replica_has_all_shards_and_gives_them_back():
     assert [(lease.name, lease.holder) for lease in leases] == [(f"copyhold-shard-{shard}", "") for shard in range(4)]
 
 
+@pytest.mark.essential
 async def test_two_replicas_share_and_the_other_takes_over_at_once():
     """A second replica gets its part when the first has drained it, and everything when the first leaves."""
     objects = Objects(LEASES)
@@ -294,7 +296,7 @@ async def test_on_a_real_server_a_crash_hands_over(server: Access, namespace: st
     access = tmp_path / "access.json"
     access.write_text(server.dump())
     process = await asyncio.create_subprocess_exec(
-        *(sys.executable, "-c", ALONE, str(access), namespace), stdout=subprocess.PIPE, cwd=Path(__file__).parents[2]
+        *tethered(sys.executable, "-c", ALONE, str(access), namespace), stdout=subprocess.PIPE, cwd=Path(__file__).parents[2]
     )
     second = Replica(real(server), namespace, "b")
     try:

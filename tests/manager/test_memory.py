@@ -14,7 +14,6 @@ from manager.cluster import ApiCluster
 from manager.memory import Memory, merge_patch, sweep
 from manager.world import Resource
 from tests.realserver.access import Access
-from tests.support.crds import crds  # noqa: F401 - a fixture
 from tests.support.objects import Fault, Objects, no_fault
 from tests.support.real import connect
 

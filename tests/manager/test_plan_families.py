@@ -29,13 +29,9 @@ from tests.realserver.access import Access
 from tests.support import templates
 from tests.support.api import Api, ref
 from tests.support.build import entry, record, want
-from tests.support.crds import family_crds
 from tests.support.instances import single, spread, template
-from tests.support.rights import families_access
 from tests.support.stage import config_map
 from tests.support.templates import TemplateStage
-
-__all__ = ["families_access", "family_crds"]
 
 NOW = datetime(2026, 1, 1, tzinfo=UTC)
 ACCOUNT = Identity("platform", "templates")

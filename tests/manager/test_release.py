@@ -97,6 +97,7 @@ def ours(manifest: Manifest) -> list[str]:
     return [word for word in (*keys, *managers) if "copyhold.dev/" in word]
 
 
+@pytest.mark.essential
 def test_an_object_of_a_dead_parent_is_freed(bench: Bench, api: Api, kubeconfig: str) -> None:
     """Protection lets nobody else in; afterwards everybody may write, and the content is what it was."""
     held = bench.held(thing(bench), parent="dead-1")

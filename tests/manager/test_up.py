@@ -24,6 +24,7 @@ from manager import kubeconfig
 from manager.cli import main
 from tests.support.api import Api, eventually, ref
 from tests.support.patience import patient
+from tests.support.tether import tethered
 
 ROOT = Path(__file__).parents[2]
 QUOTA = ROOT / "examples" / "quota"
@@ -72,7 +73,7 @@ def start(tmp_path: Path) -> Iterator[Callable[..., Up]]:
 
         def run(*words: object, terminal: bool = False) -> Up:
             place = tmp_path / "kubeconfig"
-            given = [*COMMAND, "--kubeconfig", str(place), *map(str, words)]
+            given = tethered(*COMMAND, "--kubeconfig", str(place), *map(str, words))
             output = stack.enter_context(_terminal() if terminal else _pipe())
             process = subprocess.Popen(
                 given,
@@ -131,7 +132,7 @@ def _stop(process: subprocess.Popen[bytes]) -> None:
         process.wait(patient(10))
 
 
-@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+@pytest.mark.parametrize("number", [signal.SIGINT, pytest.param(signal.SIGTERM, marks=pytest.mark.soak)])
 def test_a_folder_is_loaded_told_and_repaired_and_a_signal_ends_it(start: Callable[..., Up], number: int) -> None:
     """Line by line in a pipe; the kubeconfig is its owner's alone and goes with the cluster. Exit code 0."""
     up = start("--load", QUOTA)
@@ -184,6 +185,7 @@ def test_what_is_kept_in_a_folder_is_there_again(start: Callable[..., Up], tmp_p
     assert again.end() == 0
 
 
+@pytest.mark.soak
 def test_a_permit_outlives_the_process_and_each_of_its_steps_is_told(start: Callable[..., Up], tmp_path: Path) -> None:
     """Two users by impersonation; phase, actor and end in a line each. The keys are kept, or the request would prove nothing."""
     data = tmp_path / "data"

@@ -432,6 +432,7 @@ def simulate(seed: int, terms: Terms) -> World:
 
 @settings(max_examples=25, deadline=None)
 @given(st.integers(0, 2**32))
+@pytest.mark.soak
 def test_two_fences_of_one_shard_are_never_open_at_once(seed):
     """Whatever is stopped, crashes, comes late or gets lost, with clocks that differ by a fifth; and afterwards all is held."""
     world = simulate(seed, Terms())

@@ -8,15 +8,10 @@ from apis.kind import Kind
 from tests.realserver.access import Access
 from tests.support import stage as stages
 from tests.support.api import Api, Manifest
-from tests.support.crds import crds
 from tests.support.embedded import beside
-from tests.support.policies import policies
 from tests.support.process import Place
 from tests.support.process import place as control_planes
-from tests.support.rights import manager_access
 from tests.support.stage import Stage
-
-__all__ = ["crds", "manager_access", "policies", "stage"]
 
 
 @pytest.fixture

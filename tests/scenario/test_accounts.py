@@ -2,6 +2,8 @@
 
 from collections.abc import Sequence
 
+import pytest
+
 from apis.intent import Identity
 from policy.account import Accounts
 from tests.support.api import Manifest, eventually
@@ -103,6 +105,7 @@ def test_a_default_account_that_may_not_read_the_sources_fails(stage: Stage) -> 
     assert stage.api.get(config_map("source", namespace=namespace)).status == 404
 
 
+@pytest.mark.essential
 def test_an_account_that_may_not_create_fails_until_it_may(stage: Stage) -> None:
     """10.1.9: without create on the targets the parent is Failed, the item says Forbidden, and a grant is enough to go on."""
     namespace, selected = place(stage)

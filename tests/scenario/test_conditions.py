@@ -127,6 +127,7 @@ PINNED = "object == null || !has(object.metadata.labels) || !('pinned' in object
 
 
 @pytest.mark.parametrize("whose", ["ours", "theirs"])
+@pytest.mark.essential
 def test_a_skipped_target_is_looked_at_when_its_object_changes(stage: Stage, whose: str) -> None:
     """10.3.3: what a condition reads is watched, whether we hold the object or not: taking the pin off is followed at once."""
     pin = {"metadata": {"labels": {"pinned": "yes"}}}

@@ -51,6 +51,7 @@ def target_writes(manager: Running, mark: int) -> list[str]:
     return [f"{sent.method} {sent.path}" for sent in manager.writes_since(mark) if "/configmaps/" in sent.path]
 
 
+@pytest.mark.essential
 def test_a_deleted_target_comes_back(stage: Stage) -> None:
     """Drift: a target that somebody deletes is made anew by the event alone."""
     alice = someone(stage)
@@ -100,6 +101,7 @@ def test_what_somebody_removes_comes_back(stage: Stage, patch: Manifest) -> None
     assert len(target_writes(manager, mark)) == 1
 
 
+@pytest.mark.essential
 def test_an_edited_field_is_taken_back_by_force(stage: Stage) -> None:
     """Drift: with `force` a value that somebody else wrote is written over; what else he wrote stays."""
     alice = someone(stage)
@@ -288,7 +290,7 @@ data: {number: "{{ number }}"}
 """
 
 
-@pytest.mark.slow
+@pytest.mark.soak
 def test_a_restart_over_2000_unchanged_targets_writes_nothing(stage: Stage) -> None:
     """Drift: records, digests and one list tell that nothing changed; what did change meanwhile is found and repaired alone."""
     alice = someone(stage)

@@ -1,6 +1,10 @@
 """The main job in one breath."""
 
+import pytest
+
 from tests.support.stage import Stage, config_map, group
+
+pytestmark = pytest.mark.essential
 
 
 def test_a_global_resource_reaches_every_namespace_of_the_selected_tenants_and_goes_with_its_parent(stage: Stage) -> None:

@@ -74,6 +74,7 @@ def test_each_group_has_its_own_policy(stage: Stage) -> None:
 
 
 @pytest.mark.parametrize("whole", [pytest.param(False, id="the group goes"), pytest.param(True, id="the parent goes")])
+@pytest.mark.essential
 def test_what_is_created_or_adopted_is_removed_or_orphaned(stage: Stage, whole: bool) -> None:
     """10.3.5: by the policy in memory; Orphan leaves the content and drops marks and record, Remove deletes or gives back."""
     before = {name: stage.create(here(stage, name, theirs="1")) for name in ("adopted-remove", "adopted-orphan")}

@@ -128,6 +128,7 @@ def test_a_replica_with_nothing_to_do_writes_nothing_but_its_leases_and_reads_no
     place.remove(parent)
 
 
+@pytest.mark.soak
 def test_a_restart_over_unchanged_targets_writes_nothing_but_leases(place: Place) -> None:
     """10.7: what was applied is recognised by its records: no apply, no status, no policy, no Event is written again."""
     place.end()
@@ -164,6 +165,7 @@ def _quiet(replica: Replica) -> None:
 # Errors at the start.
 
 
+@pytest.mark.soak
 def test_without_our_kinds_a_replica_says_how_to_install_them_and_ends(place: Place) -> None:
     """One line with the remedy, and exit code 1."""
     place.end()
@@ -214,6 +216,7 @@ def test_a_kubeconfig_that_cannot_be_used_is_named(tmp_path: Path, file: str, te
     assert all(word in said["message"] for word in (str(path), *words))
 
 
+@pytest.mark.soak
 def test_a_server_that_is_not_there_and_one_that_does_not_know_us_are_told_apart(place: Place) -> None:
     """One line with the address or with the refusal, and exit code 1."""
     with socket.socket() as unused:
@@ -235,6 +238,7 @@ def test_a_server_that_is_not_there_and_one_that_does_not_know_us_are_told_apart
 
 
 @pytest.mark.parametrize("how", ["paused", "restarted"])
+@pytest.mark.soak
 def test_a_replica_recovers_from_an_api_server_that_was_away_and_removes_nothing(place: Place, lone: Replica, how: str) -> None:
     """10.2: longer than a Lease, or with all connections and watches cut: it goes on by itself, and what is there stays."""
     parent = settings_of(place, "a", "b")
@@ -296,6 +300,7 @@ def test_policies_that_somebody_deletes_or_weakens_are_put_back_by_the_event(pla
     eventually(restored, timeout=5)
 
 
+@pytest.mark.soak
 def test_targets_stay_protected_while_no_replica_runs(place: Place, lone: Replica) -> None:
     """10.4: the policy is the server's: an administrator is refused, and what the manager wrote stays as it is."""
     parent = settings_of(place, "a")

@@ -515,7 +515,6 @@ def test_what_happens_while_no_watch_runs_is_seen_afterwards(stage: Stage, probl
     assert [call.verb for call in wire.calls[mark:] if call.resource.plural == CORE and call.writes] == ["apply", "apply"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("end", ["dropped", "deleted"])
 def test_a_create_that_lands_late_is_taken_back(stage: Stage, end: str) -> None:
     """A create without an answer lands when its target is no longer wanted: its record has waited for it, and it is removed."""

@@ -56,6 +56,7 @@ def named(account: Identity) -> Manifest:
 
 
 @pytest.mark.parametrize("origin", ["created", "adopted"])
+@pytest.mark.essential
 def test_a_tenant_owner_cannot_change_or_delete_what_is_protected(stage: Stage, origin: str) -> None:
     """10.3.2: updates and deletion of created and adopted targets are refused with holder and remedy; the account passes."""
     alice = someone(stage)

@@ -157,6 +157,7 @@ def too_late(replica: Replica, since: int) -> list[Sent]:
     return found
 
 
+@pytest.mark.soak
 def test_what_a_paused_leader_had_sent_does_not_stay_when_it_lands_after_the_takeover(
     place: Place, space: tuple[str, str]
 ) -> None:
@@ -214,6 +215,7 @@ def test_what_a_paused_leader_had_sent_does_not_stay_when_it_lands_after_the_tak
 
 
 @pytest.mark.parametrize("seed", [1, 2])
+@pytest.mark.soak
 def test_a_leader_that_is_paused_at_a_random_moment_of_a_cold_fan_out_leaves_nothing_wrong(
     place: Place, space: tuple[str, str], seed: int
 ) -> None:

@@ -1,5 +1,7 @@
 """Copies and context of a GlobalTenantResource: read anywhere, followed by event, missing only when it is certain (10.1.21)."""
 
+import pytest
+
 from tests.support.api import Manifest, eventually, ref
 from tests.support.marks import hold_of
 from tests.support.stage import Stage, config_map, group
@@ -73,6 +75,7 @@ def test_a_change_of_context_renders_anew(stage: Stage) -> None:
     follows("2")
 
 
+@pytest.mark.essential
 def test_a_copy_follows_its_source(stage: Stage) -> None:
     """Copies are made in every namespace but their own, follow each edit of the source by event, and go with it."""
     one, two = spaces(stage, "one", "two")

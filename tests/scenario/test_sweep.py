@@ -17,7 +17,7 @@ import uvloop
 from manager.render.pool import Renderer
 from tests.realserver.access import Access
 from tests.support.api import Api
-from tests.support.faults import Fault, Once
+from tests.support.faults import Fault, Once, kill_after
 from tests.support.lanes import FAULTS, blow, noting, one_after_the_other, side_by_side
 from tests.support.player import Player, player
 from tests.support.running import options
@@ -75,7 +75,7 @@ def stories(api: Api, manager_access: Access, crds: object, policies: object) ->
         yield made
 
 
-@pytest.mark.slow
+@pytest.mark.soak
 @pytest.mark.parametrize(("fault", "writes_only"), FAULTS)
 def test_whatever_one_request_meets_the_world_ends_up_the_same(
     stories: list[Story], manager_access: Access, fault: Fault, writes_only: bool, request: pytest.FixtureRequest
@@ -86,3 +86,12 @@ def test_whatever_one_request_meets_the_world_ends_up_the_same(
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
         struck = runner.run(sweep(stories, manager_access, count(first, stride), fault, writes_only=writes_only))
     assert struck > 50 / stride
+
+
+def test_a_controller_that_is_killed_after_every_eleventh_request_leaks_nothing(
+    stories: list[Story], manager_access: Access
+) -> None:
+    """The short sweep of `make test`."""
+    with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
+        struck = runner.run(sweep(stories, manager_access, count(3, 11), kill_after, writes_only=False))
+    assert struck > 50 / 11

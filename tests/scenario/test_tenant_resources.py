@@ -21,6 +21,7 @@ def place(stage: Stage, *words: str) -> list[str]:
     return namespaces
 
 
+@pytest.mark.essential
 def test_the_tenant_is_that_of_its_namespace(stage: Stage) -> None:
     """10.2.4: all namespaces of the tenant are reached, its own too, and no namespace of another tenant."""
     home, second = place(stage, "own", "second")

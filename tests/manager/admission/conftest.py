@@ -7,10 +7,6 @@ import pytest
 from apis.meta import Manifest
 from tests.manager.admission.bench import Bench
 from tests.support.api import Api
-from tests.support.crds import crds
-from tests.support.policies import policies
-
-__all__ = ["crds", "policies"]
 
 
 @pytest.fixture(scope="module")

@@ -192,6 +192,7 @@ def test_every_policy_has_rows() -> None:
 
 @pytest.mark.parametrize("user", [*USERS.values(), *PEOPLE.values()], ids=[*USERS, *PEOPLE])
 @pytest.mark.parametrize("policy", POLICIES, ids=[policy.name for policy in POLICIES])
+@pytest.mark.soak
 async def test_the_webhook_says_what_the_policy_says(stored: Stored, policy: Policy, user: User) -> None:
     """The same verdict, code and words, on every row."""
     court = Court(policy, stored)
@@ -201,6 +202,7 @@ async def test_the_webhook_says_what_the_policy_says(stored: Stored, policy: Pol
 
 @pytest.mark.parametrize("user", [*USERS.values(), *PEOPLE.values()], ids=[*USERS, *PEOPLE])
 @pytest.mark.parametrize("policy", POLICIES, ids=[policy.name for policy in POLICIES])
+@pytest.mark.soak
 def test_conditions_open_no_hole_and_ask_about_nothing_else(stored: Stored, policy: Policy, user: User) -> None:
     """What is not asked about is allowed; what is asked about is refused, but in a namespace that goes, or by Tenants."""
     court = Court(policy, stored)

@@ -1,7 +1,6 @@
 """The journal: what was acknowledged is there after any end of the process."""
 
 import os
-import random
 import signal
 import stat
 import subprocess
@@ -19,6 +18,7 @@ from tests.manager.embedded.calling import CONFIG_MAPS, config_map
 from tests.support.api import Api
 from tests.support.exchange import Broken
 from tests.support.patience import patient
+from tests.support.tether import tethered
 
 ROOT = Path(__file__).parents[3]
 WRITES = 15
@@ -91,7 +91,9 @@ class Process:
         self.kubeconfig = folder / "kubeconfig"
         self.kubeconfig.unlink(missing_ok=True)
         command = [sys.executable, "-m", "manager.embedded", "--data", str(folder / "data"), "--kubeconfig", str(self.kubeconfig)]
-        self.process = subprocess.Popen(command, cwd=ROOT, stdout=subprocess.DEVNULL, env=os.environ | {"PYTHONPATH": str(ROOT)})
+        self.process = subprocess.Popen(
+            tethered(*command), cwd=ROOT, stdout=subprocess.DEVNULL, env=os.environ | {"PYTHONPATH": str(ROOT)}
+        )
         deadline = monotonic() + patient(30)
         while not self.kubeconfig.exists():
             assert self.process.poll() is None
@@ -115,9 +117,9 @@ def _pem(told: dict[str, list[dict[str, dict[str, str]]]]) -> bytes:
     return base64.b64decode(told["clusters"][0]["cluster"]["certificate-authority-data"])
 
 
-def write_until_it_dies(process: Process, known: dict[str, int], counter: list[int]) -> None:
-    """Create and change objects as fast as it goes and note what is acknowledged, until a kill some time after the first."""
-    killer, begun = threading.Timer(random.uniform(0.0, 0.7), process.kill), counter[0]
+def write_until_it_dies(process: Process, known: dict[str, int], counter: list[int], delay: float) -> None:
+    """Create and change objects as fast as it goes and note what is acknowledged, until a kill `delay` after the first."""
+    killer, begun = threading.Timer(delay, process.kill), counter[0]
     with Api(process.url, process.ca, process.token) as api:
         while True:
             counter[0] += 1
@@ -133,14 +135,14 @@ def write_until_it_dies(process: Process, known: dict[str, int], counter: list[i
             assert reply.status in (200, 201)
 
 
-@pytest.mark.slow
+@pytest.mark.soak
 def test_a_kill_at_any_moment_loses_no_acknowledged_write(tmp_path: Path) -> None:
     """After each kill -9, every object has the content that was acknowledged last, or one that was on its way; and nobody's
     token, CA or revision changed.
     """
     known: dict[str, int] = {}
     counter, identity, revision = [0], None, 0
-    for _ in range(4):
+    for delay in (0.0, 0.13, 0.37, 0.7):
         process = Process(tmp_path)
         identity = identity or (process.token, process.ca.read_bytes())
         assert (process.token, process.ca.read_bytes()) == identity
@@ -150,5 +152,5 @@ def test_a_kill_at_any_moment_loses_no_acknowledged_write(tmp_path: Path) -> Non
             assert {name: found.get(name, 0) >= n for name, n in known.items()} == dict.fromkeys(known, True)
             assert int(listed["metadata"]["resourceVersion"]) >= revision
             revision = int(listed["metadata"]["resourceVersion"])
-        write_until_it_dies(process, known, counter)
+        write_until_it_dies(process, known, counter, delay)
     assert counter[0] >= 4 * WRITES

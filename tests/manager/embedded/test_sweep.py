@@ -90,7 +90,7 @@ def stories(server: Wiring, request: pytest.FixtureRequest) -> Iterator[list[Sto
         yield made
 
 
-@pytest.mark.slow
+@pytest.mark.soak
 @pytest.mark.parametrize(("choose", "match"), FAULTS)
 def test_whatever_the_server_does_to_one_request_the_world_ends_up_the_same(
     server: Wiring, stories: list[Story], choose: Choose, match: Match, request: pytest.FixtureRequest

@@ -73,6 +73,7 @@ def meanwhile(work: Callable[[], object]) -> Iterator[None]:
         doing.result()
 
 
+@pytest.mark.essential
 def test_what_the_server_stores_is_what_was_signed(api: Api, namespace: str, call: Call, tmp_path: Path) -> None:
     """It defaults, prunes and orders: shown, verified and exported, the permit is still proved."""
     one = requested()

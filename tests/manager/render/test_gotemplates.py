@@ -55,8 +55,8 @@ async def test_each_job_has_its_text_in_order(renderer: Renderer) -> None:
         ('genPrivateKey "ed25519" | splitList "\\n" | first', "-----BEGIN PRIVATE KEY-----"),
         ('(genSignedCert "x" nil (list "a.b") 30 (genCA "ca" 60)).Cert | splitList "\\n" | first', "-----BEGIN CERTIFICATE-----"),
         ('htpasswd "user" "secret" | trunc 12', "user:$2a$10$"),
-        pytest.param('genPrivateKey "rsa" | splitList "\\n" | first', "-----BEGIN RSA PRIVATE KEY-----", marks=pytest.mark.slow),
-        pytest.param('genPrivateKey "dsa" | splitList "\\n" | first', "-----BEGIN DSA PRIVATE KEY-----", marks=pytest.mark.slow),
+        pytest.param('genPrivateKey "rsa" | splitList "\\n" | first', "-----BEGIN RSA PRIVATE KEY-----", marks=pytest.mark.soak),
+        pytest.param('genPrivateKey "dsa" | splitList "\\n" | first', "-----BEGIN DSA PRIVATE KEY-----", marks=pytest.mark.soak),
     ],
 )
 async def test_a_worker_makes_keys_certificates_and_hashes(renderer: Renderer, template: str, made: str) -> None:
@@ -106,6 +106,7 @@ async def test_an_error_quotes_data_only_when_it_is_not_secret(renderer: Rendere
         pytest.param("x" * (wire.MIB + 1), "more than 1048576 bytes", id="a giant template"),
     ],
 )
+@pytest.mark.soak
 async def test_a_hostile_template_ends_within_its_bounds_and_the_others_answer(
     renderer: Renderer, hostile: str, message: str
 ) -> None:

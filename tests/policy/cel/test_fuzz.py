@@ -230,6 +230,7 @@ HOSTILE = {
 
 
 @pytest.mark.parametrize("name", HOSTILE)
+@pytest.mark.soak
 def test_what_is_hostile_ends_within_the_steps_and_the_memory(name: str) -> None:
     """By an answer or by an error: no one who may write a condition can stop who evaluates it."""
     text = HOSTILE[name]

@@ -3,8 +3,6 @@
 import asyncio
 from typing import Any
 
-import pytest
-
 from manager.controller import Controller
 from tests.scenario.cases.passes import item, target_writes
 from tests.support.api import Manifest, eventually, ref
@@ -106,7 +104,6 @@ def test_case_037_the_last_namespace_recovers_when_its_blocker_goes(stage: Stage
     assert stage.read(_copy(places[1]))["data"] == {"a": "1"}
 
 
-@pytest.mark.slow
 def test_case_038_many_namespaces_that_are_deleted_at_once_leave_no_work_behind(stage: Stage) -> None:
     """Case 38: 100 namespaces (500 in the case; two processors need minutes to unmake those) go, and the queue drains."""
     tenant = stage.tenant(plan=stage.mark)

@@ -39,7 +39,7 @@ def _applies(sent: list[Sent]) -> list[Sent]:
     return [one for one in target_writes(sent) if one.method == "PATCH"]
 
 
-@pytest.mark.slow
+@pytest.mark.soak
 def test_case_112_a_parent_that_is_deleted_during_its_first_pass_leaves_nothing_behind(stage: Stage) -> None:
     """Case 112: the finalizer and the records stood before the first of 900 targets, so that every one is taken back."""
     manager = stage.manager()
@@ -58,7 +58,7 @@ def test_case_112_a_parent_that_is_deleted_during_its_first_pass_leaves_nothing_
     assert _count(stage, stage.home) == 0
 
 
-@pytest.mark.slow
+@pytest.mark.soak
 def test_case_113_a_parent_with_8000_targets_is_ready_and_then_at_rest(stage: Stage) -> None:
     """Case 113: its object stays small, its records are in bounded shards, and a second pass and a restart write nothing."""
     places = [stage.namespace(f"n{number}", labels="many") for number in range(8)]
@@ -138,7 +138,7 @@ def _until(events: Iterator[Event], done: Any) -> Iterator[Event]:
     raise AssertionError("the watch ended before the survivor's value stood")
 
 
-@pytest.mark.slow
+@pytest.mark.soak
 def test_case_115_when_a_namespace_joins_only_that_namespace_is_written(stage: Stage) -> None:
     """Case 115: 2,000 targets stand in twenty namespaces, and none of them is asked for or applied again."""
     tenant = stage.tenant(plan=stage.mark)
@@ -162,7 +162,7 @@ def test_case_115_when_a_namespace_joins_only_that_namespace_is_written(stage: S
     assert read == []
 
 
-@pytest.mark.slow
+@pytest.mark.soak
 def test_case_116_an_idle_manager_of_2000_targets_sends_nothing(stage: Stage) -> None:
     """Case 116: for 20 seconds no request at all, and the one appointment left is the resync in ten minutes."""
     manager = stage.manager()

@@ -185,8 +185,8 @@ def test_case_044_a_removal_that_was_refused_is_still_tracked_and_done_later(sta
     assert list(stage.items(parent)) == [f"ConfigMap {stage.home}/kept"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("carried_out", [False, True], ids=["before the write", "before its answer"])
+@pytest.mark.soak
 def test_case_046_whatever_write_the_manager_dies_at_nothing_is_lost(stage: Stage, carried_out: bool) -> None:
     """Case 46: a finalizer and a record stand for every object that was made, and the next manager takes all of it back."""
     for last in range(1, 20):
@@ -213,8 +213,8 @@ def test_case_046_whatever_write_the_manager_dies_at_nothing_is_lost(stage: Stag
     assert last > 4, "finalizer, record, two targets and the status are five writes"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("carried_out", [False, True], ids=["before the write", "before its answer"])
+@pytest.mark.soak
 def test_case_046_whatever_write_of_the_taking_down_the_manager_dies_at_the_next_one_finishes_it(
     stage: Stage, carried_out: bool
 ) -> None:

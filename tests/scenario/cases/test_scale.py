@@ -3,8 +3,6 @@
 import json
 from typing import Any
 
-import pytest
-
 from manager.controller import Controller
 from tests.scenario.cases.passes import OPEN, item, look_again, target_writes, writes_of_another_look
 from tests.support.api import Manifest, eventually, ref
@@ -26,7 +24,6 @@ def _watches(manager: Running) -> int:
     return manager.call(count)
 
 
-@pytest.mark.slow
 def test_case_065_many_long_errors_stay_within_bounds(stage: Stage) -> None:
     """Case 65: 1,500 refused targets make a small parent: 50 shown, every message cut, the rest in bounded records."""
     name = "x" * 900
@@ -109,7 +106,6 @@ def test_case_068_a_global_copy_into_the_namespace_of_its_source_is_left_out(sta
     assert stage.read(source)["metadata"]["resourceVersion"] == source["metadata"]["resourceVersion"]
 
 
-@pytest.mark.slow
 def test_case_070_two_hundred_groups_share_their_watches(stage: Stage) -> None:
     """Case 70: watches are counted by what is watched, not by who wants it: two kinds and one source are three."""
     stage.create(config_map("source", {"a": "1"}, stage.home))
@@ -132,7 +128,6 @@ def test_case_070_two_hundred_groups_share_their_watches(stage: Stage) -> None:
     assert _watches(manager) - before == 3
 
 
-@pytest.mark.slow
 def test_case_076_many_parents_write_their_statuses_without_conflicts(stage: Stage) -> None:
     """Case 76: 100 parents (500 in the case), each with one writer of its status; no answer is a 409."""
     manager = stage.manager()
@@ -190,7 +185,6 @@ def test_case_077_foreign_objects_beyond_the_cap_of_waits_are_compared_at_the_re
     assert all(stage.read(one)["data"] == {"a": "1"} for one in foreign)
 
 
-@pytest.mark.slow
 def test_case_079_a_condition_that_runs_away_fails_alone_and_soon(stage: Stage) -> None:
     """Case 79: a deep comprehension over 10,000 keys meets the cost budget; the target beside it never waits for it."""
     large = {f"k{number}": "" for number in range(10_000)}

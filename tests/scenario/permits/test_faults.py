@@ -79,7 +79,7 @@ def stories(wired: Wiring, request: pytest.FixtureRequest) -> Iterator[list[Perm
         yield made
 
 
-@pytest.mark.slow
+@pytest.mark.soak
 @pytest.mark.parametrize(("choose", "match"), FAULTS)
 def test_whatever_the_server_does_to_one_request_the_permit_ends_up_the_same(
     wired: Wiring, stories: list[PermitStory], choose: Choose, match: Match, request: pytest.FixtureRequest
@@ -92,7 +92,7 @@ def test_whatever_the_server_does_to_one_request_the_permit_ends_up_the_same(
     assert struck > 0
 
 
-@pytest.mark.slow
+@pytest.mark.soak
 @pytest.mark.parametrize(("choose", "match"), [fault for fault in FAULTS if fault.id == "503"])
 def test_whichever_write_of_its_status_is_refused_the_permit_ends_up_the_same(
     wired: Wiring, stories: list[PermitStory], choose: Choose, match: Match

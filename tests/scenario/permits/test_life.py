@@ -1,7 +1,11 @@
 """The life of a permit from its request to its end, as the people involved see it."""
 
+import pytest
+
 from tests.support.api import ref
 from tests.support.permits import Permits
+
+pytestmark = pytest.mark.essential
 
 
 def test_a_permit_is_reviewed_given_and_taken_back(permits: Permits) -> None:

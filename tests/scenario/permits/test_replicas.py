@@ -19,6 +19,8 @@ from tests.support.process import NAMESPACE, Place, Replica
 from tests.support.rbac import bind
 from tests.support.stage import RBAC, VERSION, group
 
+pytestmark = pytest.mark.soak
+
 PERMITS = 20
 TRAIL = [
     ("Created", "CreatedByUser"),

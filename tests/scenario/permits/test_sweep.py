@@ -66,7 +66,7 @@ def stories(api: Api, manager_access: Access, desk: Office, crds: object, polici
         yield made
 
 
-@pytest.mark.slow
+@pytest.mark.soak
 @pytest.mark.parametrize("life", [pytest.param(KEPT, id="kept"), pytest.param(RETRIED, id="retried")])
 @pytest.mark.parametrize(("fault", "writes_only"), FAULTS)
 def test_whatever_one_request_meets_the_permit_ends_up_the_same(

@@ -7,13 +7,10 @@ import pytest
 from tests.realserver.access import Access
 from tests.support import templates
 from tests.support.api import Api
-from tests.support.crds import family_crds
-from tests.support.policies import family_policies
 from tests.support.pulling import helm, helm4, serve, tls
-from tests.support.rights import families_access
 from tests.support.templates import TemplateStage
 
-__all__ = ["families_access", "family_crds", "family_policies", "helm", "helm4", "serve", "tls"]
+__all__ = ["helm", "helm4", "serve", "tls"]
 
 
 @pytest.fixture

@@ -99,6 +99,7 @@ def strict(stage: TemplateStage, admission: TemplateDesk) -> Manifest:
     return made
 
 
+@pytest.mark.essential
 def test_a_strict_output_is_changed_by_nobody_else(stage: TemplateStage, strict: Manifest) -> None:
     """The consumer is denied at once, and told whose it is; ignored fields are his."""
     reply = stage.api.merge_patch(strict, {"data": {"bound": "x"}}).expect(403)

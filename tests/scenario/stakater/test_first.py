@@ -6,6 +6,8 @@ from tests.support.api import ref
 from tests.support.stage import config_map
 from tests.support.templates import LEGACY, V1, TemplateStage
 
+pytestmark = pytest.mark.essential
+
 
 @pytest.mark.parametrize("group", [V1, LEGACY])
 def test_an_instance_gets_what_its_template_says(stage: TemplateStage, group: str) -> None:

@@ -1,7 +1,5 @@
 """Templates that would run for ever, or eat all memory: each ends with an error in its instance, and stalls no other."""
 
-import pytest
-
 from tests.support.api import Manifest, ref
 from tests.support.charts import Repository, chart
 from tests.support.pulling import Serve, Start
@@ -75,7 +73,6 @@ def test_a_hostile_template_of_v1_fails_its_instance_alone(stage: TemplateStage)
     assert "more than 100000 values" in failed(stage, bomb, "ErrorReplaceParameters")
 
 
-@pytest.mark.slow
 def test_a_hostile_chart_fails_its_instances_alone(stage: TemplateStage, helm: Start, serve: Serve) -> None:
     """A chart that calls itself for ever ends helm, of v1 and of v2."""
     repository = Repository()

@@ -77,6 +77,7 @@ def test_each_controller_runs_in_a_process_of_its_own(families: Place) -> None:
     api.delete(ref("v1", "Namespace", home)).expect(200, 202)
 
 
+@pytest.mark.soak
 def test_the_webhooks_run_in_a_process_of_their_own(families: Place) -> None:
     """They are registered for their groups alone, and go with a process that is asked by URL."""
     api = families.api
@@ -99,6 +100,7 @@ def _configurations(api: Api) -> list[Manifest]:
     return found
 
 
+@pytest.mark.soak
 def test_a_family_does_not_start_beside_its_original(families: Place) -> None:
     """It says what lives and how to go on, and goes on when it is told to."""
     holder = "template-operator-manager-5d7c-x_0a1b"
@@ -156,6 +158,7 @@ def of_v2(families: Place) -> Replica:
     return families.replica("--family=stakater-v2", f"--kind={V2}", f"--template-v2-service-account={families.home}/runner")
 
 
+@pytest.mark.soak
 def test_a_process_that_is_killed_stalls_no_other(families: Place) -> None:
     """Processes by `--family` and `--kind`: what falls to the dead one waits for its next start, all else is done."""
     api, v2 = families.api, of_v2(families)
@@ -187,6 +190,7 @@ def test_a_process_that_is_killed_stalls_no_other(families: Place) -> None:
     api.delete(ref("v1", "Namespace", home)).expect(200, 202)
 
 
+@pytest.mark.soak
 def test_a_controller_that_is_killed_stalls_no_other(families: Place) -> None:
     """The process layout of the original: Templates and instances do not need each other's process."""
     api, account = families.api, f"--template-service-account={families.home}/runner"
@@ -205,6 +209,7 @@ def test_a_controller_that_is_killed_stalls_no_other(families: Place) -> None:
     api.delete(ref("v1", "Namespace", home)).expect(200, 202)
 
 
+@pytest.mark.soak
 def test_replicas_of_different_families_that_share_leases_say_so(families: Place) -> None:
     """Each would leave to the other what that does not serve; the remedy is in the log."""
     one, other = families.replica("--family=stakater-v1"), families.replica("--family=stakater-v2")
@@ -216,6 +221,7 @@ def test_replicas_of_different_families_that_share_leases_say_so(families: Place
 # A family that is not served any more.
 
 
+@pytest.mark.soak
 def test_a_family_that_is_handed_over_is_anybodys(families: Place, tmp_path: Path) -> None:
     """Its webhooks, which nobody answers, the policy over its status and our finalizer go; what was made stays as it is.
 

@@ -45,6 +45,7 @@ def someone(place: Place, namespace: str) -> Api:
     return place.api.as_user("alice")
 
 
+@pytest.mark.soak
 def test_a_manager_that_serves_no_admission_does_not_start(place: Place) -> None:
     """Nothing would protect what it applies: one line with the remedy, and exit code 1."""
     code, lines = failed_start(place.kubeconfig())
@@ -82,6 +83,7 @@ def test_what_a_manager_holds_is_protected_while_it_runs_and_after_its_end(place
     assert place.api.get(target).status == 404
 
 
+@pytest.mark.soak
 def test_a_manager_writes_no_policies_and_repairs_its_webhooks(place: Place) -> None:
     """What somebody takes out of the configuration is there again at the next start."""
     place.end()

@@ -2,7 +2,6 @@
 
 import re
 
-import pytest
 from hypothesis import HealthCheck, example, given, settings
 from hypothesis import strategies as st
 
@@ -16,7 +15,6 @@ _APART = re.compile(r"[0-9.]i\b|%[^a-zA-Z\"]*p|slice")
 _RUN = settings(max_examples=1000, deadline=None, derandomize=True, suppress_health_check=list(HealthCheck))
 
 
-@pytest.mark.slow
 @_RUN
 @given(templates(), st.sampled_from(["default", "zero", "error"]))
 @example("{{range 2}}a{{range 0}}{{else}}b{{break}}c{{end}}d{{end}}", "default")
@@ -25,7 +23,6 @@ def test_a_template_comes_to_the_same_as_in_go(go: Go, template: str, missingkey
     _compare(go, Case(template, DATA, missingkey))
 
 
-@pytest.mark.slow
 @_RUN
 @given(templates(sprig=True), st.sampled_from(["default", "zero", "error"]))
 def test_a_template_with_functions_of_sprig_does_too(go: Go, template: str, missingkey: str) -> None:
@@ -34,7 +31,6 @@ def test_a_template_with_functions_of_sprig_does_too(go: Go, template: str, miss
     assert ours(case, {**FUNCTIONS, **SPRIG}) == go.outcome(case)
 
 
-@pytest.mark.slow
 @_RUN
 @given(broken())
 def test_a_broken_template_is_refused_with_the_words_of_go(go: Go, template: str) -> None:

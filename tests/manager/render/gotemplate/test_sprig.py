@@ -150,6 +150,7 @@ HOSTILE = {
 
 
 @pytest.mark.parametrize("text", HOSTILE.values(), ids=HOSTILE.keys())
+@pytest.mark.soak
 def test_a_hostile_template_ends(text: str) -> None:
     """With an error that has a position, long before the process around it is ended."""
     budget = Budget()

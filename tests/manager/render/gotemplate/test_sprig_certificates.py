@@ -111,9 +111,7 @@ def test_what_is_no_key_for_a_certificate_is_refused_by_both(go: Go, key: Callab
         assert "error calling genCAWithKey: " in outcome.error
 
 
-@pytest.mark.parametrize(
-    "type_", ["ecdsa", "ed25519", pytest.param("", marks=pytest.mark.slow), pytest.param("dsa", marks=pytest.mark.slow)]
-)
+@pytest.mark.parametrize("type_", ["ecdsa", "ed25519", "", "dsa"])
 def test_a_new_key_is_of_the_type_and_form_of_gos(go: Go, type_: str) -> None:
     """The same title, size and parameters; and each of us reads what the other one has made."""
     ask = Case(f'{{{{ genPrivateKey "{type_}" }}}}', plain=False)

@@ -36,7 +36,6 @@ def test_a_function_comes_to_the_same_as_in_go(go: Go, name: str) -> None:
         assert executed(case(template(row))) == go.outcome(case(template(row))), row
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", sorted(set(FUNCTIONS) - DRAWN))
 def test_a_function_comes_to_the_same_over_arguments_by_chance(go: Go, name: str) -> None:
     """Awkward values, wrong types, too few arguments: the output, or the error with its position."""

@@ -2,7 +2,6 @@
 
 from typing import Any
 
-import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
@@ -38,7 +37,6 @@ COUNTED = (
 )
 
 
-@pytest.mark.slow
 @_RUN
 @given(WORDS, st.sampled_from(WORDED), st.sampled_from(COUNTED), st.integers(-14, 14))
 def test_words(go: Go, text: str, worded: str, counted: str, count: int) -> None:
@@ -79,7 +77,6 @@ ARITHMETIC = (
 )
 
 
-@pytest.mark.slow
 @_RUN
 @given(NUMERALS, NUMBERS, NUMBERS, st.sampled_from(ARITHMETIC), st.integers(-3, 6))
 def test_numbers(go: Go, text: str, one: Any, other: Any, name: str, places: int) -> None:
@@ -100,7 +97,6 @@ CONSTRAINTS = st.lists(
 ).map("".join)
 
 
-@pytest.mark.slow
 @_RUN
 @given(VERSIONS, CONSTRAINTS)
 def test_versions(go: Go, version: str, constraint: str) -> None:
@@ -140,7 +136,6 @@ PARTS = st.fixed_dictionaries(
 )
 
 
-@pytest.mark.slow
 @_RUN
 @given(URLS, PARTS)
 def test_urls(go: Go, url: str, parts: dict[str, str]) -> None:
@@ -162,7 +157,6 @@ ZONES = st.sampled_from(
 )
 
 
-@pytest.mark.slow
 @_RUN
 @given(_pieces(*ELEMENTS, most=10), MOMENTS, ZONES)
 def test_dates(go: Go, layout: str, seconds: int, zone: str) -> None:
@@ -174,7 +168,6 @@ def test_dates(go: Go, layout: str, seconds: int, zone: str) -> None:
 SPANS = st.one_of(st.integers(-(2**63), 2**63 - 1), st.sampled_from((0, 1, -1, 1000, 60 * 10**9, 3600 * 10**9)))
 
 
-@pytest.mark.slow
 @_RUN
 @given(MOMENTS, MOMENTS, SPANS, st.integers(-5000, 5000), st.integers(-99, 99))
 def test_methods_of_times(go: Go, one: int, other: int, span: int, days: int, months: int) -> None:
@@ -198,7 +191,6 @@ TOKENS = (
 )
 
 
-@pytest.mark.slow
 @_RUN
 @given(
     _pieces(*TOKENS, most=5),
@@ -212,7 +204,6 @@ def test_patterns(go: Go, pattern: str, text: str, replacement: str) -> None:
     _same(go, "{{ regexFindAll .p .s -1 | toJson }} {{ regexSplit .p .s 3 | toJson }}", p=pattern, s=text)
 
 
-@pytest.mark.slow
 @_RUN
 @given(_pieces(*"ABab01+/=\n\r*", most=14), _pieces(*"ABCZ27=\n*", most=14), _pieces(*"a/./.b ", most=9))
 def test_codes_and_paths(go: Go, base64: str, base32: str, path: str) -> None:
@@ -228,7 +219,6 @@ TREES = st.recursive(
 MAPS = st.dictionaries(st.sampled_from("abcd"), TREES, max_size=4)
 
 
-@pytest.mark.slow
 @_RUN
 @given(MAPS, MAPS, MAPS, st.sampled_from(("merge", "mergeOverwrite", "mustMerge", "mustMergeOverwrite")))
 def test_maps(go: Go, one: Any, two: Any, three: Any, merge: str) -> None:
@@ -238,7 +228,6 @@ def test_maps(go: Go, one: Any, two: Any, three: Any, merge: str) -> None:
     _same(go, "{{ uniq .l | toJson }} {{ has .x .l }} {{ without .l .x | toJson }} {{ compact .l }}", l=[one, two, three], x=two)
 
 
-@pytest.mark.slow
 @_RUN
 @given(_pieces(*'[]{},:" \\', "1", "-", ".5", "e", '"a"', "true", "nul", "\\u12", "\n", most=10))
 def test_json(go: Go, text: str) -> None:

@@ -19,20 +19,14 @@ from tests.support.charts import Host, Registry, Repository, served
 from tests.support.finding import found
 
 LOOPBACK = ip_network("127.0.0.0/8")
+MAJORS = (3, pytest.param(4, marks=pytest.mark.soak))
 
 
-@pytest.hookimpl(tryfirst=True)
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Building helm takes patience, so what needs it is left out of `make fast`."""
-    for item in items:
-        if "programs" in getattr(item, "fixturenames", ()):
-            item.add_marker(pytest.mark.slow)
-
-
-@pytest.fixture(scope="session")
-def programs(pytestconfig: pytest.Config) -> dict[int, str]:
-    """The helm programs by major version."""
-    return {3: str(found(pytestconfig, find_3)), 4: str(found(pytestconfig, find_4))}
+@pytest.fixture
+def helm_programs(request: pytest.FixtureRequest) -> dict[int, str]:
+    """The helm programs by major version. `make test` builds only helm 3, so only a test marked `soak` also gets helm 4."""
+    wanted = {3: find_3, 4: find_4} if request.node.get_closest_marker("soak") else {3: find_3}
+    return {major: str(found(request.config, find)) for major, find in wanted.items()}
 
 
 @pytest.fixture
@@ -46,12 +40,12 @@ Start = Callable[..., Charts]
 
 
 @pytest.fixture
-async def start(programs: dict[int, str], folder: Path) -> AsyncIterator[Start]:
+async def start(helm_programs: dict[int, str], folder: Path) -> AsyncIterator[Start]:
     """Make the object under test with options of the test's own; what it keeps is gone afterwards."""
     made: list[Charts] = []
 
     def start(**options: Any) -> Charts:
-        binaries = [programs[3], programs[4]]
+        binaries = list(helm_programs.values())
         made.append(Charts(**{"binaries": binaries, "allowed": [LOOPBACK], **options}))
         return made[-1]
 

@@ -14,6 +14,8 @@ from manager.stakater.charts import Chart, Charts, Release
 from tests.support.charts import Answer, Host, Registry, Repository, chart, served
 from tests.support.helm import Helm
 
+pytestmark = pytest.mark.soak
+
 VERSIONS = ("0.9.0", "1.0.0", "1.2.0", "1.2.3-beta.1", "1.10.0", "v1.11.0", "2.0.0+build.5", "3.0.0-rc.1", "broken")
 WANTED = (
     "",
@@ -49,9 +51,9 @@ async def theirs(helm: Helm, *words: str) -> str:
 
 
 @pytest.fixture(params=[3, 4])
-def helm(request: pytest.FixtureRequest, programs: dict[int, str], tmp_path_factory: pytest.TempPathFactory) -> Helm:
+def helm(request: pytest.FixtureRequest, helm_programs: dict[int, str], tmp_path_factory: pytest.TempPathFactory) -> Helm:
     """helm as a user has it."""
-    return Helm(Path(programs[request.param]), tmp_path_factory.mktemp("helm"))
+    return Helm(Path(helm_programs[request.param]), tmp_path_factory.mktemp("helm"))
 
 
 @pytest.mark.parametrize("wanted", WANTED)

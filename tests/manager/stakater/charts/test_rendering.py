@@ -12,6 +12,7 @@ from apis.reasons import Reason
 from manager.stakater.charts import Charts, Release
 from manager.stakater.helm import Limits
 from manager.stakater.pulling import job as pulling
+from tests.manager.stakater.charts.conftest import MAJORS
 from tests.support.charts import Answer, Host, Repository, chart, served
 from tests.support.patience import patient
 
@@ -34,7 +35,7 @@ def manifests(text: str) -> list[dict[str, Any]]:
     return [each for each in yaml.safe_load_all(text) if each]
 
 
-@pytest.mark.parametrize("major", [3, 4, None])
+@pytest.mark.parametrize("major", [*MAJORS, None])
 async def test_a_release_is_what_helm_template_prints(
     charts: Charts, repository: Repository, hello: Hello, major: int | None
 ) -> None:
@@ -56,7 +57,7 @@ async def test_a_set_is_a_string_only_when_that_is_forced(
     assert found["metadata"]["name"] == ("string" if as_string else "int64")
 
 
-@pytest.mark.parametrize("major", [3, 4])
+@pytest.mark.parametrize("major", MAJORS)
 async def test_crds_are_printed_and_tests_are_not(charts: Charts, repository: Repository, hello: Hello, major: int) -> None:
     """What a chart's CRD folder holds belongs to the release; objects that test a release do not."""
     templates = {f"{event}.yaml": HOOK.format(event=event) for event in ("test", "pre-install")}
@@ -65,7 +66,7 @@ async def test_crds_are_printed_and_tests_are_not(charts: Charts, repository: Re
     assert sorted(each["metadata"]["name"] for each in found) == ["pre-install", "things.example.com"]
 
 
-@pytest.mark.parametrize("major", [3, 4])
+@pytest.mark.parametrize("major", MAJORS)
 async def test_the_version_that_is_asked_for_renders(charts: Charts, repository: Repository, hello: Hello, major: int) -> None:
     """Two helm programs are told apart by what they say of themselves."""
     repository.add(chart(templates={"a.yaml": "kind: A\nmetadata: {name: '{{ .Capabilities.HelmVersion.Version }}'}\n"}))
@@ -74,11 +75,11 @@ async def test_the_version_that_is_asked_for_renders(charts: Charts, repository:
 
 
 async def test_an_absent_version_of_helm_is_named_with_its_remedy(
-    start: Callable[..., Charts], programs: dict[int, str], hello: Hello
+    start: Callable[..., Charts], helm_programs: dict[int, str], hello: Hello
 ) -> None:
     """Whoever runs the manager must act: the message says what to install and which flag names it."""
     with pytest.raises(Blocked, match=r"there is no helm 4 here \(.*helm is version 3\.\d+\): .*--helm PATH") as caught:
-        await start(binaries=[programs[3]]).render(hello(major=4))
+        await start(binaries=[helm_programs[3]]).render(hello(major=4))
     assert caught.value.reason == Reason.HELM_FAILED
 
 
@@ -113,7 +114,7 @@ async def test_without_helm_on_path_the_remedy_is_named(
         await start(binaries=[]).render(hello())
 
 
-@pytest.mark.parametrize("major", [3, 4])
+@pytest.mark.parametrize("major", MAJORS)
 @pytest.mark.parametrize("values", ["- a list", "just text", "a: [unclosed"])
 async def test_values_that_are_no_mapping_are_named(
     charts: Charts, repository: Repository, hello: Hello, values: str, major: int
@@ -149,7 +150,7 @@ OUTPUT = '{{ range until 200 }}{{ repeat 10000 "x" }}\n  {{ end }}'
 ENDLESS = "{{ range until 100000 }}{{ range until 100000 }}{{ range until 100000 }}{{ end }}{{ end }}{{ end }}"
 
 
-@pytest.mark.parametrize("major", [3, 4])
+@pytest.mark.parametrize("major", MAJORS)
 @pytest.mark.parametrize(
     ("template", "said"),
     [
@@ -159,6 +160,7 @@ ENDLESS = "{{ range until 100000 }}{{ range until 100000 }}{{ range until 100000
         pytest.param(ENDLESS, f"helm did not come to an end within {patient(2)} s|memory|CPU", id="endless"),
     ],
 )
+@pytest.mark.soak
 async def test_a_hostile_chart_ends_within_its_bounds(
     start: Callable[..., Charts], repository: Repository, hello: Hello, template: str, said: str, major: int
 ) -> None:
@@ -172,7 +174,7 @@ async def test_a_hostile_chart_ends_within_its_bounds(
     assert manifests(await charts.render(hello(version="2.0.0", major=major)))
 
 
-@pytest.mark.parametrize("major", [3, 4])
+@pytest.mark.parametrize("major", MAJORS)
 async def test_a_schema_fetches_nothing(charts: Charts, repository: Repository, hello: Hello, major: int) -> None:
     """helm would ask loopback for what a schema refers to; such a schema is left out instead."""
     with served(lambda _: Answer(body=b"{}")) as inside:

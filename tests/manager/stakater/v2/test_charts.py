@@ -11,11 +11,11 @@ from apis.reasons import Reason
 from manager.stakater.archives import RepositoryUnreachable
 from manager.stakater.chart import Chart
 from manager.stakater.charts import Charts
-from tests.manager.stakater.charts.conftest import LOOPBACK, programs
+from tests.manager.stakater.charts.conftest import LOOPBACK, helm_programs
 from tests.manager.stakater.v2.rendered import Bench, Recorder, helm, instance, secret, template
 from tests.support.charts import Host, Login, Repository, chart, served
 
-__all__ = ["programs"]
+__all__ = ["helm_programs"]
 
 Make = Callable[..., Bench]
 AUTH = {"auth": {"secretRef": {"name": "creds"}}}
@@ -163,9 +163,9 @@ async def test_values_of_secrets_are_withheld_from_what_helm_says(bench: Make, r
 
 
 @pytest.fixture
-async def charts(programs: dict[int, str]) -> AsyncIterator[Charts]:
+async def charts(helm_programs: dict[int, str]) -> AsyncIterator[Charts]:
     """Charts from loopback, rendered by helm 3 and 4."""
-    charts = Charts([programs[3], programs[4]], allowed=[LOOPBACK])
+    charts = Charts(list(helm_programs.values()), allowed=[LOOPBACK])
     yield charts
     await charts.close()
 
@@ -179,8 +179,7 @@ def host() -> Iterator[Host]:
         yield host
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("version", ["v3", "v4"])
+@pytest.mark.parametrize("version", ["v3", pytest.param("v4", marks=pytest.mark.soak)])
 async def test_a_private_chart_is_pulled_and_rendered(bench: Make, charts: Charts, host: Host, version: str) -> None:
     """With the credentials of the Template's namespace, by the helm that the Template asks for."""
     of_chart: Any = {"url": f"http://127.0.0.1:{host.port}", "name": "hello", "version": "1.0.0", **AUTH}
@@ -190,7 +189,6 @@ async def test_a_private_chart_is_pulled_and_rendered(bench: Make, charts: Chart
     assert [(one["metadata"]["name"], one["data"]) for one in found] == [("my-app-settings", {"greeting": "my-app"})]
 
 
-@pytest.mark.slow
 async def test_a_wrong_password_is_told_as_unauthorized(bench: Make, charts: Charts, host: Host) -> None:
     """B21: what the repository answers is not shown."""
     of_chart: Any = {"url": f"http://127.0.0.1:{host.port}", "name": "hello", "version": "1.0.0", **AUTH}

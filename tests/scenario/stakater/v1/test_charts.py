@@ -9,8 +9,6 @@ from tests.support.charts import Login, Registry, Repository, chart
 from tests.support.pulling import Serve, Start
 from tests.support.templates import TemplateStage
 
-pytestmark = pytest.mark.slow
-
 KIND = "stakater.com/kind"
 
 REDIS = """
@@ -84,6 +82,7 @@ def test_case_a08_a_chart_of_a_registry_is_rendered_into_each_namespace_that_mat
     assert sum("blobs/sha256" in path for path in host.asked) in (1, 2)  # the archive, and maybe its config
 
 
+@pytest.mark.essential
 def test_case_a09_a_chart_of_a_repository_is_rendered_into_each_namespace_that_matches(
     stage: TemplateStage, helm: Start, serve: Serve
 ) -> None:

@@ -142,6 +142,7 @@ def test_case_a17_a_custom_kind_is_distributed_like_any_other(stage: TemplateSta
     assert stage.there(there)["spec"] == there["spec"]
 
 
+@pytest.mark.essential
 def test_case_a29_a_label_brings_all_objects_of_a_template(stage: TemplateStage) -> None:
     """Three policies with one label, which the namespace is given while the instance stands."""
     space = stage.namespace("tenant")

@@ -24,7 +24,7 @@ OURS = frozenset({"clustertemplateinstances", "targetrecords"})
 """What is written down of a change: the status, and the memory of what is held."""
 
 
-@pytest.mark.slow
+@pytest.mark.soak
 def test_a_change_over_many_namespaces_writes_what_it_means_and_no_more(
     stage: TemplateStage, request: pytest.FixtureRequest
 ) -> None:

@@ -37,7 +37,7 @@ def lanes(api: Api, families_access: Access, family_policies: None) -> Iterator[
         yield made
 
 
-@pytest.mark.slow
+@pytest.mark.soak
 @pytest.mark.parametrize("server", ["embedded"], ids=["embedded"], indirect=True)
 @pytest.mark.parametrize(("fault", "writes_only"), FAULTS)
 def test_whatever_one_request_meets_an_instance_over_two_namespaces_ends_the_same(

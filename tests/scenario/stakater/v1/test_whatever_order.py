@@ -120,6 +120,7 @@ class Tale:
 
 # The manager draws its jitter in a thread of its own, at times while hypothesis draws the steps: that is no strategy's doing.
 @pytest.mark.filterwarnings("ignore:Do not use the `random` module inside strategies")
+@pytest.mark.soak
 def test_what_is_left_is_what_the_selector_says(stage: TemplateStage) -> None:
     """Of an instance that follows its Template also what the Template says last."""
     for space in SPACES:

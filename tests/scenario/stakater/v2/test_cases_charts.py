@@ -23,8 +23,6 @@ from tests.support.pulling import Serve, Start
 from tests.support.templates import TemplateStage
 from tests.support.v2 import becomes, conditions, config, entries, message
 
-pytestmark = pytest.mark.slow
-
 VALID = {"Valid": ("True", "ValidationSucceeded"), "SourceAccessible": ("True", "RepositoryReachable")}
 UNREACHABLE = {"Valid": ("Unknown", "RepositoryUnreachable"), "SourceAccessible": ("False", "RepositoryUnreachable")}
 LABELS = {f"{V2}/instance", f"{V2}/instance-name", f"{V2}/instance-namespace", f"{V2}/instance-uid"}
@@ -32,7 +30,10 @@ PATIENCE = 60
 """Seconds until a program that starts on a busy machine has rendered."""
 
 
-@pytest.mark.parametrize(("version", "major"), [("v3", "helm"), ("v4", "helm4")], ids=["v3", "v4"])
+@pytest.mark.parametrize(
+    ("version", "major"),
+    [pytest.param("v3", "helm", id="v3", marks=pytest.mark.helm), pytest.param("v4", "helm4", id="v4", marks=pytest.mark.soak)],
+)
 def test_case_b19_a_chart_is_rendered_by_the_helm_that_the_template_names(
     stage: TemplateStage, serve: Serve, request: pytest.FixtureRequest, version: str, major: str
 ) -> None:

@@ -9,11 +9,11 @@ import pytest
 import uvloop
 
 from manager.queue import Queue
-from manager.render.pool import Renderer
 from tests.realserver.access import Access
 from tests.support.api import Api
 from tests.support.faults import Fault, Once, kill_after
 from tests.support.lanes import FAULTS
+from tests.support.rendering import Shared
 from tests.support.templates import TemplateStage
 from tests.support.templatesweep import Place, places, sweep, tell
 from tests.support.v2catalogue import CATALOGUE
@@ -42,7 +42,7 @@ def test_each_failure_mode_does_what_the_documents_say(
     place = Place(stage)
 
     async def once() -> None:
-        renderer = Renderer(workers=1)
+        renderer = Shared()
         try:
             await tell(partial(Tale, row), place, families_access, renderer, Once(0, kill_after))
         finally:
@@ -60,7 +60,7 @@ def lanes(api: Api, families_access: Access, family_policies: None) -> Iterator[
         yield made
 
 
-@pytest.mark.slow
+@pytest.mark.soak
 @pytest.mark.parametrize("server", ["embedded"], ids=["embedded"], indirect=True)
 @pytest.mark.parametrize(("fault", "writes_only"), FAULTS)
 def test_whatever_one_request_meets_all_failure_modes_end_the_same(
