@@ -190,6 +190,7 @@ def test_marks_copied_to_another_object_bind_nobody(stage: Stage) -> None:
     metadata = stage.read(here(stage, "x"))["metadata"]
     copy = here(stage, "copy", hers="1")
     copy["metadata"] |= {"labels": metadata["labels"], "annotations": metadata["annotations"]}
+    manager.watches("", "ConfigMap")
     mark = manager.so_far()
     alice.create(copy).expect(201)
     stage.nudge(parent)

@@ -226,6 +226,14 @@ class Running:
 
         eventually(lambda: self.call(known))
 
+    def watches(self, group: str, kind: str) -> None:
+        """Wait until the watch of a kind of target has listed it. Until then, a reconcile reads each target from the server."""
+
+        async def synced(controller: Controller) -> bool:
+            return controller.index.synced(group, kind)
+
+        eventually(lambda: self.call(synced))
+
     def so_far(self) -> int:
         """How many requests were sent, once there is nothing to do now: what an answer is waited for is counted, too."""
         if self.alive:

@@ -147,6 +147,7 @@ def test_case_115_when_a_namespace_joins_only_that_namespace_is_written(stage: S
     parent = stage.global_resource("joined", group(template=_many(100)), tenantSelector={"matchLabels": {"plan": stage.mark}})
     stage.ready(parent, timeout=120)
     assert sum(_count(stage, place) for place in places) == 2000
+    manager.watches("", "ConfigMap")
     mark = manager.so_far()
     late = stage.namespace("late", tenant)
 
@@ -168,6 +169,7 @@ def test_case_116_an_idle_manager_of_2000_targets_sends_nothing(stage: Stage) ->
     manager = stage.manager()
     parent = stage.global_resource("idle", group(template=_many(2000, stage.home), policy=OPEN), scope="None")
     stage.ready(parent, timeout=120)
+    manager.watches("", "ConfigMap")
     manager.idle()
     version = stage.api.list("v1", "ConfigMap", stage.home, limit=1).body["metadata"]["resourceVersion"]
     mark = manager.so_far()
