@@ -120,7 +120,9 @@ def _contains(live: Any, stored: Any) -> bool:
 async def opened(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterator[Opened]:
     """A copy of a release's folder, opened with the CA and the token that it contains."""
     with tarfile.open(request.param) as archive:
-        archive.extractall(tmp_path, filter="data")
+        # Python has the filter since 3.11.4, and warns since 3.12 if none is set.
+        archive.extraction_filter = getattr(tarfile, "data_filter", None)
+        archive.extractall(tmp_path)
     with closing(sqlite3.connect(tmp_path / "data" / "cluster.db")) as database:
         stored = [json.loads(body) for (body,) in database.execute("SELECT body FROM object")]
         facts = dict(database.execute("SELECT key, value FROM fact"))
