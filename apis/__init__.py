@@ -1,1 +1,3 @@
-"""What users write: data. This package imports nothing of ours."""
+"""The Kubernetes API types of Copyhold: models, kinds, CRDs, reasons and errors. Imports no other Copyhold package."""
+
+from apis import deprecated  # noqa: F401 - installs the import hook

@@ -199,7 +199,7 @@ class Gate:
 class Intent:
     """What one parent wants. `identity` None means the configured default; `resync` is in seconds, 0 means never.
 
-    With a `gate` it wants it only while that is open (`policy.gate`).
+    With a `gate` it wants it only while that is open (`policy.plan.gate`).
     """
 
     groups: tuple[Group, ...]

@@ -173,7 +173,7 @@ class Parent:
 
     @property
     def manager(self) -> str:
-        """Who holds what this parent applies: its field manager, unless its kind shares one (`policy.ownership`)."""
+        """Who holds what this parent applies: its field manager, unless its kind shares one (`policy.ssa.ownership`)."""
         return f"{self.kind.field_manager}/{self.kind.kind.lower()}/{self.uid}"
 
     def __str__(self) -> str:

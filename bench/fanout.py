@@ -10,8 +10,8 @@ import orjson
 from apis.intent import Policy
 from apis.meta import Manifest, Ref
 from bench.stand import CONFIG_MAPS, RUNNER, TENANT, Process, Stand, target
-from manager.world import Actor
-from policy.target import Desired, payload
+from manager.kube.interfaces import Actor
+from policy.ssa.payload import Desired, payload
 
 WIDTH = 24
 PARENT = "00000000-0000-4000-8000-000000000001"

@@ -15,8 +15,8 @@ from time import perf_counter
 from apis.meta import Manifest
 from apis.problems import Problem
 from bench.stand import Process, Stand
-from manager.world import Resource
-from policy.permits.moments import moment, stamp
+from manager.kube.interfaces import Resource
+from policy.kube.timestamps import moment, stamp
 
 PERMITS = Resource("copyhold.dev", "v1alpha1", "ResourcePermit", "resourcepermits", namespaced=True)
 TEMPLATES = Resource("copyhold.dev", "v1alpha1", "ResourcePermitTemplate", "resourcepermittemplates", namespaced=True)

@@ -9,10 +9,10 @@ from time import perf_counter
 import orjson
 
 from bench.stand import CONFIG_MAPS, NAMESPACES, resident
-from manager.cluster import ApiCluster
-from manager.http import Client
+from manager.kube.client import ApiCluster
+from manager.transport.client import Client
 from tests.realserver.access import Access
-from tests.support.running import endpoint
+from tests.support.controller import endpoint
 
 MANAGER = "bench"
 AT_ONCE = 16

@@ -19,12 +19,12 @@ import yaml
 from apis.crd import crd
 from apis.intent import Family, Identity
 from apis.kind import NATIVE, kinds
-from manager.cluster import ApiCluster
-from manager.http import Client
-from manager.world import Resource
+from manager.kube.client import ApiCluster
+from manager.kube.interfaces import Resource
+from manager.transport.client import Client
 from tests.realserver.access import Access
-from tests.support.rights import ACCOUNT, FOLDER, NAMESPACE
-from tests.support.running import endpoint
+from tests.support.controller import endpoint
+from tests.support.controller_rbac import ACCOUNT, FOLDER, NAMESPACE
 
 NAMESPACES = Resource("", "v1", "Namespace", "namespaces", namespaced=False)
 CONFIG_MAPS = Resource("", "v1", "ConfigMap", "configmaps", namespaced=True)

@@ -22,8 +22,8 @@ from apis.kind import kinds
 from apis.meta import Manifest
 from bench.fanout import plain
 from bench.stand import CONFIG_MAPS, NAMESPACES, RUNNER, Process, Stand, target
-from manager.world import Resource
-from tests.support.rights import FAMILIES
+from manager.kube.interfaces import Resource
+from tests.support.controller_rbac import FAMILIES
 
 SIZE = 300
 """Namespaces."""

@@ -1,1 +1,3 @@
-"""What shall happen: pure and synchronous. No clock, no network, no files."""
+"""Decisions as pure, synchronous functions. This package uses no clock, network or files."""
+
+import apis  # noqa: F401 - installs the import hook for deprecated names

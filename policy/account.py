@@ -78,3 +78,9 @@ def lent(named: Identity | None, namespace: str, accounts: Accounts, field: str 
         )
         raise Blocked(Reason.ACCOUNT_REFUSED, message)
     return chosen
+
+
+def by_family(template: Identity | None, template_v2: Identity | None) -> dict[Family, Identity]:
+    """Who acts for the families that have no accounts in their API."""
+    given = {Family.V1: template, Family.LEGACY: template, Family.V2: template_v2}
+    return {family: account for family, account in given.items() if account is not None}

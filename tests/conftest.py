@@ -13,18 +13,18 @@ import pytest
 from hypothesis import HealthCheck, settings
 from hypothesis.internal.conjecture import providers
 
-from manager import credentials
+from manager.kube import config
 from tests.realserver.access import Access
 from tests.realserver.assets import find
 from tests.realserver.shared import Shared
 from tests.support.api import Api, Manifest, ref
+from tests.support.controller_rbac import families_access, manager_access
 from tests.support.crds import crds, family_crds
 from tests.support.embedded import EmbeddedServer
-from tests.support.finding import found
 from tests.support.logs import beside_output
 from tests.support.names import fresh
 from tests.support.policies import family_policies, policies
-from tests.support.rights import families_access, manager_access
+from tests.support.required_programs import found
 from tests.support.tether import tie
 
 pytest_plugins = ["tests.tiers"]
@@ -129,10 +129,10 @@ def kubeconfig_reader() -> Iterator[None]:
     """
 
     async def read(paths: str, context: str | None) -> dict[str, Any]:
-        return credentials.read(paths, context)
+        return config.read(paths, context)
 
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(credentials, "_ask_child", read)
+        patch.setattr(config, "_ask_child", read)
         yield
 
 

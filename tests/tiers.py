@@ -14,9 +14,9 @@ from xdist.scheduler import LoadFileScheduling
 TESTS = Path(__file__).parent
 
 AREAS = {
-    "leases": ("*/test_lease.py", "*/test_replicas.py", "scenario/test_process.py", "policy/test_election.py"),
-    "permits": ("*/permits/*", "manager/test_run_permits.py"),
-    "charts": ("*/charts/*", "*/test_charts.py", "*/test_cases_charts.py"),
+    "leases": ("*/test_lease.py", "*/test_replicas.py", "scenario/test_process.py", "policy/election/test_leases.py"),
+    "permits": ("*/permits/*", "manager/cli/permit/*", "manager/app/test_replica_permits.py"),
+    "charts": ("manager/render/helm/*", "*/test_charts.py", "*/test_cases_charts.py"),
     "render": ("manager/render/*",),
     "templates": ("*/stakater/*",),
     "admission": ("manager/admission/*",),

@@ -27,8 +27,8 @@ from apis.meta import Manifest
 from apis.problems import Gone, Invalid, Stale, Unavailable
 from apis.reasons import Reason
 from manager.admission.policies import LABELS
-from manager.pki import BACKDATED, Pair, authority, issued, serving
-from manager.world import Cluster
+from manager.kube.interfaces import Cluster
+from manager.transport.pki import BACKDATED, Pair, authority, issued, serving
 
 NAME = "copyhold-admission"
 """The Secret, in the manager's namespace."""

@@ -15,11 +15,11 @@ import structlog
 
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
-from manager.admission import register
+from manager.admission import webhooks
 from manager.admission.certificates import Certificates, Files, Own, Shared
-from manager.admission.register import EVERYWHERE, USUAL, Asked, Place, Reach, Service, Url
 from manager.admission.server import Handler, Server
-from manager.world import Cluster
+from manager.admission.webhooks import EVERYWHERE, USUAL, Asked, Place, Reach, Service, Url
+from manager.kube.interfaces import Cluster
 
 log = structlog.get_logger("copyhold")
 
@@ -132,7 +132,7 @@ async def served(
     place = Url(serving.place.host, port) if isinstance(serving.place, Url) and not serving.place.port else serving.place
     keeping: asyncio.Task[None] | None = None
     try:
-        registered = partial(register.keep, cluster, place, reach=reach, asked=asked)
+        registered = partial(webhooks.keep, cluster, place, reach=reach, asked=asked)
         _tell(await registered(certificates.bundle))
         keeping = asyncio.create_task(_kept(registered, certificates, holds, period), name="admission")
         yield place
@@ -142,7 +142,7 @@ async def served(
             await asyncio.gather(keeping, return_exceptions=True)
         if isinstance(place, Url):
             with contextlib.suppress(Problem):  # the server may be what ended
-                await register.withdraw(cluster, place, reach, asked)
+                await webhooks.withdraw(cluster, place, reach, asked)
         await server.stop()
 
 

@@ -31,8 +31,7 @@ import structlog
 
 from apis.meta import Manifest
 from apis.problems import Problem, Unavailable
-from manager.health import Answer, plain
-from manager.receiving import PROCEED, REFUSAL, Received, Receiver
+from manager.transport.server import PROCEED, REFUSAL, Answer, Received, Receiver, plain
 
 log = structlog.get_logger("copyhold")
 

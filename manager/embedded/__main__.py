@@ -9,7 +9,7 @@ from pathlib import Path
 import uvloop
 
 from manager.embedded.cluster import Embedded
-from manager.embedded.journal import InUse
+from manager.embedded.storage.journal import InUse
 
 
 def main() -> int:

@@ -15,16 +15,16 @@ from typing import Self
 
 import orjson
 
-from manager import kubeconfig
-from manager.embedded.assembly import assemble
-from manager.embedded.attributes import MASTERS, User
-from manager.embedded.bootstrap import bootstrap
+from manager.embedded import kubeconfig
+from manager.embedded.apiserver.assembly import assemble
+from manager.embedded.apiserver.bootstrap import bootstrap
+from manager.embedded.apiserver.http import HOST, Face, Intercept
+from manager.embedded.apiserver.server import ApiServer
+from manager.embedded.apiserver.tls import Authority, new_authority, server_context
 from manager.embedded.controllers import Controllers
-from manager.embedded.http import HOST, Face, Intercept
-from manager.embedded.journal import Journal
-from manager.embedded.server import ApiServer
-from manager.embedded.store import WINDOW, Store
-from manager.embedded.tls import Authority, new_authority, server_context
+from manager.embedded.meta.attributes import MASTERS, User
+from manager.embedded.storage.journal import Journal
+from manager.embedded.storage.store import WINDOW, Store
 
 ADMIN = "admin"
 

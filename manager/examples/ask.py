@@ -5,10 +5,10 @@ from typing import Any
 
 from apis.copyhold.duration import extended
 from apis.copyhold.permitstatus import Phase
-from manager.editor import Editor
 from manager.examples.script import Approve, Ask
-from manager.permits.glance import digest_of
-from policy.permits.moments import stamp
+from manager.kube.dynamic import Editor
+from manager.permits.status import digest_of
+from policy.kube.timestamps import stamp
 
 
 async def ask(editor: Editor, phase: Phase, wanted: Ask, now: datetime, *, manager: str = "") -> None:

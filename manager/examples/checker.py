@@ -5,11 +5,11 @@ from typing import Any
 
 from apis.kind import Parent, find
 from apis.meta import Manifest, Ref
-from manager.editor import Editor
 from manager.examples.diff import difference, field, fingerprint, managers, secret, shown, unified
 from manager.examples.script import ConditionIs, Expect, Owners, PhaseIs, Place, Right, Value
-from manager.permits.glance import phase_of, status_of
-from policy.permits.ready import ready_of
+from manager.kube.dynamic import Editor
+from manager.permits.status import phase_of, status_of
+from policy.permits.conditions import ready_of
 
 
 class Checker:

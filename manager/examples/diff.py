@@ -17,8 +17,8 @@ from typing import Any
 import yaml
 
 from apis.meta import Manifest
-from policy.fields import at, steps
-from policy.ownership import paths
+from policy.ssa.fields import at, steps
+from policy.ssa.ownership import paths
 
 ABSENT = None
 """What a field that is not there is compared as."""

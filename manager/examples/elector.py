@@ -3,8 +3,8 @@
 from collections.abc import Iterable
 
 from apis.meta import Ref
-from manager.elector import Alone
-from manager.state import State
+from manager.controller.cache import State
+from manager.election.elector import Alone
 
 
 class ExampleElector(Alone):

@@ -24,11 +24,11 @@ from apis.meta import Manifest, Ref
 from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.stakater import v2template
+from manager.dryrun.folder import Found, read
 from manager.examples.script import Script, Step
-from manager.files import Found, read
 from manager.render.text import Unreadable, document
-from manager.stakater.options import by_family
-from policy.plan import rank
+from policy.account import by_family
+from policy.plan.order import rank
 
 EXPECT, PARENT, CLUSTER = "expect.yaml", "parent.yaml", "cluster"
 LARGEST = 4 * 1024 * 1024

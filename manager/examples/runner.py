@@ -22,26 +22,26 @@ from apis.kind import find
 from apis.meta import Key, Manifest, Ref
 from apis.problems import Blocked, Gone, Invalid, Problem
 from apis.reasons import Reason
-from manager.admission.register import Reach
 from manager.admission.serve import Serving
-from manager.cluster import ApiCluster
-from manager.controller import Options
-from manager.editor import PATIENCE, PAUSE, Editor, persistently
-from manager.endpoint import Endpoint
+from manager.admission.webhooks import Reach
+from manager.app.inprocess import Clock, InProcess, Wiring, in_process, rest
+from manager.app.local_webhook import LOOPBACK, Office, in_force
+from manager.controller.cache import State
+from manager.controller.controller import Options
 from manager.examples.ask import ask
 from manager.examples.checker import Checker
 from manager.examples.elector import ExampleElector
 from manager.examples.example import CLUSTER, Example
 from manager.examples.script import Expect, Step
-from manager.http import Client
-from manager.inprocess import Clock, InProcess, Wiring, in_process, rest
-from manager.install import install, installed
-from manager.office import LOOPBACK, Office, in_force
-from manager.stakater.charts import Charts
-from manager.stakater.options import Network
-from manager.state import State
-from manager.uninstall import managers
+from manager.install.installer import install, installed
+from manager.install.uninstall import managers
+from manager.kube.client import ApiCluster
+from manager.kube.dynamic import PATIENCE, PAUSE, Editor, persistently
+from manager.render.helm.charts import Charts
+from manager.transport.client import Client
+from manager.transport.endpoint import Endpoint
 from policy.account import Accounts
+from policy.chart_addresses import Network
 
 AGES = timedelta(days=36500)
 """The time after which no record of a permit is kept any more."""

@@ -7,7 +7,7 @@ from typing import Any
 from apis.intent import Group, Manner
 from apis.meta import GROUP, Manifest
 from manager.render.output import Output
-from policy.stakater.references import Values
+from policy.substitution import Values
 
 Path = tuple[str | int, ...]
 
@@ -110,7 +110,8 @@ class Document:
     `gotemplate[1] line 9` (of the template).
 
     `scalars` are the paths at which a whole expression gave a number or a boolean: the only places where a server's schema
-    may ask for a string instead (`manager.schemas`). `manner` says how it is written where that is not as everything else.
+    may ask for a string instead (`manager.render.coercion`). `manner` says how it is written where that is not as everything
+    else.
     """
 
     manifest: Manifest

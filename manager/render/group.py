@@ -258,7 +258,7 @@ def _name_problems(used: Sequence[tuple[str, Compiled]], *, clocked: bool) -> It
 def _condition_problems(source: str | None, place: str) -> list[Invalid]:
     if source is None:
         return []
-    from policy.conditions import check as check_condition
+    from policy.plan.apply_condition import check as check_condition
 
     try:
         check_condition(source)

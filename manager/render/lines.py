@@ -6,7 +6,7 @@ from itertools import islice
 from yaml.nodes import MappingNode, Node, ScalarNode, SequenceNode
 
 from manager.render import text
-from policy.fields import index_of
+from policy.ssa.fields import index_of
 
 
 def line_of(source: str, position: int, path: Sequence[str]) -> int | None:

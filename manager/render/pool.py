@@ -18,7 +18,10 @@ from apis.meta import Manifest
 from apis.problems import Blocked, Invalid, Problem, Unavailable
 from apis.reasons import Reason
 from manager.render import wire
-from manager.render.asked import (
+from manager.render.documents import ChartJob, ChartTexts, Document, GoJob, Job, Origin, SubstitutionJob
+from manager.render.output import Output
+from manager.render.process import Ended, Overran, Worker
+from manager.render.requests import (
     Numbers,
     Shared,
     copies_of,
@@ -29,11 +32,8 @@ from manager.render.asked import (
     rfc3339,
     with_texts,
 )
-from manager.render.documents import ChartJob, ChartTexts, Document, GoJob, Job, Origin, SubstitutionJob
-from manager.render.output import Output
-from manager.render.process import Ended, Overran, Worker
-from policy.conditions import TOO_MUCH
-from policy.stakater.references import Values
+from policy.plan.apply_condition import TOO_MUCH
+from policy.substitution import Values
 
 PROBLEMS: Mapping[str, type[Problem]] = {"Invalid": Invalid, "Blocked": Blocked}
 

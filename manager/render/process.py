@@ -9,7 +9,7 @@ from typing import Any
 
 import orjson
 
-from manager import child
+from manager import processes
 from manager.render import wire
 
 LIBRARIES = ("jinja2", "markupsafe", "orjson", "yaml", "re2", "tzdata", "cryptography", "_cffi_backend", "bcrypt")
@@ -38,7 +38,7 @@ class Worker:
     @classmethod
     async def start(cls, limits: wire.Limits) -> "Worker":
         """A process that is ready. Raises OSError, Ended, Overran."""
-        process = await child.start(
+        process = await processes.start(
             sys.executable,
             *("-s", "-P", "-m", "manager.render.worker"),
             *(orjson.dumps(asdict(limits)).decode(), str(os.getpid())),
@@ -104,4 +104,4 @@ class Worker:
         return orjson.loads(await stdout.readexactly(size))
 
     async def _kill(self) -> None:
-        await child.end(self._process)
+        await processes.end(self._process)

@@ -19,7 +19,7 @@ from apis.reasons import Reason
 from manager.render import text, wire
 from manager.render.group import expand
 from manager.render.tree import Path, Tree, step
-from policy.stakater.references import Values
+from policy.substitution import Values
 
 _REFERENCE = re.compile(r"\$\$?\{(?:\{[^{}]*\}|[^{}]*)\}")
 _WHOLE = re.compile(r"\$\{\{([^{}]*)\}\}")

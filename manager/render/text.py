@@ -23,7 +23,7 @@ from yaml.events import (
 )
 from yaml.nodes import MappingNode, Node, ScalarNode, SequenceNode
 
-from policy.goscalars import float64
+from policy.kube.goscalars import float64
 
 NODES = 100_000  # per document, aliases expanded
 DEPTH = 64

@@ -30,7 +30,7 @@ from manager.render import substitute as substitution
 from manager.render import wire
 from manager.render.group import Inputs, Plan, check_group, compile_group, query_text, render_job
 from manager.render.tree import Run, Tree
-from policy.stakater.references import Values
+from policy.substitution import Values
 
 
 def render(request: Tree, limits: wire.Limits) -> Iterator[Any]:
@@ -56,7 +56,7 @@ def queries(request: Tree, limits: wire.Limits) -> Iterator[Any]:
 
 def conditions(request: Tree, _: wire.Limits) -> Iterator[Any]:
     """One answer per (text, object): true or false."""
-    from policy.conditions import holds
+    from policy.plan.apply_condition import holds
 
     now = datetime.fromisoformat(request["now"])
     for source, index in request["items"]:

@@ -6,14 +6,14 @@ from typing import Any
 from apis.intent import Family
 from apis.kind import Kind, kinds
 from apis.meta import Key
-from manager.desk import Desk, Next
-from manager.reconcile import reconcile
-from manager.stakater.shelf import Shelf
+from manager.controller.status_loop import Shelf
+from manager.reconcile.context import Desk, Next
+from manager.reconcile.reconciler import reconcile
+from manager.reconcile.state import Tenure
 from manager.stakater.v1 import templates as v1
-from manager.stakater.v1.course import COURSE
+from manager.stakater.v1.hooks import COURSE
 from manager.stakater.v2 import templates as v2
-from manager.stakater.v2.conduct import conduct
-from manager.tenure import Tenure
+from manager.stakater.v2.reconciler import conduct
 
 DROP_IN = frozenset(Family) - {Family.NATIVE}
 """The families that are asked for."""

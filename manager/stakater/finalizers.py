@@ -2,7 +2,7 @@
 
 from apis.kind import Kind
 from apis.meta import Manifest
-from manager.world import Cluster
+from manager.kube.interfaces import Cluster
 
 
 def wanted(template: Manifest, finalizer: str, *, used: bool) -> list[str] | None:

@@ -20,7 +20,7 @@ from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram
 from apis.intent import Family
 from apis.kind import Parent, find
 from apis.meta import Key, Manifest
-from manager.tenure import Tenure
+from manager.reconcile.state import Tenure
 
 PREFIXES = {Family.V1: "template_operator_", Family.LEGACY: "multi_tenant_operator_"}
 

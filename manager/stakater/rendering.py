@@ -5,11 +5,11 @@ from datetime import datetime
 
 from apis.intent import Family, Group, Intent
 from apis.problems import Problem
-from manager.inputs import Inputs
-from manager.stakater.made import Made
+from manager.reconcile.plan_context import Surroundings
+from manager.reconcile.rendered import Made
+from manager.reconcile.sources import Inputs
 from manager.stakater.v1 import rendering as v1
 from manager.stakater.v2 import rendering as v2
-from manager.surroundings import Surroundings
 from policy.tenancy import Unit
 
 Pairs = Sequence[tuple[Unit, Group]]

@@ -5,7 +5,7 @@ from typing import Any
 
 from apis.copyhold.permitstatus import ActorType
 from apis.meta import Manifest
-from policy.permits.refusal import Refused
+from policy.permits.errors import Refused
 
 SYSTEM: Manifest = {"name": "copyhold", "type": str(ActorType.SYSTEM)}
 """The manager itself."""

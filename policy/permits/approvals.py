@@ -20,7 +20,7 @@ from policy.cel.environment import vocabulary
 from policy.cel.types import DYN, STRING, Type, map_of
 from policy.permits import grants
 from policy.permits.actors import requester_of, same
-from policy.permits.refusal import Refused
+from policy.permits.errors import Refused
 
 _PERSON = map_of(STRING, DYN)
 VARIABLES: Mapping[str, Type] = {

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from hashlib import sha256
 
 from apis.meta import Manifest
-from policy.permits.canonical import canonical
+from policy.kube.canonical import canonical
 
 _OUTSIDE = frozenset({"digest", "secret"})
 """Itself, and where the clear values are kept: that says nothing of what is given."""

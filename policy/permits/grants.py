@@ -19,7 +19,7 @@ from policy.cel.budget import Budget
 from policy.cel.error import CelError
 from policy.cel.library import Function, Library, member
 from policy.cel.types import BOOL, DYN, STRING, list_of, map_of
-from policy.permits.canonical import canonical
+from policy.kube.canonical import canonical
 
 RBAC: Final = "rbac.authorization.k8s.io"
 ALL: Final = "*"

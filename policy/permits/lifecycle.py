@@ -33,16 +33,12 @@ from typing import Any
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
-from policy.permits import why
-from policy.permits.ask import Ask, illegal, unsupported
-from policy.permits.canonical import canonical
-from policy.permits.due import phase_of
-from policy.permits.moments import moment
-from policy.permits.ready import entered
-from policy.permits.refusal import Refused
-from policy.permits.review import approve, deny
-from policy.permits.step import Change, Step
-from policy.permits.steps import (
+from policy.kube.canonical import canonical
+from policy.kube.timestamps import moment
+from policy.permits import reasons
+from policy.permits.conditions import entered
+from policy.permits.errors import Refused
+from policy.permits.manager_steps import (
     activated,
     auto_approved,
     begun,
@@ -54,7 +50,11 @@ from policy.permits.steps import (
     sent_back,
     stuck,
 )
-from policy.permits.wish import Wish
+from policy.permits.request import Ask, illegal, unsupported
+from policy.permits.review import approve, deny
+from policy.permits.schedule import phase_of
+from policy.permits.status_patch import Wish
+from policy.permits.transition import Change, Step
 
 __all__ = [
     "Change",
@@ -126,12 +126,12 @@ def _activate(ask: Ask) -> Change:
 def _retry(ask: Ask) -> Change:
     if ask.phase != Phase.FAILED:
         raise illegal("can only retry a failed request")
-    step = Step(Phase.RETRYING, ask.actor, why.retry_permitted_by(ask.actor), ask.wish.message)
+    step = Step(Phase.RETRYING, ask.actor, reasons.retry_permitted_by(ask.actor), ask.wish.message)
     return Change(entered(ask.status, Phase.RETRYING, ask.now), step)
 
 
 def _expire(ask: Ask) -> Change:
-    return Change(*expired(ask.status, why.expired_by(ask.actor), ask.now, ask.wish.message, actor=ask.actor))
+    return Change(*expired(ask.status, reasons.expired_by(ask.actor), ask.now, ask.wish.message, actor=ask.actor))
 
 
 def _fail(ask: Ask) -> Change:

@@ -5,18 +5,18 @@ from datetime import datetime
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
-from policy.permits import why
+from policy.kube.timestamps import stamp
+from policy.permits import reasons
 from policy.permits.actors import requester_of, same
 from policy.permits.approvals import check_reviewer, demand, required
-from policy.permits.ask import Ask, illegal, unsupported
-from policy.permits.due import UNDECIDED, deadline, good_until, rules_of
-from policy.permits.moments import stamp
-from policy.permits.ready import entered, ready_of
-from policy.permits.refusal import Refused
+from policy.permits.conditions import entered, ready_of
+from policy.permits.errors import Refused
+from policy.permits.reasons import Why
+from policy.permits.request import Ask, illegal, unsupported
+from policy.permits.schedule import UNDECIDED, deadline, good_until, rules_of
 from policy.permits.snapshot import Snapshot
-from policy.permits.step import Change, Step
-from policy.permits.why import Why
-from policy.permits.wish import adjusted
+from policy.permits.status_patch import adjusted
+from policy.permits.transition import Change, Step
 
 
 def approve(ask: Ask) -> Change:
@@ -72,7 +72,7 @@ def _approved(ask: Ask, status: Manifest) -> Change:
     review = {"verdict": "Approved", "reviewer": ask.actor, "digest": request["digest"], "approvals": approvals}
     if ask.wish.message:
         review["message"] = ask.wish.message
-    step = Step(Phase.APPROVED, ask.actor, why.approved_by(ask.actor), ask.wish.message)
+    step = Step(Phase.APPROVED, ask.actor, reasons.approved_by(ask.actor), ask.wish.message)
     return Change(entered(status | {"review": review}, Phase.APPROVED, ask.now), step, cleared)
 
 

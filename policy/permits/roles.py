@@ -10,7 +10,7 @@ from typing import Any, Final, NamedTuple
 
 from apis.meta import Manifest, Ref
 from apis.selector import Requirement, Selector
-from policy.permits.canonical import canonical
+from policy.kube.canonical import canonical
 from policy.permits.grants import words
 
 ROLES: Final = ("Role", "ClusterRole")

@@ -20,9 +20,9 @@ from hashlib import sha256
 from typing import Any
 
 from apis.meta import Manifest
-from policy.permits.canonical import canonical
-from policy.permits.moments import stamp
-from policy.permits.step import Step
+from policy.kube.canonical import canonical
+from policy.kube.timestamps import stamp
+from policy.permits.transition import Step
 
 Sign = Callable[[bytes], tuple[str, str]]
 """Signs: answers the id of the key, and the signature in base64."""

@@ -24,12 +24,12 @@ from typing import Any, NamedTuple
 
 from apis.meta import Manifest
 from apis.problems import Invalid
+from apis.stakater.marks import OUTPUT_FINALIZER
 from apis.stakater.v2templateinstance import KIND
-from policy.ownership import observe
+from policy.ssa.ownership import observe
+from policy.ssa.paths import Path, parse
 from policy.stakater.frozen import mode
-from policy.stakater.marks import OUTPUT_FINALIZER
-from policy.stakater.paths import Path, parse
-from policy.stakater.v2stamp import INSTANCE_REF, INSTANCE_UID, is_stamp
+from policy.stakater.v2labels import INSTANCE_REF, INSTANCE_UID, is_stamp
 
 SHOWN = 5
 """Places of a change that a message names."""

@@ -21,8 +21,8 @@ import orjson
 from apis.meta import Manifest, Ref, split_api_version
 from apis.problems import Invalid
 from apis.reasons import Reason
-from policy.jsonpath import BadPath, Budget, TooMuch, parse
-from policy.target import LAST_APPLIED
+from policy.kube.jsonpath import BadPath, Budget, TooMuch, parse
+from policy.ssa.payload import LAST_APPLIED
 
 LIMIT = 64 * 1024
 """Bytes that all outputs of an instance may have together, as JSON."""

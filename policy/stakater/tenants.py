@@ -2,7 +2,7 @@
 
 from apis.problems import Blocked
 from apis.reasons import Reason
-from policy.stakater.references import TENANT_LABEL
+from policy.substitution import TENANT_LABEL
 from policy.tenancy import Tenancy, labels_of
 
 

@@ -11,7 +11,7 @@ from enum import StrEnum
 import orjson
 
 from apis.meta import Manifest, Ref
-from policy.permits.masking import masked
+from policy.ssa.masking import masked
 from policy.stakater.frozen import DEPLOYED
 
 SINGLE_LIMIT = 64 * 1024

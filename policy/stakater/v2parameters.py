@@ -18,7 +18,7 @@ from apis.reasons import Reason
 from apis.stakater.v2template import Parameter as Declared
 from apis.stakater.v2template import Type
 from apis.stakater.value import text
-from policy.goscalars import is_bool, is_float
+from policy.kube.goscalars import is_bool, is_float
 
 EMPTY: Mapping[Type | None, Any] = {Type.ARRAY: [], Type.OBJECT: {}}
 """What a parameter is that nobody sets; of any other type it is an empty text."""

@@ -17,7 +17,7 @@ from apis.meta import Key, Manifest, Ref
 from apis.problems import Problem
 from apis.reasons import Reason
 from apis.record import Record
-from policy.condition import condition
+from policy.kube.conditions import condition
 
 RENDERED_LIMIT = 500
 """How many objects the status has room for."""

@@ -6,7 +6,7 @@ from enum import StrEnum
 from typing import Any
 
 from apis.meta import Manifest
-from policy.condition import condition
+from policy.kube.conditions import condition
 
 
 class Phase(StrEnum):

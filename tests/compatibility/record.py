@@ -15,8 +15,8 @@ from pathlib import Path
 
 import yaml
 
-from manager.embedded.journal import Journal
-from manager.pki import authority
+from manager.embedded.storage.journal import Journal
+from manager.transport.pki import authority
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.crds import conditions_of
 from tests.support.process import ROOT

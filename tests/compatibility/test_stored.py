@@ -20,19 +20,19 @@ from click.testing import CliRunner
 
 from apis.intent import Identity
 from apis.kind import EVERY
-from manager.cli import main
-from manager.cluster import ApiCluster
-from manager.connect import endpoint
-from manager.controller import Options
+from manager.app.connect import endpoint
+from manager.app.inprocess import Clock, InProcess, Wiring, in_process, rest
+from manager.app.local_webhook import Office
+from manager.cli.commands import main
+from manager.cli.up import Settings
+from manager.controller.controller import Options
 from manager.embedded.cluster import Embedded
-from manager.http import Client
-from manager.inprocess import Clock, InProcess, Wiring, in_process, rest
-from manager.install import install
-from manager.office import Office
-from manager.up import Settings
+from manager.install.installer import install
+from manager.kube.client import ApiCluster
+from manager.transport.client import Client
 from tests.compatibility.record import HERE, NAMESPACE, PERMITS, binding, is_ready, parents, permit, reaches
 from tests.support.api import Api, Manifest, eventually, ref
-from tests.support.marks import holders, marks
+from tests.support.ownership import holders, marks
 from tests.support.stage import VERSION
 
 RUNNER = Identity("platform", "runner")

@@ -20,7 +20,7 @@ import pytest
 
 from apis.crd import crd
 from apis.kind import EVERY, kinds
-from manager.cli import main
+from manager.cli.commands import main
 
 LISTS = sorted(Path(__file__).with_name("releases").glob("*.txt"))
 

@@ -6,15 +6,15 @@ from typing import Any
 
 import pytest
 
-from manager.embedded.attributes import AUTHENTICATED, MASTERS, User
 from manager.embedded.auth.rbac import Authorizer
+from manager.embedded.meta.attributes import AUTHENTICATED, MASTERS, User
+from manager.embedded.meta.served import Served
+from manager.embedded.meta.status import StatusError
 from manager.embedded.policies import AdmissionRequest, Policies
 from manager.embedded.policies.checks import check_binding, check_policy
 from manager.embedded.policies.policies import BINDINGS, POLICIES
 from manager.embedded.policies.request import Kind, Operation, Resource
-from manager.embedded.served import Served
-from manager.embedded.status import StatusError
-from manager.embedded.store import Key, Store
+from manager.embedded.storage.store import Key, Store
 from tests.support.api import Api, Manifest, Reply, eventually, ref
 from tests.support.names import fresh
 

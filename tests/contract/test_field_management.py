@@ -9,12 +9,12 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from manager.embedded.fields import FieldSet
-from manager.embedded.managed import apply, manager_of, update
-from manager.embedded.openapi import definition as builtin_definition
-from manager.embedded.schema import Schema
-from manager.embedded.status import StatusError
-from manager.embedded.structural import from_crd_version
+from manager.embedded.crd.structural import from_crd_version
+from manager.embedded.fieldmanager.fields import FieldSet
+from manager.embedded.fieldmanager.managed import apply, manager_of, update
+from manager.embedded.kinds.openapi import definition as builtin_definition
+from manager.embedded.meta.schema import Schema
+from manager.embedded.meta.status import StatusError
 from tests.contract.bodies import BODIES, kind_of, rounds
 from tests.contract.sequences import (
     APPLY,

@@ -7,13 +7,13 @@ from typing import Any
 
 import pytest
 
-from manager.embedded.attributes import AUTHENTICATED, Attributes, User
 from manager.embedded.auth.escalation import check_escalation
 from manager.embedded.auth.impersonation import Impersonation
 from manager.embedded.auth.rbac import GROUP, Authorizer
 from manager.embedded.auth.reviews import user_info
-from manager.embedded.status import StatusError
-from manager.embedded.store import Key, Store
+from manager.embedded.meta.attributes import AUTHENTICATED, Attributes, User
+from manager.embedded.meta.status import StatusError
+from manager.embedded.storage.store import Key, Store
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, Reply, eventually, ref
 

@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
-from manager.embedded import definitions, rules, structural
-from manager.embedded.correlation import Correlation
-from manager.embedded.status import Cause
+from manager.embedded.crd import definitions, rules, structural
+from manager.embedded.crd.correlation import Correlation
+from manager.embedded.meta.status import Cause
 from tests.support.api import Api, Manifest, NotServed, eventually, ref
 from tests.support.names import fresh
 

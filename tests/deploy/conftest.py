@@ -3,8 +3,8 @@
 import pytest
 
 from tests.helm.assets import find
-from tests.support.finding import found
 from tests.support.helm import Helm
+from tests.support.required_programs import found
 
 
 @pytest.fixture(scope="session")

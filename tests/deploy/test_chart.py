@@ -15,14 +15,14 @@ from prometheus_client.parser import text_string_to_metric_families
 
 from apis.intent import Family
 from apis.kind import kinds
-from manager.cli import run
-from manager.electing import SHARDS
-from manager.metrics import Metrics
+from manager.app.leases import SHARDS
+from manager.cli.commands import run
+from manager.telemetry.metrics import Metrics
 from tests.deploy.values import EVERYTHING, LEAST, SETS
 from tests.helm.assets import HELM, MODULE
 from tests.support.helm import CHART, Helm, Manifest, is_hook, named
-from tests.support.patience import patient
 from tests.support.programs import pinned
+from tests.support.timeouts import patient
 
 DEPLOY = CHART.parent
 ROOT = DEPLOY.parent

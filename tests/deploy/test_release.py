@@ -20,11 +20,11 @@ from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.embedded import beside
 from tests.support.helm import CHART, Helm, is_hook, named
-from tests.support.marks import hold_of, holders, marks
-from tests.support.patience import patient
+from tests.support.ownership import hold_of, holders, marks
 from tests.support.process import ROOT, environment
 from tests.support.stage import GROUP, VERSION, group
 from tests.support.tether import tethered
+from tests.support.timeouts import patient
 
 NAMESPACE = "tools"
 QUOTA = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "bounds"}, "spec": {"hard": {"pods": "7"}}}

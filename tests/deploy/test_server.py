@@ -12,7 +12,7 @@ from tests.realserver.access import Access
 from tests.support import rbac
 from tests.support.api import Api, eventually, ref
 from tests.support.helm import CHART, Helm, Manifest, named
-from tests.support.patience import patient
+from tests.support.timeouts import patient
 
 NAMESPACE, GROUP, RBAC = "copyhold-system", "copyhold.dev", "rbac.authorization.k8s.io"
 MANAGER = f"system:serviceaccount:{NAMESPACE}:copyhold"

@@ -10,8 +10,8 @@ from itertools import pairwise
 from pathlib import Path
 from time import monotonic, sleep
 
-from tests.support.patience import patient
 from tests.support.tether import tethered
+from tests.support.timeouts import patient
 
 CLUSTER = ("make up", ".venv/bin/copyhold up", "copyhold up")
 """Commands that bring a cluster."""

@@ -10,13 +10,14 @@ from typing import Any
 import pytest
 import yaml
 
-from manager.embedded import rules
+from manager.embedded.crd import rules
 from manager.embedded.policies import policy
-from policy import cel, conditions
+from policy import cel
 from policy.cel import regex, types
 from policy.cel.environment import LIMITS, default
 from policy.cel.ext.authorizer import AUTHORIZER, COST, Attributes, Authorizer
 from policy.cel.values import equal, name_of
+from policy.plan import apply_condition
 
 PAGE = Path(__file__).parents[2] / "docs" / "cel.md"
 TEXT = PAGE.read_text()
@@ -108,7 +109,7 @@ def test_every_type_is_named(name: str) -> None:
 @pytest.mark.parametrize(
     ("what", "number"),
     [
-        pytest.param("characters of a `condition`", conditions.LONGEST, id="condition"),
+        pytest.param("characters of a `condition`", apply_condition.LONGEST, id="condition"),
         pytest.param("characters of any expression", LIMITS.length, id="length"),
         pytest.param("levels of nesting", LIMITS.depth, id="depth"),
         pytest.param("words and signs", LIMITS.words, id="words"),
@@ -127,7 +128,7 @@ def test_a_limit_is_that_of_the_code(what: str, number: int) -> None:
     assert f"{number:,}" in line
 
 
-@pytest.mark.parametrize("name", sorted(conditions.VARIABLES))
+@pytest.mark.parametrize("name", sorted(apply_condition.VARIABLES))
 def test_every_variable_of_a_condition_is_explained(name: str) -> None:
     """In the table of variables."""
     assert f"| `{name}` |" in TEXT

@@ -10,9 +10,9 @@ from apis.copyhold.permitstatus import Actor, Phase
 from apis.copyhold.permittemplate import Approvals, Approver, PermitTemplateSpec
 from apis.copyhold.resourcepermittemplate import ResourcePermitTemplateSpec
 from apis.meta import Manifest
-from manager.permits.commands import permit
-from manager.permits.templatecheck import judge, warnings
-from policy.permits import why
+from manager.cli.permit.main import permit
+from manager.permits.validation.template import judge, warnings
+from policy.permits import reasons as why
 from policy.permits.approvals import check_conditions
 from policy.permits.grants import LISTS, TEXTS
 from tests.docs.pages import DOCS, table

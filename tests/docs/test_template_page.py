@@ -11,10 +11,10 @@ from apis.intent import Family
 from apis.kind import EVERY, NATIVE, kinds
 from apis.meta import Manifest
 from apis.reasons import Reason
-from manager.cli import main
+from manager.cli.commands import main
+from manager.stakater.coexistence import NAMES
+from manager.stakater.environment import ALL, CONTROLLERS, OLD, WEBHOOKS
 from manager.stakater.metrics import TemplateMetrics
-from manager.stakater.originals import NAMES
-from manager.stakater.switches import ALL, CONTROLLERS, OLD, WEBHOOKS
 from manager.stakater.v2.documents import MOST
 from policy.stakater.v1status import SINGLE_LIMIT, SPELLED_LIMIT, WHOLE_LIMIT
 from policy.stakater.v2status import STAGE_OF, Stage

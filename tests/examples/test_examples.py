@@ -10,8 +10,8 @@ from manager.examples.example import Example, example
 from manager.examples.runner import RunOptions, run
 from manager.examples.script import Step
 from tests.realserver.access import Access
-from tests.support.patience import patient
-from tests.support.running import endpoint
+from tests.support.controller import endpoint
+from tests.support.timeouts import patient
 
 FOLDERS = sorted(path.parent for path in (Path(__file__).parents[2] / "examples").glob("*/parent.yaml"))
 each = pytest.mark.parametrize("folder", FOLDERS, ids=lambda folder: folder.name)

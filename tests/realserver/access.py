@@ -10,7 +10,7 @@ from typing import Any, Protocol, Self
 
 import httpx
 
-from tests.support.patience import patient
+from tests.support.timeouts import patient
 
 ADMIN = "admin"
 ORDINARY = ("alice", "bob", "carol")

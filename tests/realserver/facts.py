@@ -1,7 +1,7 @@
 """`python -m tests.realserver.facts`: takes into manager/embedded/data what the embedded control plane has to know.
 
-Facts only: descriptions stay behind. The files are named by `manager.embedded.openapi`, which reads them; written twice, they are
-the same bytes.
+Facts only: descriptions stay behind. The files are named by `manager.embedded.kinds.openapi`, which reads them; written twice,
+they are the same bytes.
 """
 
 import json
@@ -13,7 +13,8 @@ from typing import Any
 import httpx
 
 from apis.meta import Manifest, split_api_version
-from manager.embedded import openapi, published
+from manager.embedded.crd import published
+from manager.embedded.kinds import openapi
 from tests.realserver.access import Access, client
 from tests.realserver.assets import Unavailable, find
 from tests.realserver.server import NotReady, RealServer

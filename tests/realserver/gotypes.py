@@ -10,7 +10,7 @@ import sys
 from argparse import ArgumentParser
 from pathlib import Path
 
-from manager.embedded import openapi
+from manager.embedded.kinds import openapi
 from manager.embedded.kinds.types import FILE, pack
 
 MODULE = Path(__file__).parent

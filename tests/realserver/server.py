@@ -15,8 +15,8 @@ import httpx
 
 from tests.realserver.access import ADMIN, ORDINARY, Access, client, write_private
 from tests.realserver.scratch import scratch
-from tests.support.patience import patient
 from tests.support.tether import tethered
+from tests.support.timeouts import patient
 
 DEADLINE = patient(60.0)
 CONTROLLERS = (

@@ -2,7 +2,7 @@
 
 import json
 
-from manager.embedded import openapi
+from manager.embedded.kinds import openapi
 from tests.realserver import facts
 from tests.realserver.access import Access
 

@@ -7,7 +7,7 @@ import pytest
 from apis.intent import Identity
 from policy.account import Accounts
 from tests.support.api import Manifest, eventually
-from tests.support.marks import hold_of
+from tests.support.ownership import hold_of
 from tests.support.stage import Stage, config_map, group
 
 

@@ -11,13 +11,13 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
-from manager.log import configure
+from manager.telemetry.log import configure
 from tests.support.api import Api, Manifest, eventually, ref
+from tests.support.controller import Running
 from tests.support.discovery import cluster_kinds
 from tests.support.logs import beside_output
-from tests.support.marks import GROUP, hold_of, holders, manager_of, owns
+from tests.support.ownership import GROUP, hold_of, holders, manager_of, owns
 from tests.support.policies import refused
-from tests.support.running import Running
 from tests.support.stage import RBAC, VERSION, Stage, config_map, group
 
 CONFIG_MAPS: list[Manifest] = [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["*"]}]

@@ -11,8 +11,8 @@ from typing import Any
 import pytest
 
 from tests.support.api import Api, Manifest, eventually, ref
-from tests.support.marks import hold_of, manager_of, marks, owns
-from tests.support.running import Running
+from tests.support.controller import Running
+from tests.support.ownership import hold_of, manager_of, marks, owns
 from tests.support.stage import VERSION, Stage, config_map, group
 
 SKIPPED = "ConditionNotMet: apply skipped"

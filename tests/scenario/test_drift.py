@@ -12,11 +12,11 @@ import pytest
 
 from apis.meta import Key
 from tests.support.api import Api, Manifest, eventually
+from tests.support.controller import Running
 from tests.support.faults import Faulty, Send
-from tests.support.marks import hold_of, holders, manager_of, marks, owns
-from tests.support.patience import patient
-from tests.support.running import Running
+from tests.support.ownership import hold_of, holders, manager_of, marks, owns
 from tests.support.stage import Stage, config_map, group
+from tests.support.timeouts import patient
 
 OPEN = {"protect": False}
 FORCE = {"protect": False, "force": True}

@@ -7,9 +7,9 @@ from typing import Any, cast
 import pytest
 
 from apis.problems import Expired
-from manager.cluster import ApiCluster
-from manager.world import Applied, Event, Resource
-from tests.scenario.cases.passes import OPEN
+from manager.kube.client import ApiCluster
+from manager.kube.interfaces import Applied, Event, Resource
+from tests.scenario.cases.reconciles import OPEN
 from tests.support.api import Manifest
 from tests.support.stage import Stage, config_map, group
 

@@ -5,7 +5,7 @@ The acceptance list 10.1 (specs: capsule) is kept by this file and by `test_glob
 """
 
 from tests.support.api import Manifest, eventually
-from tests.support.marks import hold_of, holders, manager_of, marks
+from tests.support.ownership import hold_of, holders, manager_of, marks
 from tests.support.stage import Stage, config_map, group
 
 

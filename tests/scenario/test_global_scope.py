@@ -3,7 +3,7 @@
 import pytest
 
 from tests.support.api import Api, Manifest, ref
-from tests.support.marks import hold_of, manager_of, owns
+from tests.support.ownership import hold_of, manager_of, owns
 from tests.support.policies import refused
 from tests.support.stage import RBAC, Stage, config_map, group
 

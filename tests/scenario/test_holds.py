@@ -2,8 +2,8 @@
 
 from policy.account import Accounts
 from tests.support.api import Manifest, eventually
-from tests.support.marks import hold_of
-from tests.support.running import Running
+from tests.support.controller import Running
+from tests.support.ownership import hold_of
 from tests.support.stage import Stage, config_map, group
 
 BROKEN = config_map("x", {"a": "{{ nobody.knows }}"})

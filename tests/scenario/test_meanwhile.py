@@ -6,9 +6,9 @@ import pytest
 
 from tests.support.api import Manifest, eventually
 from tests.support.faults import Call
-from tests.support.meddling import Meddling
+from tests.support.interleaving import Meddling
+from tests.support.lagging_watches import Withholding
 from tests.support.stage import GROUP, Stage, config_map, group
-from tests.support.withholding import Withholding
 
 COLOUR = "{{ namespace.metadata.labels.colour }}"
 

@@ -6,7 +6,7 @@ import pytest
 import yaml
 
 from tests.support.api import Manifest
-from tests.support.marks import hold_of
+from tests.support.ownership import hold_of
 from tests.support.stage import Stage, config_map
 
 GROUP = """

@@ -11,7 +11,7 @@ import httpx
 import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
-from manager.metrics import CONTENT_TYPE
+from manager.telemetry.metrics import CONTENT_TYPE
 from tests.support.api import Manifest, eventually, ref
 from tests.support.exchange import Broken
 from tests.support.process import Place, Proxy, Replica, failed_start, install, lasts

@@ -10,14 +10,14 @@ import pytest
 
 from apis.meta import FINALIZER, GROUP
 from apis.problems import Expired, Problem, Unavailable
-from manager.carry import TICK
-from manager.cluster import ApiCluster
-from manager.world import Resource
-from policy.shards import Shard, decode
+from manager.kube.client import ApiCluster
+from manager.kube.interfaces import Resource
+from manager.reconcile.apply import TICK
+from policy.inventory import Shard, decode
 from tests.support.api import Manifest, eventually, ref
+from tests.support.controller import Running
 from tests.support.faults import Call, Fault, Faulty, Judge, fail, land_late
-from tests.support.marks import hold_of
-from tests.support.running import Running
+from tests.support.ownership import hold_of
 from tests.support.stage import VERSION, Stage, config_map, group
 
 CORE = "configmaps"

@@ -7,7 +7,7 @@ import pytest
 
 from apis.intent import Identity
 from tests.support.api import Api, Manifest, eventually, ref
-from tests.support.marks import hold_of, holders, marks
+from tests.support.ownership import hold_of, holders, marks
 from tests.support.policies import refused
 from tests.support.stage import Stage, config_map, group
 

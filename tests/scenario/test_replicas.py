@@ -7,13 +7,13 @@ from urllib.parse import parse_qs
 
 import pytest
 
-from manager.electing import SHARDS
-from policy.members import shard_of
+from manager.app.leases import SHARDS
+from policy.election.membership import shard_of
 from tests.support.api import Manifest, eventually
-from tests.support.marks import manager_of
-from tests.support.patience import patient
+from tests.support.ownership import manager_of
 from tests.support.process import Place, Proxy, Replica, Sent, children, lasts, runs
 from tests.support.stage import config_map, group
+from tests.support.timeouts import patient
 
 
 @pytest.fixture

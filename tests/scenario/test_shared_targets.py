@@ -5,7 +5,7 @@
 """
 
 from tests.support.api import Manifest, eventually
-from tests.support.marks import hold_of, holders, manager_of, marks, owns
+from tests.support.ownership import hold_of, holders, manager_of, marks, owns
 from tests.support.stage import Stage, config_map, group
 
 MERGE = {"creation": "Merge"}

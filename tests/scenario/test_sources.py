@@ -3,7 +3,7 @@
 import pytest
 
 from tests.support.api import Manifest, eventually, ref
-from tests.support.marks import hold_of
+from tests.support.ownership import hold_of
 from tests.support.stage import Stage, config_map, group
 
 CONFIG = {"apiVersion": "v1", "kind": "ConfigMap"}

@@ -3,7 +3,7 @@
 import re
 
 from tests.support.api import Manifest, eventually
-from tests.support.running import Running, Told
+from tests.support.controller import Running, Told
 from tests.support.stage import Stage, config_map, group
 
 TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ")

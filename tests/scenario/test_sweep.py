@@ -17,12 +17,12 @@ import uvloop
 from manager.render.pool import Renderer
 from tests.realserver.access import Access
 from tests.support.api import Api
+from tests.support.controller import options
+from tests.support.crash_scenario import CHAPTERS, DELETED, RESCOPED, TARGETS, Story
 from tests.support.faults import Fault, Once, kill_after
 from tests.support.lanes import FAULTS, blow, noting, one_after_the_other, side_by_side
-from tests.support.player import Player, player
-from tests.support.running import options
+from tests.support.restarts import Player, player
 from tests.support.stage import Stage
-from tests.support.story import CHAPTERS, DELETED, RESCOPED, TARGETS, Story
 
 STRIDE = int(os.environ.get("COPYHOLD_STRIDE", "5"))
 LANES = 6

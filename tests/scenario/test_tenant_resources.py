@@ -9,7 +9,7 @@ nothing here.
 import pytest
 
 from tests.support.api import Manifest, eventually, ref
-from tests.support.marks import hold_of, holders, manager_of, marks
+from tests.support.ownership import hold_of, holders, manager_of, marks
 from tests.support.stage import RBAC, Stage, config_map, group
 
 

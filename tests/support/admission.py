@@ -9,10 +9,10 @@ from typing import Any
 
 from apis.meta import GROUP
 from manager.admission.certificates import Own
-from manager.admission.register import Place, Url, manifests
 from manager.admission.server import Handler, Server
+from manager.admission.webhooks import Place, Url, manifests
 from tests.support.api import Api, Manifest, eventually, ref
-from tests.support.patience import patient
+from tests.support.timeouts import patient
 
 HOST = "127.0.0.1"
 NAMESPACE_NAME = "kubernetes.io/metadata.name"

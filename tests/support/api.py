@@ -15,7 +15,7 @@ from typing import Any, Self, TypeVar
 from urllib.parse import quote
 
 from tests.support.exchange import Closed, Exchange, lines
-from tests.support.patience import patient
+from tests.support.timeouts import patient
 
 Manifest = dict[str, Any]
 Headers = list[tuple[str, str]]

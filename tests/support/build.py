@@ -9,10 +9,10 @@ from apis.meta import GROUP, MANAGED, PARENT_PREFIX, Manifest, Ref
 from apis.problems import Problem
 from apis.reasons import Reason
 from apis.record import Record
-from policy.decide import Item, Owner
-from policy.ownership import Holding, Live
-from policy.stakater.marks import OUTPUT_FINALIZER
-from policy.target import Desired, digest_of
+from apis.stakater.marks import OUTPUT_FINALIZER
+from policy.plan.decide import Item, Owner
+from policy.ssa.ownership import Holding, Live
+from policy.ssa.payload import Desired, digest_of
 
 ME = "uid-me"
 OTHER = "uid-other"

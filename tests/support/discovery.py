@@ -1,8 +1,8 @@
 """Which kinds a shared server has for as long as it runs: the API groups of other tests come and go at any moment."""
 
-from policy.place import NEEDED_VERBS
+from policy.plan.placement import NEEDED_VERBS
 from tests.support.api import Api, Manifest
-from tests.support.marks import GROUP
+from tests.support.ownership import GROUP
 
 
 def cluster_kinds(api: Api) -> list[tuple[str, str]]:

@@ -23,8 +23,8 @@ import uvloop
 from tests.realserver.access import ORDINARY, Access, client, write_private
 from tests.realserver.scratch import scratch
 from tests.realserver.server import NotReady, RealServer
-from tests.support.patience import patient
 from tests.support.tether import tethered
+from tests.support.timeouts import patient
 
 DEADLINE = patient(30.0)
 ROOT = Path(__file__).parents[2]
@@ -131,8 +131,8 @@ def _ticking(start: datetime) -> Callable[[], datetime]:
 
 
 async def _serve(folder: Path, port: int, *, durable: bool, ticking: bool, plain: bool, unserved: Collection[str]) -> None:
+    from manager.embedded.apiserver.http import HOST, Connection
     from manager.embedded.cluster import Embedded, utc_now  # only the serving process needs them
-    from manager.embedded.http import HOST, Connection
 
     stopped = asyncio.Event()
     loop = asyncio.get_running_loop()

@@ -14,8 +14,8 @@ import orjson
 
 from apis.meta import Manifest
 from apis.problems import Problem, Unavailable
-from manager.cluster import ApiCluster, Operations
-from manager.world import Actor, Applied, Event, Listing, Resource
+from manager.kube.client import ApiCluster, Operations
+from manager.kube.interfaces import Actor, Applied, Event, Listing, Resource
 
 T = TypeVar("T")
 

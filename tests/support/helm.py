@@ -8,7 +8,7 @@ from typing import Any
 
 import yaml
 
-from tests.support.patience import patient
+from tests.support.timeouts import patient
 
 Manifest = dict[str, Any]
 

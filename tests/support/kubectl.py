@@ -7,7 +7,7 @@ import subprocess
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from tests.support.patience import patient
+from tests.support.timeouts import patient
 
 SECONDS = patient(60)
 """Until a command counts as hanging."""

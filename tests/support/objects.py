@@ -7,7 +7,7 @@ from typing import Any
 from apis.meta import Manifest
 from apis.problems import Blocked, Gone, Stale, Unavailable
 from apis.reasons import Reason
-from manager.world import Actor, Applied, Event, Listing, Resource
+from manager.kube.interfaces import Actor, Applied, Event, Listing, Resource
 
 Fault = Callable[[int], str]
 """What happens to the write of this number: "" nothing, "refused" it never arrives, "lost" it is done and its answer is lost."""

@@ -3,8 +3,8 @@
 from typing import Any
 
 from apis.meta import ACCOUNT_PREFIX, MANAGED, PARENT_PREFIX, Manifest
-from policy.stakater.marks import OUTPUT_FINALIZER, STRICT
-from policy.stakater.v2stamp import INSTANCE_REF, INSTANCE_UID
+from apis.stakater.marks import OUTPUT_FINALIZER, STRICT
+from policy.stakater.v2labels import INSTANCE_REF, INSTANCE_UID
 
 ACCOUNT = "system:serviceaccount:copyhold-system:copyhold-templates-v2"
 UID = "uid-1"

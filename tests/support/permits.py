@@ -13,22 +13,22 @@ import uvloop
 
 from apis.copyhold.resourcepermit import KIND
 from manager.admission.certificates import Own
-from manager.admission.handlers import handlers
 from manager.admission.policies import Policy
-from manager.admission.register import PERMITS, TEMPLATES, Url
 from manager.admission.server import Server
-from manager.cluster import ApiCluster
-from manager.http import Client
-from manager.permits.keys import Keyring
+from manager.admission.webhooks import PERMITS, TEMPLATES, Url
+from manager.kube.client import ApiCluster
+from manager.permits.signing.keys import Keyring
+from manager.permits.webhook.handlers import handlers
+from manager.transport.client import Client
 from tests.realserver.access import Access
 from tests.support.admission import HOST, judging, ours
 from tests.support.api import Api, Manifest, Reply, eventually, ref
+from tests.support.controller import endpoint
+from tests.support.controller_rbac import NAMESPACE
 from tests.support.names import fresh
-from tests.support.patience import patient
 from tests.support.rendering import Shared
-from tests.support.rights import NAMESPACE
-from tests.support.running import endpoint
 from tests.support.stage import VERSION, Stage
+from tests.support.timeouts import patient
 
 LOCAL, GLOBAL = "ResourcePermitTemplate", "GlobalResourcePermitTemplate"
 RULES = [

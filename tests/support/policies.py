@@ -7,7 +7,7 @@ import pytest
 
 from apis.kind import EVERY, Kind
 from apis.meta import GROUP, PROTECTED, TARGET_PREFIX
-from manager.admission.keep import manifests
+from manager.admission.sync import manifests
 from tests.support.api import Api, Manifest, Reply, eventually, ref
 
 MANAGER_NAMESPACE = "copyhold-system"

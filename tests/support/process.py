@@ -24,10 +24,10 @@ from prometheus_client.parser import text_string_to_metric_families
 from tests.realserver.access import Access, ControlPlane
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.names import fresh
-from tests.support.patience import patient
 from tests.support.rbac import bind, in_force
 from tests.support.stage import GROUP, RBAC, VERSION
 from tests.support.tether import tethered
+from tests.support.timeouts import patient
 
 ROOT = Path(__file__).parents[2]
 NAMESPACE, ACCOUNT = "copyhold-system", "copyhold"

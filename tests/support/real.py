@@ -1,8 +1,8 @@
 """The code under test's own way to a real server."""
 
-from manager.cluster import ApiCluster
-from manager.connect import endpoint
-from manager.http import Client
+from manager.app.connect import endpoint
+from manager.kube.client import ApiCluster
+from manager.transport.client import Client
 from tests.realserver.access import Access
 
 

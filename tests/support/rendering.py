@@ -12,7 +12,7 @@ import uvloop
 from apis.problems import Unavailable
 from manager.render.pool import Renderer
 from manager.render.wire import Limits
-from tests.support.patience import patient
+from tests.support.timeouts import patient
 
 WORKERS = 2
 LIMITS = Limits(wall=patient(15))

@@ -8,14 +8,14 @@ from typing import Any
 
 from apis.intent import Identity
 from apis.kind import EVERY, parents
-from manager.controller import Options
-from manager.stakater.charts import Charts
+from manager.controller.controller import Options
+from manager.render.helm.charts import Charts
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, Reply, eventually, ref
+from tests.support.controller import Running, options
 from tests.support.crds import established
 from tests.support.names import fresh
 from tests.support.rbac import in_force
-from tests.support.running import Running, options
 
 GROUP = "copyhold.dev"
 VERSION = f"{GROUP}/v1alpha1"

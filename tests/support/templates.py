@@ -12,7 +12,7 @@ from manager.stakater.families import DROP_IN
 from policy.account import Accounts
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, eventually, ref
-from tests.support.running import Running
+from tests.support.controller import Running
 from tests.support.stage import Stage
 
 OUTPUT_FINALIZER = f"{V2}/template-instance-resource"

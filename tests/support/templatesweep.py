@@ -14,17 +14,17 @@ from itertools import count
 from typing import Protocol
 
 from apis.kind import EVERY
-from manager.controller import Options
+from manager.controller.controller import Options
+from manager.render.helm.charts import Charts
 from manager.render.pool import Renderer
-from manager.stakater.charts import Charts
 from manager.stakater.families import DROP_IN
 from policy.account import Accounts
 from tests.realserver.access import Access
 from tests.support.api import Api
+from tests.support.denying_policy import Refusing
 from tests.support.faults import Call, Fault, Once
 from tests.support.lanes import FAULTS, blow, noting, side_by_side
-from tests.support.player import Player, player
-from tests.support.refusing import Refusing
+from tests.support.restarts import Player, player
 from tests.support.templates import TemplateStage
 
 STRIDE = int(os.environ.get("COPYHOLD_STRIDE", "13"))

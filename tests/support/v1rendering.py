@@ -11,18 +11,18 @@ from apis.kind import Parent, find
 from apis.meta import Key, Manifest, Ref
 from apis.problems import Problem
 from apis.stakater import V1, VERSION
-from manager.index import Index
-from manager.inputs import Inputs
+from manager.kube.interfaces import Actor, Resource, World
+from manager.reconcile.index import Index
+from manager.reconcile.plan_context import Surroundings
+from manager.reconcile.rendered import Made
+from manager.reconcile.sources import Inputs
+from manager.render.coercion import Schemas
+from manager.render.helm.chart import Release
+from manager.render.helm.charts import Charts
 from manager.render.pool import Renderer
-from manager.schemas import Schemas
-from manager.stakater.chart import Release
-from manager.stakater.charts import Charts
-from manager.stakater.made import Made
 from manager.stakater.v1.rendering import made
-from manager.surroundings import Surroundings
-from manager.world import Actor, Resource, World
 from policy.account import Accounts
-from policy.stakater.references import TENANT_LABEL
+from policy.substitution import TENANT_LABEL
 from policy.tenancy import Unit, tenancy
 from tests.support.objects import Objects
 

@@ -1,8 +1,8 @@
 """The failure modes of v2's documents as rows: what happens, and how the world must be after it."""
 
-from tests.support.refusing import REFUSED
+from tests.support.denying_policy import REFUSED
 from tests.support.v2 import documents, let_go, settings
-from tests.support.v2tale import Chapter, Row, Tale, World
+from tests.support.v2scenario import Chapter, Row, Tale, World
 
 FAILED = ("False", "ApplyFailed")
 UNDISPOSED = ("False", "DisposalFailed")

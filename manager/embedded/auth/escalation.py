@@ -8,12 +8,12 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from apis.meta import Manifest
-from manager.embedded.attributes import MASTERS, Attributes
 from manager.embedded.auth.rbac import GROUP, Authorizer
 from manager.embedded.auth.refusal import quoted_list
 from manager.embedded.auth.rule import ALL, Rule
-from manager.embedded.causes import quote
-from manager.embedded.status import Named, StatusError, forbidden, not_found
+from manager.embedded.meta.attributes import MASTERS, Attributes
+from manager.embedded.meta.causes import quote
+from manager.embedded.meta.status import Named, StatusError, forbidden, not_found
 
 KINDS = frozenset({"roles", "clusterroles", "rolebindings", "clusterrolebindings"})
 EVERYTHING = (Rule((ALL,), (ALL,), (ALL,)), Rule((ALL,), urls=(ALL,)))

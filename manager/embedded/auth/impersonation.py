@@ -12,11 +12,11 @@ from dataclasses import dataclass, replace
 from functools import lru_cache
 from urllib.parse import unquote
 
-from manager.embedded.attributes import AUTHENTICATED, MASTERS, Attributes, User
 from manager.embedded.auth.rbac import ACCOUNT_PREFIX, Authorizer
 from manager.embedded.auth.refusal import refusal
-from manager.embedded.causes import quote
-from manager.embedded.status import StatusError, bad_request
+from manager.embedded.meta.attributes import AUTHENTICATED, MASTERS, Attributes, User
+from manager.embedded.meta.causes import quote
+from manager.embedded.meta.status import StatusError, bad_request
 
 Headers = Iterable[tuple[str, str]]
 """The headers of a request; a name may come several times, in any case."""

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from typing import Protocol
 
 from apis.meta import Manifest
-from manager.embedded.store import Key
+from manager.embedded.storage.store import Key
 
 
 class Objects(Protocol):

@@ -5,13 +5,13 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from apis.meta import Manifest
-from manager.embedded.attributes import MASTERS, Attributes, Decision, User
 from manager.embedded.auth.objects import Objects
 from manager.embedded.auth.refusal import refusal
 from manager.embedded.auth.rule import Rule
-from manager.embedded.causes import quote
-from manager.embedded.status import StatusError
-from manager.embedded.store import Key
+from manager.embedded.meta.attributes import MASTERS, Attributes, Decision, User
+from manager.embedded.meta.causes import quote
+from manager.embedded.meta.status import StatusError
+from manager.embedded.storage.store import Key
 
 GROUP = "rbac.authorization.k8s.io"
 ROLES = f"roles.{GROUP}"

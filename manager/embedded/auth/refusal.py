@@ -3,9 +3,9 @@
 from collections.abc import Iterable
 
 from apis.meta import Manifest
-from manager.embedded.attributes import Attributes
-from manager.embedded.causes import quote
-from manager.embedded.status import Named, StatusError
+from manager.embedded.meta.attributes import Attributes
+from manager.embedded.meta.causes import quote
+from manager.embedded.meta.status import Named, StatusError
 
 _MARKUP = str.maketrans({"&": "&amp;", "<": "&lt;", ">": "&gt;"})
 

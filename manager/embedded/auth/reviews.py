@@ -15,15 +15,15 @@ from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 
 from apis.meta import Manifest, split_api_version
-from manager.embedded.attributes import Attributes, User
 from manager.embedded.auth.authenticate import Authenticator
 from manager.embedded.auth.objects import Objects
 from manager.embedded.auth.rbac import Authorizer
 from manager.embedded.auth.rule import Rule
 from manager.embedded.auth.tokens import AUDIENCE, BadToken, Bound, Tokens
-from manager.embedded.causes import quote
-from manager.embedded.status import Cause, Named, bad_request, conflict, invalid, not_found
-from manager.embedded.store import Key
+from manager.embedded.meta.attributes import Attributes, User
+from manager.embedded.meta.causes import quote
+from manager.embedded.meta.status import Cause, Named, bad_request, conflict, invalid, not_found
+from manager.embedded.storage.store import Key
 
 ACCESS = "authorization.k8s.io"
 IDENTITY = "authentication.k8s.io"

@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from itertools import product
 
 from apis.meta import Manifest
-from manager.embedded.attributes import Attributes
 from manager.embedded.auth.refusal import quoted_list
+from manager.embedded.meta.attributes import Attributes
 
 ALL = "*"
 

@@ -17,11 +17,11 @@ from typing import Any
 import orjson
 
 from apis.meta import Manifest
-from manager.embedded.attributes import AUTHENTICATED, User
 from manager.embedded.auth.objects import Objects
 from manager.embedded.auth.rbac import ACCOUNT_PREFIX
 from manager.embedded.auth.refusal import quoted_list
-from manager.embedded.store import Key
+from manager.embedded.meta.attributes import AUTHENTICATED, User
+from manager.embedded.storage.store import Key
 
 ISSUER = "https://kubernetes.default.svc"
 AUDIENCE = ISSUER

@@ -4,11 +4,11 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from apis.meta import Manifest
+from manager.embedded.apiserver.server import ApiServer
 from manager.embedded.controllers.work import acting
-from manager.embedded.label_selector import selects
-from manager.embedded.server import ApiServer
-from manager.embedded.store import Change, Key
-from manager.embedded.target import Target
+from manager.embedded.meta.label_selector import selects
+from manager.embedded.storage.store import Change, Key
+from manager.embedded.storage.target import Target
 
 GROUP = "rbac.authorization.k8s.io"
 ROLES = f"clusterroles.{GROUP}"

@@ -2,15 +2,15 @@
 
 import asyncio
 
+from manager.embedded.apiserver.server import ApiServer
 from manager.embedded.controllers.aggregation import Aggregation
 from manager.embedded.controllers.collector import Collector
 from manager.embedded.controllers.definitions import Definitions
 from manager.embedded.controllers.namespaces import Namespaces
 from manager.embedded.controllers.slices import Slices
 from manager.embedded.controllers.work import Controller
-from manager.embedded.server import ApiServer
-from manager.embedded.status import StatusError
-from manager.embedded.store import Change, Key, Kind
+from manager.embedded.meta.status import StatusError
+from manager.embedded.storage.store import Change, Key, Kind
 
 AT_ONCE = 50
 """Pieces of work between two looks at the requests that wait."""

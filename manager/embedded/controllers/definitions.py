@@ -3,14 +3,14 @@
 from collections.abc import Callable, Iterable
 
 from apis.meta import Manifest
-from manager.embedded import definitions
-from manager.embedded.attributes import MASTERS, User
+from manager.embedded.apiserver.server import ApiServer
 from manager.embedded.controllers.conditions import holds, with_condition
-from manager.embedded.lifecycle import is_ending, stamp
-from manager.embedded.server import ApiServer
-from manager.embedded.status import StatusError
-from manager.embedded.store import Change, Key
-from manager.embedded.target import DeleteOptions, Options, Target
+from manager.embedded.crd import definitions
+from manager.embedded.meta.attributes import MASTERS, User
+from manager.embedded.meta.status import StatusError
+from manager.embedded.storage.lifecycle import is_ending, stamp
+from manager.embedded.storage.store import Change, Key
+from manager.embedded.storage.target import DeleteOptions, Options, Target
 
 GROUP = "apiextensions.k8s.io"
 CRDS = f"customresourcedefinitions.{GROUP}"

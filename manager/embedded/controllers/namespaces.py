@@ -4,15 +4,15 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 
 from apis.meta import Manifest
+from manager.embedded.apiserver.server import ApiServer
 from manager.embedded.controllers.conditions import with_condition
 from manager.embedded.controllers.work import acting, deleting
-from manager.embedded.lifecycle import stamp
-from manager.embedded.registry import place_of
-from manager.embedded.served import Served
-from manager.embedded.server import ApiServer
-from manager.embedded.status import StatusError
-from manager.embedded.store import Change, Key, Kind
-from manager.embedded.target import Target
+from manager.embedded.meta.served import Served
+from manager.embedded.meta.status import StatusError
+from manager.embedded.storage.lifecycle import stamp
+from manager.embedded.storage.registry import place_of
+from manager.embedded.storage.store import Change, Key, Kind
+from manager.embedded.storage.target import Target
 
 NAMESPACES = "namespaces"
 FINALIZER = "kubernetes"

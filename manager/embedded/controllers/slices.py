@@ -3,11 +3,11 @@
 from collections.abc import Iterable
 
 from apis.meta import Manifest
+from manager.embedded.apiserver.server import ApiServer
 from manager.embedded.controllers.work import acting
-from manager.embedded.served import Served
-from manager.embedded.server import ApiServer
-from manager.embedded.store import Change, Key
-from manager.embedded.target import Target
+from manager.embedded.meta.served import Served
+from manager.embedded.storage.store import Change, Key
+from manager.embedded.storage.target import Target
 
 SERVICES, GROUP = "services", "discovery.k8s.io"
 SLICES = f"endpointslices.{GROUP}"

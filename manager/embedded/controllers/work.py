@@ -3,9 +3,9 @@
 from collections.abc import Iterable
 from typing import Protocol
 
-from manager.embedded.attributes import AUTHENTICATED, User
-from manager.embedded.store import Change, Key
-from manager.embedded.target import DeleteOptions, Options
+from manager.embedded.meta.attributes import AUTHENTICATED, User
+from manager.embedded.storage.store import Change, Key
+from manager.embedded.storage.target import DeleteOptions, Options
 
 ACCOUNTS = "system:serviceaccounts"
 SYSTEM = "kube-system"

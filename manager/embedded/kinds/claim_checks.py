@@ -3,10 +3,10 @@
 from collections.abc import Iterator
 
 from apis.meta import Manifest
-from manager.embedded import causes
 from manager.embedded.kinds import metadata, names, storage_checks, values
-from manager.embedded.status import Cause
-from policy import quantity
+from manager.embedded.meta import causes
+from manager.embedded.meta.status import Cause
+from policy.kube import quantity
 
 _FIXED = "spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims"
 

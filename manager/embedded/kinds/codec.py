@@ -20,7 +20,7 @@ from manager.embedded.kinds import bytes64, times
 from manager.embedded.kinds.reading import At, Undecodable, mismatch
 from manager.embedded.kinds.reading import Reading as Reading  # callers need both
 from manager.embedded.kinds.types import CUSTOM, Field, facts
-from policy import quantity
+from policy.kube import quantity
 
 
 class Codec(Protocol):

@@ -3,9 +3,9 @@
 from collections.abc import Iterator
 
 from apis.meta import Manifest
-from manager.embedded import causes
 from manager.embedded.kinds import metadata, secrets
-from manager.embedded.status import Cause
+from manager.embedded.meta import causes
+from manager.embedded.meta.status import Cause
 
 
 def check(config: Manifest) -> Iterator[Cause]:

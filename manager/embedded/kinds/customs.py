@@ -6,7 +6,7 @@ from typing import Any
 from apis.meta import Manifest
 from manager.embedded.kinds.codec import codec
 from manager.embedded.kinds.reading import Reading, Undecodable
-from manager.embedded.schema import Schema
+from manager.embedded.meta.schema import Schema
 
 _LARGE = 2**63
 OBJECT_META = "k8s.io/apimachinery/pkg/apis/meta/v1.ObjectMeta"

@@ -11,7 +11,7 @@ from typing import Any, TypeAlias
 
 from apis.meta import Manifest
 from manager.embedded.kinds.codec import Entries, Items, Pointer, Struct, canonical_quantity, codec
-from policy import quantity
+from policy.kube import quantity
 
 Setter: TypeAlias = Callable[[Any], None]
 Rule: TypeAlias = Mapping[str, Any] | Setter

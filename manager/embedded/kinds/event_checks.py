@@ -4,10 +4,10 @@ from collections.abc import Iterator
 from typing import Any
 
 from apis.meta import Manifest
-from manager.embedded import causes
-from manager.embedded.convert import stored
 from manager.embedded.kinds import metadata, names, values
-from manager.embedded.status import Cause
+from manager.embedded.meta import causes
+from manager.embedded.meta.convert import stored
+from manager.embedded.meta.status import Cause
 
 _LIMITS = (("reportingInstance", 128), ("action", 128), ("reason", 128))
 _MOST_MESSAGE = 1024

@@ -4,10 +4,10 @@ from collections.abc import Iterator
 from zoneinfo import available_timezones
 
 from apis.meta import Manifest
-from manager.embedded import causes
 from manager.embedded.kinds import cron, metadata, podspec, values
 from manager.embedded.kinds.metadata import SELECTOR_ORDER
-from manager.embedded.status import Cause
+from manager.embedded.meta import causes
+from manager.embedded.meta.status import Cause
 
 _NUMBERS = (
     "parallelism",

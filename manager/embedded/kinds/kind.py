@@ -7,7 +7,7 @@ from typing import Any, TypeAlias
 
 from apis.meta import Manifest
 from manager.embedded.kinds import names
-from manager.embedded.status import Cause
+from manager.embedded.meta.status import Cause
 
 Make: TypeAlias = Callable[[Manifest, datetime], None]
 """Changes a new object before it is checked; the object is a copy."""

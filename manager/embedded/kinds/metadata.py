@@ -4,9 +4,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from apis.meta import Manifest, split_api_version
-from manager.embedded import causes
 from manager.embedded.kinds import names
-from manager.embedded.status import Cause
+from manager.embedded.meta import causes
+from manager.embedded.meta.status import Cause
 
 MOST_ANNOTATIONS = 256 * 1024
 MOST_MANAGER = 128

@@ -4,9 +4,9 @@ from collections.abc import Iterator
 from datetime import datetime
 
 from apis.meta import Manifest
-from manager.embedded import causes
 from manager.embedded.kinds import names
-from manager.embedded.status import Cause
+from manager.embedded.meta import causes
+from manager.embedded.meta.status import Cause
 
 FINALIZER = "kubernetes"
 NAME_LABEL = "kubernetes.io/metadata.name"

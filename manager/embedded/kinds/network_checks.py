@@ -5,9 +5,9 @@ from ipaddress import ip_address
 from typing import Any
 
 from apis.meta import Manifest
-from manager.embedded import causes
 from manager.embedded.kinds import metadata, names, values
-from manager.embedded.status import Cause
+from manager.embedded.meta import causes
+from manager.embedded.meta.status import Cause
 
 _DIRECTIONS = (("ingress", "from"), ("egress", "to"))
 _PROTOCOLS = ("TCP", "UDP", "SCTP")

@@ -3,9 +3,9 @@
 from collections.abc import Iterator
 
 from apis.meta import Manifest
-from manager.embedded import causes
 from manager.embedded.kinds import metadata, names, values
-from manager.embedded.status import Cause
+from manager.embedded.meta import causes
+from manager.embedded.meta.status import Cause
 
 _EFFECTS = ("NoSchedule", "PreferNoSchedule", "NoExecute")
 _ONCE = 'node updates may not change {} except from "" to valid'

@@ -5,7 +5,7 @@ from typing import Any
 import orjson
 
 from apis.meta import Manifest
-from manager.embedded import causes
+from manager.embedded.meta import causes
 
 _METADATA = (
     "name",

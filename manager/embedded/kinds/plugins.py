@@ -12,9 +12,9 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any, TypeAlias
 
 from apis.meta import Manifest
-from manager.embedded.status import Named, StatusError, forbidden
-from policy import quantity
-from policy.quantity import Quantity
+from manager.embedded.meta.status import Named, StatusError, forbidden
+from policy.kube import quantity
+from policy.kube.quantity import Quantity
 
 Others: TypeAlias = Callable[[str], Iterable[Manifest]]
 """All stored objects of a resource (`limitranges`, `priorityclasses.scheduling.k8s.io`)."""

@@ -5,7 +5,7 @@ from datetime import datetime
 from typing import Any
 
 from apis.meta import Manifest
-from policy import quantity
+from policy.kube import quantity
 
 _COMPUTE = ("cpu", "memory")
 _GONE = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")

@@ -3,10 +3,10 @@
 from collections.abc import Iterator
 
 from apis.meta import Manifest, split_api_version
-from manager.embedded import causes
 from manager.embedded.kinds import metadata, names, values
-from manager.embedded.status import Cause
-from policy import quantity
+from manager.embedded.meta import causes
+from manager.embedded.meta.status import Cause
+from policy.kube import quantity
 
 _SOURCES = {
     "ContainerResource": "containerResource",

@@ -6,9 +6,9 @@ from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
 from apis.meta import Manifest
-from manager.embedded import causes
 from manager.embedded.kinds import metadata, names
-from manager.embedded.status import Cause
+from manager.embedded.meta import causes
+from manager.embedded.meta.status import Cause
 
 MOST_DATA = 1024 * 1024
 """Bytes in all values together, of a Secret or a ConfigMap."""

@@ -5,9 +5,9 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from apis.meta import Manifest
-from manager.embedded import causes
 from manager.embedded.kinds import metadata, names, values
-from manager.embedded.status import Cause
+from manager.embedded.meta import causes
+from manager.embedded.meta.status import Cause
 
 _OPERATIONS = ("*", "CONNECT", "CREATE", "DELETE", "UPDATE")
 _SCOPES = ("*", "Cluster", "Namespaced")

@@ -4,9 +4,9 @@ from collections.abc import Iterator
 from typing import Any
 
 from apis.meta import Manifest
-from manager.embedded import causes
 from manager.embedded.kinds import metadata, names, services, values
-from manager.embedded.status import Cause
+from manager.embedded.meta import causes
+from manager.embedded.meta.status import Cause
 
 _TYPES = ("ClusterIP", "ExternalName", "LoadBalancer", "NodePort")
 _POLICIES = ("Cluster", "Local")

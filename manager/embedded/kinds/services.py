@@ -8,8 +8,8 @@ from datetime import datetime
 from ipaddress import IPv4Address, IPv4Network
 
 from apis.meta import Manifest
-from manager.embedded import causes
-from manager.embedded.status import Cause, Named, invalid
+from manager.embedded.meta import causes
+from manager.embedded.meta.status import Cause, Named, invalid
 
 ADDRESSES = IPv4Network("10.0.0.0/16")
 FIRST_ADDRESS = 10

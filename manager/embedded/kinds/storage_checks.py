@@ -4,10 +4,10 @@ from collections.abc import Iterator
 from typing import Any
 
 from apis.meta import Manifest
-from manager.embedded import causes
 from manager.embedded.kinds import metadata, names, values
-from manager.embedded.status import Cause
-from policy import quantity
+from manager.embedded.meta import causes
+from manager.embedded.meta.status import Cause
+from policy.kube import quantity
 
 MODES = ("ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod")
 VOLUME_MODES = ("Block", "Filesystem")

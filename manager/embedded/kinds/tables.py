@@ -5,10 +5,10 @@ from datetime import datetime
 from typing import Any
 
 from apis.meta import Manifest
-from manager.embedded import causes
 from manager.embedded.kinds import times
-from manager.embedded.served import Column
-from policy import jsonpath
+from manager.embedded.meta import causes
+from manager.embedded.meta.served import Column
+from policy.kube import jsonpath
 
 UNKNOWN = "<unknown>"
 NONE = "<none>"

@@ -6,12 +6,12 @@ from ipaddress import ip_address, ip_network
 from typing import Any
 
 from apis.meta import Manifest
-from manager.embedded import causes
 from manager.embedded.kinds import names
 from manager.embedded.kinds.metadata import NOT_NEGATIVE
-from manager.embedded.status import Cause
-from policy import quantity
-from policy.quantity import Quantity
+from manager.embedded.meta import causes
+from manager.embedded.meta.status import Cause
+from policy.kube import quantity
+from policy.kube.quantity import Quantity
 
 PROTOCOLS = ("SCTP", "TCP", "UDP")
 _PORTS = range(1, 65536)

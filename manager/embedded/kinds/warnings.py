@@ -7,9 +7,9 @@ from collections.abc import Callable, Iterator, Mapping
 from typing import Any, TypeAlias
 
 from apis.meta import Manifest
-from manager.embedded import causes
 from manager.embedded.kinds import names
-from policy import quantity
+from manager.embedded.meta import causes
+from policy.kube import quantity
 
 Warn: TypeAlias = Callable[[Manifest], Iterator[str]]
 

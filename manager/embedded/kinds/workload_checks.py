@@ -5,10 +5,10 @@ from typing import Any
 
 from apis.meta import Manifest
 from apis.selector import Requirement, Selector
-from manager.embedded import causes
 from manager.embedded.kinds import claim_checks, metadata, names, podspec, values
 from manager.embedded.kinds.metadata import SELECTOR_ORDER
-from manager.embedded.status import Cause
+from manager.embedded.meta import causes
+from manager.embedded.meta.status import Cause
 
 _NO_MATCH = "`selector` does not match template `labels`"
 

@@ -8,12 +8,12 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 
 from apis.meta import Manifest
-from manager.embedded.causes import child, duplicate, forbidden, index, invalid, not_supported, required, too_many
 from manager.embedded.kinds import names
 from manager.embedded.kinds.metadata import selector
+from manager.embedded.meta.causes import child, duplicate, forbidden, index, invalid, not_supported, required, too_many
+from manager.embedded.meta.status import Cause
 from manager.embedded.policies.expression import Expression
 from manager.embedded.policies.policy import compile_policy
-from manager.embedded.status import Cause
 from policy.cel.parse import RESERVED
 
 FAILURE = ("Fail", "Ignore")

@@ -4,7 +4,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from manager.embedded import gocel
+from manager.embedded.meta import gocel
 from manager.embedded.policies.scope import OutOfBudget, Scope
 from policy.cel.budget import LIMIT, Budget
 from policy.cel.environment import Environment, default

@@ -5,11 +5,11 @@ from dataclasses import dataclass
 
 from apis.meta import Manifest, split_api_version
 from manager.embedded.auth.objects import Objects
+from manager.embedded.meta.served import Served
 from manager.embedded.policies.matching import labels, selector
 from manager.embedded.policies.request import Kind
-from manager.embedded.registry import place_of
-from manager.embedded.served import Served
-from manager.embedded.store import Key
+from manager.embedded.storage.registry import place_of
+from manager.embedded.storage.store import Key
 
 Kinds = Callable[[str, str, str], Served | None]
 """The served kind of a group, a version and a kind."""

@@ -6,13 +6,13 @@ from dataclasses import dataclass
 from apis.meta import Manifest
 from manager.embedded.auth.objects import Objects
 from manager.embedded.auth.rbac import Authorizer
+from manager.embedded.meta.status import Cause, Named, StatusError, forbidden, not_found
 from manager.embedded.policies.matching import Constraints, Labels, Matched, NamespaceLabels, labels
 from manager.embedded.policies.params import Kinds, Misconfigured, Params
 from manager.embedded.policies.policy import Denial, Policy, Subject, compile_policy
 from manager.embedded.policies.request import AdmissionRequest
 from manager.embedded.policies.variables import questions, values
-from manager.embedded.status import Cause, Named, StatusError, forbidden, not_found
-from manager.embedded.store import Key
+from manager.embedded.storage.store import Key
 
 GROUP = "admissionregistration.k8s.io"
 POLICIES = f"validatingadmissionpolicies.{GROUP}"

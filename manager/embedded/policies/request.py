@@ -6,9 +6,9 @@ from enum import StrEnum
 from typing import Any
 
 from apis.meta import Manifest
-from manager.embedded.attributes import User
 from manager.embedded.auth.reviews import user_info
-from manager.embedded.status import Named
+from manager.embedded.meta.attributes import User
+from manager.embedded.meta.status import Named
 
 NAMESPACES = ("", "namespaces")
 

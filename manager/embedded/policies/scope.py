@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Mapping
 from typing import Any, Protocol
 
-from manager.embedded import gocel
+from manager.embedded.meta import gocel
 from policy.cel.error import CelError, Exhausted
 
 VARIABLES = "variables"

@@ -4,8 +4,8 @@ from collections.abc import Callable, Mapping
 from typing import Any, Protocol
 
 from apis.meta import Manifest
-from manager.embedded.attributes import Attributes, Decision, User
 from manager.embedded.auth.rbac import ACCOUNT_PREFIX
+from manager.embedded.meta.attributes import Attributes, Decision, User
 from manager.embedded.policies.matching import Matched
 from manager.embedded.policies.request import AdmissionRequest
 from manager.embedded.policies.structures import NAMESPACE, REQUEST

@@ -8,14 +8,14 @@ from typing import TypeVar
 from urllib.parse import urlsplit
 
 from apis.problems import Problem
-from manager.embedded.causes import quote
-from manager.embedded.rounds import NAMES
-from manager.embedded.status import StatusError
+from manager.embedded.meta.causes import quote
+from manager.embedded.meta.rounds import NAMES
+from manager.embedded.meta.status import StatusError
 from manager.embedded.webhooks.hook import Hook
 from manager.embedded.webhooks.review import Call, Outcome, read
 from manager.embedded.webhooks.webhooks import OUTCOMES, Unanswered
-from manager.endpoint import Endpoint
-from manager.http import Client
+from manager.transport.client import Client
+from manager.transport.endpoint import Endpoint
 
 ROUNDS = 20
 """How often a request is handled anew: once for the webhooks of each object that it touches, in practice."""

@@ -9,12 +9,12 @@ from typing import Any
 import orjson
 
 from apis.meta import Manifest
-from manager.embedded import patch
-from manager.embedded.causes import quote
+from manager.embedded.meta.causes import quote
+from manager.embedded.meta.status import Cause, Named, StatusError
+from manager.embedded.patch import jsonpatch
 from manager.embedded.policies.matching import Matched
 from manager.embedded.policies.request import AdmissionRequest
 from manager.embedded.policies.variables import in_version
-from manager.embedded.status import Cause, Named, StatusError
 from manager.embedded.webhooks.hook import Hook
 
 API_VERSION = "admission.k8s.io/v1"
@@ -100,7 +100,7 @@ def changed(outcome: Outcome, shown: Manifest) -> Manifest:
     if not outcome.response.get("patch"):
         return shown
     try:
-        made = patch.json_patch(shown, orjson.loads(b64decode(outcome.response["patch"])))
+        made = jsonpatch.json_patch(shown, orjson.loads(b64decode(outcome.response["patch"])))
     except (ValueError, StatusError) as error:
         raise StatusError(500, "InternalError", f"Internal error occurred: {error}", Named("", "")) from error
     if not isinstance(made, dict) or not isinstance(made.get("metadata"), dict):

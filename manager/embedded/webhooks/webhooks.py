@@ -7,14 +7,14 @@ from dataclasses import replace
 from apis.meta import Manifest
 from manager.embedded.auth.objects import Objects
 from manager.embedded.auth.rbac import Authorizer
-from manager.embedded.causes import quote
+from manager.embedded.meta.causes import quote
+from manager.embedded.meta.status import Named, bad_request, forbidden, not_found
 from manager.embedded.policies.expression import NoResult
 from manager.embedded.policies.matching import Labels, labels
 from manager.embedded.policies.policies import EXEMPT
 from manager.embedded.policies.request import AdmissionRequest
 from manager.embedded.policies.variables import questions, values
-from manager.embedded.status import Named, bad_request, forbidden, not_found
-from manager.embedded.store import Key
+from manager.embedded.storage.store import Key
 from manager.embedded.webhooks.hook import Hook
 from manager.embedded.webhooks.review import Call, Outcome, call, changed, judge
 

@@ -6,7 +6,7 @@ from typing import Final
 from manager.render.gotemplate.lexer import Kind
 from manager.render.gotemplate.nodes import Number
 from manager.render.gotemplate.quote import Malformed, quote, unquote_char
-from policy.goscalars import float64
+from policy.kube.goscalars import float64
 
 INT64: Final = range(-(1 << 63), 1 << 63)
 UINT64: Final = 1 << 64

@@ -5,8 +5,8 @@ from apis.meta import Manifest
 from apis.stakater.v2template import KIND as TEMPLATE
 from apis.stakater.v2templateinstance import KIND as INSTANCE
 from apis.stakater.v2templateinstance import template_of
-from manager.admission.answers import ALLOWED, refused
-from manager.world import NAMESPACES, World
+from manager.admission.responses import ALLOWED, refused
+from manager.kube.interfaces import NAMESPACES, World
 from policy.stakater.drift import Change, Claim, claim, denial
 
 

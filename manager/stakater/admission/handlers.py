@@ -4,11 +4,11 @@ from collections.abc import Mapping
 
 from apis.intent import Family
 from manager.admission.server import Handler
+from manager.kube.interfaces import World
 from manager.stakater.admission.drift import Drift
 from manager.stakater.admission.hooks import DRIFT, asked_kinds, path_of
 from manager.stakater.admission.instances import Instances
 from manager.stakater.admission.templates import Templates
-from manager.world import World
 from policy.account import Accounts
 
 

@@ -17,9 +17,9 @@ from apis.intent import Family
 from apis.kind import EVERY, NATIVE, Kind, kinds
 from apis.meta import Manifest
 from apis.stakater import V2
+from apis.stakater.marks import STRICT
 from manager.admission.policies import IS_MANAGER, NOT_SYSTEM, VALIDATING
-from manager.admission.register import EVERYWHERE, Place, Reach, configuration, webhook
-from policy.stakater.marks import STRICT
+from manager.admission.webhooks import EVERYWHERE, Place, Reach, configuration, webhook
 
 DRIFT = "/drift"
 SECONDS = 10

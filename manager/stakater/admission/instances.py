@@ -2,8 +2,8 @@
 
 from apis.kind import Kind, Parent
 from apis.meta import Manifest
-from manager.admission.answers import ALLOWED, refused
-from manager.world import World
+from manager.admission.responses import ALLOWED, refused
+from manager.kube.interfaces import World
 
 
 class Instances:

@@ -8,9 +8,9 @@ from apis.meta import Key, Manifest, Ref
 from apis.problems import Blocked
 from apis.reasons import Reason
 from apis.stakater import LEGACY
-from manager.admission.answers import ALLOWED, refused
+from manager.admission.responses import ALLOWED, refused
+from manager.kube.interfaces import Resource, World
 from manager.stakater.v1.templates import blocked
-from manager.world import Resource, World
 
 
 class Templates:

@@ -7,11 +7,11 @@ from dataclasses import dataclass
 from apis.problems import Problem
 from apis.reasons import Reason
 from apis.stakater.template import Mapping
+from manager.reconcile.rendered import Mapped
 from manager.render.documents import Document, copied
-from manager.stakater.made import Mapped
-from manager.stakater.told import told
-from manager.stakater.v1.ask import Ask
-from manager.stakater.v1.originals import Originals
+from manager.stakater.errors import told
+from manager.stakater.v1.request import Ask
+from manager.stakater.v1.sources import Originals
 from policy.stakater.tenants import check_mapping
 
 PLACE = "resourceMappings"

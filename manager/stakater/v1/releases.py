@@ -6,13 +6,13 @@ from collections.abc import Sequence
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from apis.stakater.template import SetValue
+from manager.reconcile.plan_context import Surroundings
 from manager.render.documents import ChartJob, ChartTexts, Document
-from manager.stakater.chart import Chart, Release
-from manager.stakater.told import told
-from manager.stakater.v1.ask import REPOSITORY, Ask
-from manager.stakater.v1.originals import Originals
+from manager.render.helm.chart import Chart, Release
+from manager.stakater.errors import told
+from manager.stakater.v1.request import REPOSITORY, Ask
+from manager.stakater.v1.sources import Originals
 from manager.stakater.v1.texts import Answers, objects
-from manager.surroundings import Surroundings
 from policy.stakater.hooks import installs
 from policy.stakater.keys import ENCODED, text
 

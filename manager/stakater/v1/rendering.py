@@ -11,17 +11,17 @@ from datetime import datetime
 from apis.intent import Group, Intent
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
-from manager.inputs import Inputs
+from manager.kube.interfaces import Resource, World
+from manager.reconcile.plan_context import Surroundings
+from manager.reconcile.rendered import Made, Resolved
+from manager.reconcile.sources import Inputs
 from manager.render.documents import Document
-from manager.stakater.made import Made, Resolved
-from manager.stakater.v1.ask import Ask, Chosen, ask, choose
 from manager.stakater.v1.mappings import Copies, copies
-from manager.stakater.v1.originals import Originals
 from manager.stakater.v1.releases import releases
+from manager.stakater.v1.request import Ask, Chosen, ask, choose
+from manager.stakater.v1.sources import Originals
 from manager.stakater.v1.texts import gotemplates, manifests
-from manager.surroundings import Surroundings
-from manager.world import Resource, World
-from policy.stakater.v1manner import manner
+from policy.stakater.v1write_options import manner
 from policy.tenancy import Unit
 
 

@@ -18,8 +18,8 @@ from apis.meta import Key, Manifest
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
 from apis.record import SHARED, Record
-from manager.report import Standing, condition, conditions, line, spelled
-from manager.stakater.made import Made, Mapped
+from manager.reconcile.rendered import Made, Mapped
+from manager.reconcile.status import Standing, condition, conditions, line, spelled
 from policy.stakater.frozen import frozen
 from policy.stakater.hashes import manifests_hash, mapping_hash
 from policy.stakater.v1status import (

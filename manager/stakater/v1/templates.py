@@ -11,8 +11,8 @@ import structlog
 
 from apis.kind import Parent, find
 from apis.meta import Key, Manifest
+from manager.controller.status_loop import Shelf
 from manager.stakater.finalizers import wanted, write
-from manager.stakater.shelf import Shelf
 
 log = structlog.get_logger("copyhold")
 

@@ -7,9 +7,9 @@ from apis.problems import Invalid, Problem
 from apis.reasons import Reason
 from manager.render.documents import Document, GoJob, SubstitutionJob
 from manager.render.pool import Renderer
-from manager.stakater.told import told
-from manager.stakater.v1.ask import Ask
-from policy.place import check_document
+from manager.stakater.errors import told
+from manager.stakater.v1.request import Ask
+from policy.plan.placement import check_document
 from policy.stakater.parameters import unset
 
 Answers = list[list[Document] | Problem]

@@ -8,13 +8,13 @@ from apis.intent import Family
 from apis.meta import Manifest
 from apis.problems import Invalid, Problem, Unavailable
 from apis.stakater.v2template import KIND, Helm, TemplateSpec
+from manager.kube.interfaces import Actor
+from manager.reconcile.plan_context import Surroundings
 from manager.stakater.v2.documents import GOTEMPLATE, VALUES, Context, Engines
 from manager.stakater.v2.values import check_secrets
-from manager.surroundings import Surroundings
-from manager.world import Actor
 from policy.account import of_family
+from policy.stakater.v2labels import manner
 from policy.stakater.v2parameters import check_literals, literals
-from policy.stakater.v2stamp import manner
 from policy.stakater.v2template import Verdict
 
 INSTANCE: Final = "instance"

@@ -9,12 +9,12 @@ from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from apis.stakater.v2template import Helm, TemplateSpec
 from manager.render.documents import Document, GoJob
+from manager.render.helm.chart import Chart
+from manager.render.helm.charts import Charts
 from manager.render.pool import Renderer
-from manager.stakater.chart import Chart
-from manager.stakater.charts import Charts
-from manager.stakater.told import told
+from manager.stakater.errors import told
 from manager.stakater.v2.release import ReadSecret, chart_of, release_of
-from policy.place import check_document
+from policy.plan.placement import check_document
 from policy.stakater.hooks import installs
 
 MOST = 500

@@ -7,8 +7,8 @@ from apis.meta import Manifest
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from apis.stakater.v2template import Helm, HelmVersion, Repository
-from manager.stakater.chart import Chart, Release
-from manager.stakater.told import told
+from manager.render.helm.chart import Chart, Release
+from manager.stakater.errors import told
 from policy.stakater.keys import ENCODED, content, text
 
 MAJOR: Final = {HelmVersion.V3: 3, HelmVersion.V4: 4}

@@ -12,14 +12,14 @@ from apis.meta import Manifest, Ref
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from apis.stakater.v2template import KIND, TemplateSpec
-from manager.inputs import Inputs
+from manager.reconcile.plan_context import Surroundings
+from manager.reconcile.rendered import Made, Resolved
+from manager.reconcile.sources import Inputs
 from manager.render.documents import Document
-from manager.stakater.made import Made, Resolved
 from manager.stakater.v2.documents import Context, Engines, executing
 from manager.stakater.v2.values import SECRETS, Reader
-from manager.surroundings import Surroundings
+from policy.stakater.v2labels import manner, stamped
 from policy.stakater.v2parameters import check, resolve
-from policy.stakater.v2stamp import manner, stamped
 from policy.stakater.v2targets import check_output, check_target
 from policy.tenancy import Unit, labels_of
 

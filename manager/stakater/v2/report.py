@@ -4,9 +4,9 @@ from collections.abc import Iterable, Sequence
 from typing import Any
 
 from apis.meta import Manifest
-from manager.stakater.made import Made, Resolved
-from manager.stakater.v2.lookback import Lookback
-from manager.tenure import Tenure
+from manager.reconcile.rendered import Made, Resolved
+from manager.reconcile.state import Tenure
+from manager.stakater.v2.outputs import Lookback
 from policy.stakater.outputs import text
 from policy.stakater.v2status import Course, conditions, phase, rendered_resources
 

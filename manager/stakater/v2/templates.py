@@ -15,10 +15,10 @@ import structlog
 
 from apis.meta import Key, Manifest
 from apis.stakater.v2template import KIND
+from manager.controller.status_loop import Shelf
 from manager.stakater.finalizers import wanted, write
-from manager.stakater.shelf import Shelf
 from manager.stakater.v2.check import check
-from policy.permits.moments import stamp
+from policy.kube.timestamps import stamp
 from policy.stakater.v2template import Phase, Verdict, template_status
 
 log = structlog.get_logger("copyhold")

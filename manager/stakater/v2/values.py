@@ -9,10 +9,10 @@ from apis.intent import KeyRef, ObjectRef, Parameter
 from apis.meta import Manifest
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
-from manager.inputs import Inputs, Source
-from manager.stakater.told import told
-from manager.world import Resource
-from policy import jsonpath
+from manager.kube.interfaces import Resource
+from manager.reconcile.sources import Inputs, Source
+from manager.stakater.errors import told
+from policy.kube import jsonpath
 from policy.stakater.keys import text as text_of
 from policy.stakater.v2parameters import place
 

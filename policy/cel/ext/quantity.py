@@ -1,14 +1,14 @@
-"""`quantity()` of Kubernetes: exact numbers with a suffix, over `policy.quantity`."""
+"""`quantity()` of Kubernetes: exact numbers with a suffix, over `policy.kube.quantity`."""
 
 from dataclasses import dataclass
 from typing import ClassVar
 
-from policy import quantity as exact
 from policy.cel.budget import Budget
 from policy.cel.error import CelError
 from policy.cel.library import Function, Library, globally, member
 from policy.cel.types import BOOL, DOUBLE, INT, STRING, Type, opaque
 from policy.cel.values import Opaque
+from policy.kube import quantity as exact
 
 TYPE = opaque("kubernetes.Quantity")
 

@@ -30,10 +30,10 @@ from manager.admission.certificates import (
     renewed,
 )
 from manager.admission.server import Server
-from manager.cluster import ApiCluster
-from manager.connect import endpoint
-from manager.http import Client
-from manager.pki import authority, issued
+from manager.app.connect import endpoint
+from manager.kube.client import ApiCluster
+from manager.transport.client import Client
+from manager.transport.pki import authority, issued
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, ref
 

@@ -8,7 +8,7 @@ import pytest
 from apis.meta import FINALIZER, GROUP, TENANT_LABEL
 from apis.selector import Requirement, Selector
 from manager.admission.guards import accounts
-from tests.manager.admission.bench import RBAC
+from tests.manager.admission.actors import RBAC
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.names import fresh
 from tests.support.policies import MANAGER_NAMESPACE, refused

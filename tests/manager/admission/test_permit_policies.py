@@ -9,7 +9,7 @@ import pytest
 
 from apis.meta import FINALIZER, GROUP, PARENT_EXTRA
 from manager.admission.permits import changes, deletion
-from tests.manager.admission.bench import RBAC
+from tests.manager.admission.actors import RBAC
 from tests.support.api import Api, Manifest, Reply, eventually, ref
 from tests.support.names import fresh
 from tests.support.policies import refused

@@ -5,8 +5,8 @@ from collections.abc import Callable
 import pytest
 
 from apis.kind import EVERY, NATIVE
-from manager.admission.keep import manifests, policies
 from manager.admission.policies import BINDING, LABELS, NOT_SYSTEM, POLICY, Policy, Rule, Validation
+from manager.admission.sync import manifests, policies
 from tests.support.api import Api, Manifest
 from tests.support.policies import MANAGER_NAMESPACE
 

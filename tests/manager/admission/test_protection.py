@@ -8,7 +8,7 @@ import pytest
 
 from apis.meta import ACCOUNT_PREFIX, MANAGED, PARENT_EXTRA, PARENT_PREFIX, PROTECTED, TARGET_PREFIX
 from manager.admission.protection import NAME, protection
-from tests.manager.admission.bench import Bench, field_manager, title, with_marks, with_metadata
+from tests.manager.admission.actors import Bench, field_manager, title, with_marks, with_metadata
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, Reply, eventually, ref
 from tests.support.names import fresh

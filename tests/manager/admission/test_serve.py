@@ -10,17 +10,17 @@ import pytest
 
 from apis.meta import GROUP, Manifest
 from apis.problems import Forbidden, Invalid, Problem
-from manager.admission import register
-from manager.admission.keep import remove
+from manager.admission import webhooks
 from manager.admission.policies import API_VERSION, MUTATING, VALIDATING
-from manager.admission.register import NAME, PERMITS, TEMPLATES, Place, Service, Url
 from manager.admission.serve import Serving, served, serving
-from manager.cluster import ApiCluster
-from manager.connect import endpoint
+from manager.admission.sync import remove
+from manager.admission.webhooks import NAME, PERMITS, TEMPLATES, Place, Service, Url
+from manager.app.connect import endpoint
 from manager.embedded.cluster import Embedded
-from manager.http import Client
-from manager.install import installed
-from manager.world import Resource
+from manager.install.installer import installed
+from manager.kube.client import ApiCluster
+from manager.kube.interfaces import Resource
+from manager.transport.client import Client
 
 PERMIT = Resource(GROUP, "v1alpha1", "ResourcePermit", "resourcepermits", True)
 SPEC = {"template": {"kind": "ResourcePermitTemplate", "name": "reader"}}
@@ -140,13 +140,13 @@ async def test_what_is_registered_by_url_is_asked_until_the_end(cluster: ApiClus
 async def test_another_replicas_registration_is_left_alone(cluster: ApiCluster) -> None:
     """Who ends takes away only what leads to itself."""
     one, other = Url("127.0.0.1", 1), Url("127.0.0.1", 2)
-    await register.keep(cluster, one, "CA")
-    await register.withdraw(cluster, other)
+    await webhooks.keep(cluster, one, "CA")
+    await webhooks.withdraw(cluster, other)
     assert await live(cluster, MUTATING) is not None
-    await register.withdraw(cluster, one)
+    await webhooks.withdraw(cluster, one)
     assert await live(cluster, MUTATING) is None
     assert await live(cluster, VALIDATING) is None
-    await register.withdraw(cluster, one)
+    await webhooks.withdraw(cluster, one)
 
 
 async def test_a_changed_registration_is_repaired_by_who_holds(cluster: ApiCluster) -> None:

@@ -15,7 +15,7 @@ from manager.admission import server as module
 from manager.admission.certificates import Own
 from manager.admission.server import BODY_BOUND, Handler, Server
 from tests.support.logs import logged
-from tests.support.patience import BRIEF
+from tests.support.timeouts import BRIEF
 
 Manifest = dict[str, Any]
 HOST = "127.0.0.1"

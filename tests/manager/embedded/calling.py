@@ -9,14 +9,14 @@ from urllib.parse import urlencode
 
 import orjson
 
-from manager.embedded.assembly import assemble
-from manager.embedded.attributes import MASTERS, User
-from manager.embedded.bootstrap import bootstrap
+from manager.embedded.apiserver.assembly import assemble
+from manager.embedded.apiserver.bootstrap import bootstrap
+from manager.embedded.apiserver.server import ApiServer
+from manager.embedded.apiserver.watching import Watch
 from manager.embedded.controllers import Controllers
-from manager.embedded.request import Request, Response
-from manager.embedded.server import ApiServer
-from manager.embedded.store import Store
-from manager.embedded.watching import Watch
+from manager.embedded.meta.attributes import MASTERS, User
+from manager.embedded.meta.request import Request, Response
+from manager.embedded.storage.store import Store
 
 Manifest = dict[str, Any]
 APPLY, MERGE, JSON_PATCH = "application/apply-patch+yaml", "application/merge-patch+json", "application/json-patch+json"

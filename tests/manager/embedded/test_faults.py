@@ -11,9 +11,8 @@ import orjson
 import pytest
 
 from apis.problems import Expired, Problem, Unavailable
-from manager import cluster as clusters
-from manager.cluster import ApiCluster
-from manager.connect import endpoint
+from manager.app.connect import endpoint
+from manager.embedded.apiserver.http import Fault
 from manager.embedded.cluster import Embedded
 from manager.embedded.faults import (
     CutAnswer,
@@ -30,11 +29,12 @@ from manager.embedded.faults import (
     Reborn,
     Strike,
 )
-from manager.embedded.http import Fault
-from manager.embedded.request import Request
-from manager.http import Client
-from manager.world import Event, Resource
-from tests.support.patience import patient
+from manager.embedded.meta.request import Request
+from manager.kube import client as clusters
+from manager.kube.client import ApiCluster
+from manager.kube.interfaces import Event, Resource
+from manager.transport.client import Client
+from tests.support.timeouts import patient
 
 CONFIG_MAP = Resource("", "v1", "ConfigMap", "configmaps", True)
 APPLIES = Match(verb="patch", resource="configmaps")

@@ -9,15 +9,15 @@ from typing import Any
 import pytest
 
 from apis.meta import ACCOUNT_PREFIX, MANAGED, PARENT_EXTRA, PARENT_PREFIX, PROTECTED, TARGET_PREFIX, Manifest
-from manager.admission import keep
-from manager.embedded.attributes import AUTHENTICATED, MASTERS, User
+from manager.admission import sync
 from manager.embedded.auth.rbac import Authorizer
+from manager.embedded.meta.attributes import AUTHENTICATED, MASTERS, User
+from manager.embedded.meta.served import Served
+from manager.embedded.meta.status import StatusError
 from manager.embedded.policies import AdmissionRequest, Policies
 from manager.embedded.policies.checks import check_binding, check_policy
 from manager.embedded.policies.request import Kind, Operation, Resource
-from manager.embedded.served import Served
-from manager.embedded.status import StatusError
-from manager.embedded.store import Store
+from manager.embedded.storage.store import Store
 from tests.manager.embedded.auth.stored import ALICE, binding, drop, named, put, role, rule
 
 API = "admissionregistration.k8s.io/v1"
@@ -199,7 +199,7 @@ def test_all_expressions_together_have_a_budget() -> None:
 
 def ours() -> tuple[Manifest, ...]:
     """All policies and bindings that the manager writes."""
-    return keep.manifests(manager_namespace="copyhold-system", allowed=("kube-system/chosen",))
+    return sync.manifests(manager_namespace="copyhold-system", allowed=("kube-system/chosen",))
 
 
 def test_our_policies_are_right() -> None:

@@ -1,8 +1,8 @@
 """The six promises on the embedded cluster: whatever the server does to any one request, the world ends up the same.
 
-The story of `tests/support/story.py` is told again and again, each time with one fault at one request of the manager: at the
-first, at the second, and so on, until the story has fewer. Unlike in `tests/scenario/test_sweep.py` the fault is on the server's
-side of the wire, so that discovery, watches and the HTTP client are in it too.
+The story of `tests/support/crash_scenario.py` is told again and again, each time with one fault at one request of the manager: at
+the first, at the second, and so on, until the story has fewer. Unlike in `tests/scenario/test_sweep.py` the fault is on the
+server's side of the wire, so that discovery, watches and the HTTP client are in it too.
 
 A run takes every `STRIDE`-th request, beginning elsewhere for each fault; COPYHOLD_STRIDE=1 takes all of them, for an hour.
 """
@@ -19,12 +19,12 @@ import uvloop
 
 from manager.embedded.faults import Faults, Match
 from manager.render.pool import Renderer
+from tests.support.controller import options
+from tests.support.crash_scenario import CHAPTERS, DELETED, RESCOPED, TARGETS, Story
+from tests.support.fault_server import FAULTS, LANES, RESTARTED, Calm, Choose, Wiring, wiring
 from tests.support.lanes import one_after_the_other, side_by_side
-from tests.support.player import Player, player
-from tests.support.running import options
+from tests.support.restarts import Player, player
 from tests.support.stage import Stage
-from tests.support.story import CHAPTERS, DELETED, RESCOPED, TARGETS, Story
-from tests.support.wiring import FAULTS, LANES, RESTARTED, Calm, Choose, Wiring, wiring
 
 STRIDE = int(os.environ.get("COPYHOLD_STRIDE", "53"))
 

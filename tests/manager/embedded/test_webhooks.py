@@ -10,13 +10,13 @@ from typing import Any
 import pytest
 
 from apis.meta import Manifest
-from manager.embedded.attributes import MASTERS, User
+from manager.embedded.apiserver.tls import Authority, new_authority, server_context
 from manager.embedded.auth.rbac import Authorizer
+from manager.embedded.meta.attributes import MASTERS, User
+from manager.embedded.meta.status import StatusError
 from manager.embedded.policies import AdmissionRequest
 from manager.embedded.policies.request import Kind, Operation, Resource
-from manager.embedded.status import StatusError
-from manager.embedded.store import Key, Store
-from manager.embedded.tls import Authority, new_authority, server_context
+from manager.embedded.storage.store import Key, Store
 from manager.embedded.webhooks import Unanswered, Webhooks, answered, ask
 from manager.embedded.webhooks.review import Call, Outcome
 from manager.embedded.webhooks.webhooks import CONFIGURATIONS

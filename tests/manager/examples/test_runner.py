@@ -12,10 +12,10 @@ from xml.etree import ElementTree
 import pytest
 from click.testing import CliRunner, Result
 
-from manager.cli import main
+from manager.cli.commands import main
 from tests.support.api import Api, Manifest, eventually, ref
-from tests.support.patience import patient
 from tests.support.tether import tethered
+from tests.support.timeouts import patient
 
 CLUSTER = """
 apiVersion: v1

@@ -6,10 +6,10 @@ from pathlib import Path
 import pytest
 
 from apis.problems import Invalid
-from manager.credentials import in_cluster, load
-from manager.embedded.tls import new_authority
-from manager.endpoint import As, Bearer
-from manager.permits.options import Access
+from manager.cli.permit.options import Access
+from manager.embedded.apiserver.tls import new_authority
+from manager.kube.config import in_cluster, load
+from manager.transport.endpoint import As, Bearer
 
 CONFIG = {
     "apiVersion": "v1",

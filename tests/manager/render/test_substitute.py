@@ -16,7 +16,7 @@ from manager.render import text, wire
 from manager.render.documents import ChartJob, ChartTexts, Document, SubstitutionJob
 from manager.render.pool import Renderer
 from manager.render.substitute import Substitution, chart, manifests
-from policy.stakater.references import Values
+from policy.substitution import Values
 
 LIMITS = wire.Limits()
 GIVEN = {

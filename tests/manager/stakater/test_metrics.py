@@ -10,9 +10,9 @@ from apis.kind import EVERY, Parent, find
 from apis.meta import Key, Ref
 from apis.record import Record
 from apis.stakater import LEGACY, V1, V2
-from manager.memory import Memory
+from manager.reconcile.inventory import Memory
+from manager.reconcile.state import Tenure
 from manager.stakater.metrics import TemplateMetrics
-from manager.tenure import Tenure
 from tests.support.build import record
 
 

@@ -13,9 +13,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from policy import cel, conditions
+from policy import cel
 from policy.cel import types
 from policy.cel.times import parse_timestamp
+from policy.plan import apply_condition
 
 VARIABLES = {"object": "dyn", "now": "timestamp", "n": "int", "l": "list(string)", "m": "map(string, int)"}
 BINDINGS = {
@@ -100,10 +101,10 @@ def test_a_text_is_a_program_or_a_cel_error(text: str) -> None:
 def test_whether_a_condition_reads_now_is_never_missed(text: str) -> None:
     """`uses_now` reads words, the compiler knows: what the compiler says, the words have to say too."""
     try:
-        program = cel.compile(text, conditions.VARIABLES)
+        program = cel.compile(text, apply_condition.VARIABLES)
     except cel.CelError:
         return
-    assert "now" not in program.names or conditions.uses_now(text)
+    assert "now" not in program.names or apply_condition.uses_now(text)
 
 
 JSON = st.recursive(

@@ -8,7 +8,7 @@ import pytest
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from policy.permits import lifecycle
-from policy.permits.refusal import Refused
+from policy.permits.errors import Refused
 from policy.permits.snapshot import Snapshot
 
 MADE = datetime(2026, 8, 31, 10, tzinfo=UTC)

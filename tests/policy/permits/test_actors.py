@@ -6,7 +6,7 @@ import pytest
 
 from apis.meta import Manifest
 from policy.permits.actors import SYSTEM, actor_of, requester_of, same
-from policy.permits.refusal import Refused
+from policy.permits.errors import Refused
 from tests.policy.permits.build import ALICE, permit
 
 

@@ -9,8 +9,8 @@ from apis.meta import Manifest
 from apis.problems import Invalid
 from policy.permits.actors import SYSTEM
 from policy.permits.approvals import check_conditions, check_reviewer, demand, met, needs_grants, recheck
+from policy.permits.errors import Refused
 from policy.permits.lifecycle import auto_approved
-from policy.permits.refusal import Refused
 from tests.policy.permits.build import (
     ALICE,
     BOT,

@@ -10,8 +10,8 @@ import pytest
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from policy.permits import lifecycle
-from policy.permits.due import Action, due
-from policy.permits.refusal import Refused
+from policy.permits.errors import Refused
+from policy.permits.schedule import Action, due
 from policy.permits.trail import append, verify
 from tests.policy.permits.build import (
     ALICE,

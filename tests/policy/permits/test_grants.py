@@ -8,8 +8,8 @@ from hypothesis import strategies as st
 
 from apis.copyhold.permitstatus import Grant
 from apis.meta import Manifest
-from manager.embedded.attributes import Attributes, User
 from manager.embedded.auth.rule import Rule
+from manager.embedded.meta.attributes import Attributes, User
 from policy.cel import Budget, CelError, Environment, Exhausted, prepare
 from policy.cel.environment import vocabulary
 from policy.cel.ext import LIBRARIES

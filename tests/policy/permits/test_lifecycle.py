@@ -11,8 +11,8 @@ from hypothesis import strategies as st
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from policy.permits.actors import SYSTEM
+from policy.permits.errors import Refused
 from policy.permits.lifecycle import TRANSITIONS, Change, asked
-from policy.permits.refusal import Refused
 from tests.policy.permits.build import (
     ALICE,
     BOT,

@@ -6,8 +6,8 @@ import pytest
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
+from policy.permits.errors import Refused
 from policy.permits.lifecycle import asked
-from policy.permits.refusal import Refused
 from tests.policy.permits.build import ALICE, BOT, NOW, SECRETS, SUE, TOM, at, permit, refusal, requested, rules, snapshot, wish
 
 # A review.

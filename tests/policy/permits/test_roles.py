@@ -8,8 +8,8 @@ from hypothesis import strategies as st
 
 from apis.copyhold.permitstatus import RoleSeen
 from apis.meta import Manifest
-from policy.permits.bound import Bound, Snapshot, bound, rows
-from policy.permits.lent import Lent
+from policy.permits.bindings import Bound, Snapshot, bound, rows
+from policy.permits.indirect_grants import Lent
 from policy.permits.roles import Binding, Role, RoleKey, laid_over, rules_of, seen, subject, takers
 from tests.support.api import ref
 

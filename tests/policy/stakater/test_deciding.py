@@ -9,10 +9,10 @@ from hypothesis import strategies as st
 from apis.intent import Creation, Manner
 from apis.problems import Unavailable
 from apis.reasons import Reason
-from policy.decide import PRUNES, Decision, Item, Owner, Verb, decide, seen, to_apply
-from policy.ownership import Live
-from policy.settle import settle
-from policy.stakater.marks import OUTPUT_FINALIZER
+from apis.stakater.marks import OUTPUT_FINALIZER
+from policy.plan.decide import PRUNES, Decision, Item, Owner, Verb, decide, seen, to_apply
+from policy.plan.records import settle
+from policy.ssa.ownership import Live
 from tests.support.build import FIELDS, INSTANCE, ME, OTHER, OWNER, SHARED_MANAGER, hold, item, live, record, want
 
 MANNERS = st.builds(Manner, retain=st.booleans(), take=st.booleans(), repair=st.booleans(), ignore=st.sampled_from([(), ("a",)]))

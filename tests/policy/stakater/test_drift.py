@@ -9,9 +9,9 @@ from hypothesis import strategies as st
 
 from apis.meta import MANAGED, PARENT_PREFIX, Manifest
 from apis.stakater import V2, V2_VERSION
+from apis.stakater.marks import OUTPUT_FINALIZER, STRICT
 from policy.stakater.drift import Change, Claim, claim, denial
-from policy.stakater.marks import OUTPUT_FINALIZER, STRICT
-from policy.stakater.v2stamp import INSTANCE_UID
+from policy.stakater.v2labels import INSTANCE_UID
 from tests.support.outputs import ACCOUNT, UID, output
 
 DENIED = "ConfigMap team-a/settings is an output of TemplateInstance team-a/app, whose Template platform/app is strict"

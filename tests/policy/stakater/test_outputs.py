@@ -6,10 +6,10 @@ import pytest
 
 from apis.meta import Ref
 from apis.problems import Invalid
-from policy.jsonpath import Budget
+from policy.kube.jsonpath import Budget
+from policy.ssa.payload import LAST_APPLIED
 from policy.stakater import outputs
 from policy.stakater.outputs import LIMIT, LOOKS, Extracted, context_of, joined, published
-from policy.target import LAST_APPLIED
 
 HOME = "team-a"
 SERVICE = Ref("", "v1", "Service", HOME, "web")

@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 
 from apis.meta import MANAGED, PARENT_PREFIX, Manifest
-from policy.ownership import Holding, applied_by, entry_of, field_manager, observe, orphan_patch, without_finalizer
-from policy.stakater.marks import OUTPUT_FINALIZER, STRICT
+from apis.stakater.marks import OUTPUT_FINALIZER, STRICT
+from policy.ssa.ownership import Holding, applied_by, entry_of, field_manager, observe, orphan_patch, without_finalizer
 from tests.support.build import ME, OTHER, SHARED_MANAGER, applied, entry, stored
 
 MINE, THEIRS = f"{SHARED_MANAGER}/{ME}", f"{SHARED_MANAGER}/{OTHER}"

@@ -6,8 +6,8 @@ import pytest
 
 from apis.problems import Blocked
 from apis.reasons import Reason
-from policy.stakater.references import TENANT_LABEL
 from policy.stakater.tenants import check_mapping, tenant_of
+from policy.substitution import TENANT_LABEL
 from policy.tenancy import Tenancy
 
 

@@ -5,7 +5,7 @@ import threading
 from collections.abc import Callable
 from typing import Any
 
-from manager.cluster import ApiCluster
+from manager.kube.client import ApiCluster
 
 WRITES = frozenset({"apply", "json_patch", "merge_patch", "create", "replace", "delete"})
 REQUESTS = WRITES | {"get", "list", "get_raw"}

@@ -2,7 +2,7 @@
 
 from functools import partial
 
-from tests.scenario.cases.passes import held_by, item, target_writes, writes_of_another_look
+from tests.scenario.cases.reconciles import held_by, item, target_writes, writes_of_another_look
 from tests.scenario.cases.widgets import definition, install, version, watchable, widget
 from tests.support.api import Manifest, eventually
 from tests.support.stage import Stage, config_map, group

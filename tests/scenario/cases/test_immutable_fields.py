@@ -8,10 +8,10 @@ import json
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
-from manager.answers import ANEW
-from tests.scenario.cases.passes import OPEN, item, look_again, target_writes
+from manager.kube.errors import ANEW
+from tests.scenario.cases.reconciles import OPEN, item, look_again, target_writes
 from tests.support.api import Manifest, ref
-from tests.support.running import Running
+from tests.support.controller import Running
 from tests.support.stage import RBAC, Stage, config_map, group
 
 

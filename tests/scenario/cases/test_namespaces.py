@@ -3,8 +3,8 @@
 import asyncio
 from typing import Any
 
-from manager.controller import Controller
-from tests.scenario.cases.passes import item, target_writes
+from manager.controller.controller import Controller
+from tests.scenario.cases.reconciles import item, target_writes
 from tests.support.api import Manifest, eventually, ref
 from tests.support.stage import Stage, config_map, group
 

@@ -5,17 +5,9 @@ from typing import Any
 
 import pytest
 
-from tests.scenario.cases.passes import (
-    OPEN,
-    appointments,
-    held_by,
-    item,
-    managed,
-    target_writes,
-    writes_of_another_look,
-)
+from tests.scenario.cases.reconciles import OPEN, appointments, held_by, item, managed, target_writes, writes_of_another_look
 from tests.support.api import Event, Manifest, eventually
-from tests.support.running import Sent
+from tests.support.controller import Sent
 from tests.support.stage import Stage, config_map, group
 
 MEGABYTE = 1_000_000

@@ -5,10 +5,10 @@ from typing import Any
 import pytest
 
 from tests.scenario.cases.faults import Mortal, Overtaken
-from tests.scenario.cases.passes import OPEN, held_by, item, look_again, managed, marks_on, target_writes
+from tests.scenario.cases.reconciles import OPEN, held_by, item, look_again, managed, marks_on, target_writes
 from tests.scenario.cases.widgets import definition, install, version, widget
 from tests.support.api import Manifest, eventually, ref
-from tests.support.running import Running
+from tests.support.controller import Running
 from tests.support.stage import RBAC, Stage, config_map, group
 
 ORPHAN, MERGE = {"deletion": "Orphan"}, {"creation": "Merge"}

@@ -3,10 +3,10 @@
 import json
 from typing import Any
 
-from manager.controller import Controller
-from tests.scenario.cases.passes import OPEN, item, look_again, target_writes, writes_of_another_look
+from manager.controller.controller import Controller
+from tests.scenario.cases.reconciles import OPEN, item, look_again, target_writes, writes_of_another_look
 from tests.support.api import Manifest, eventually, ref
-from tests.support.running import Running
+from tests.support.controller import Running
 from tests.support.stage import Stage, config_map, group
 
 

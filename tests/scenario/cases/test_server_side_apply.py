@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from tests.scenario.cases.passes import OPEN, held_by, item, look_again, marks_on, target_writes, writes_of_another_look
+from tests.scenario.cases.reconciles import OPEN, held_by, item, look_again, marks_on, target_writes, writes_of_another_look
 from tests.scenario.cases.widgets import definition, install, version, watchable, widget
 from tests.support.api import Manifest, eventually, ref
 from tests.support.crds import conditions_of

@@ -5,9 +5,9 @@ from typing import Any
 
 from apis.intent import Identity
 from tests.support.api import Manifest, eventually, ref
+from tests.support.controller_rbac import ACCOUNT, NAMESPACE
 from tests.support.names import fresh
 from tests.support.rbac import allowed
-from tests.support.rights import ACCOUNT, NAMESPACE
 from tests.support.stage import RBAC, Stage
 
 OBJECT = {"type": "object"}

@@ -4,8 +4,8 @@ from typing import Any
 
 from apis.meta import PARENT_EXTRA
 from tests.support.api import Manifest, Reply, eventually, ref
+from tests.support.controller import Running
 from tests.support.permits import LOCAL, Permits
-from tests.support.running import Running
 from tests.support.stage import VERSION
 
 TARGET = "temporary"

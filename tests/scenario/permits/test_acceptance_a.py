@@ -2,12 +2,12 @@
 
 from datetime import datetime
 
-from tests.scenario.permits.acts import MAPS, clerk, pass_time, target
+from tests.scenario.permits.actions import MAPS, clerk, pass_time, target
 from tests.support.api import Manifest, eventually, ref
-from tests.support.marks import hold_of, holders, manager_of, marks
+from tests.support.controller import Clock
+from tests.support.ownership import hold_of, holders, manager_of, marks
 from tests.support.permits import Permits, config_map
 from tests.support.policies import refused
-from tests.support.running import Clock
 
 PROTECTION = "copyhold-protection"
 RBAC = "rbac.authorization.k8s.io"

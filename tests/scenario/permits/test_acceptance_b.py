@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from tests.scenario.permits.acts import clerk, target
+from tests.scenario.permits.actions import clerk, target
 from tests.support.api import Manifest, ref
 from tests.support.permits import REVIEWS, RULES, Permits, config_map
 

@@ -7,7 +7,7 @@ import pytest
 
 from apis.meta import GROUP, PROTECTED, TARGET_PREFIX
 from policy.account import Accounts
-from tests.scenario.permits.acts import MAPS, expire, given, said, strip, target, unwritable, wake
+from tests.scenario.permits.actions import MAPS, expire, given, said, strip, target, unwritable, wake
 from tests.support.api import Manifest, ref
 from tests.support.permits import LOCAL, Permits, config_map
 from tests.support.policies import refused

@@ -9,7 +9,7 @@ import pytest
 
 from tests.scenario.permits.tampering import ALL, absent, active, given, refused, token_of, unchanged
 from tests.support.api import Api, Manifest, ref
-from tests.support.marks import manager_of
+from tests.support.ownership import manager_of
 from tests.support.permits import Permits, config_map
 from tests.support.stage import VERSION
 

@@ -9,9 +9,9 @@ import pytest
 from apis.intent import Identity
 from tests.scenario.permits.tampering import absent, active, given, look, refused, says
 from tests.support.api import Manifest, eventually, ref
+from tests.support.controller import Running
 from tests.support.permits import Permits, config_map
 from tests.support.rbac import allowed
-from tests.support.running import Running
 from tests.support.stage import RBAC, group
 from tests.support.stage import config_map as a_map
 

@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from manager.cli import main
-from manager.log import configure
+from manager.cli.commands import main
+from manager.telemetry.log import configure
 from tests.scenario.permits.tampering import absent, active, look, ready_of, says
 from tests.support.api import Manifest, eventually, ref
 from tests.support.logs import beside_output

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from manager.permits import proof
-from tests.scenario.permits.acts import expire, given, pass_time, public_keys, said, target, token_of, wake
+from manager.permits.signing import verify
+from tests.scenario.permits.actions import expire, given, pass_time, public_keys, said, target, token_of, wake
 from tests.support.api import Manifest, Reply, eventually, ref
 from tests.support.permits import LOCAL, Permits, config_map
 from tests.support.stage import GROUP, RBAC, VERSION
@@ -253,7 +253,7 @@ def test_case_089_whoever_drops_a_permit_erases_nothing(permits: Permits) -> Non
         assert {name: status.get(name) for name in ("review", "request", "failure", "active")} == {
             name: before.get(name) for name in ("review", "request", "failure", "active")
         }
-        assert proof.check(after, public_keys(permits)) == []
+        assert verify.check(after, public_keys(permits)) == []
 
 
 # 92 and 94: what was given.
@@ -341,7 +341,7 @@ def test_case_095_of_an_expiry_and_a_denial_at_once_one_is_written(permits: Perm
         denied = replies[permit["metadata"]["name"]] == 200
         live = permits.reaches(permit, "Denied" if denied else "Expired")
         assert types(live) == ["Created", "Requested", "Denied" if denied else "Expired"]
-        assert proof.check(live, public_keys(permits)) == []
+        assert verify.check(live, public_keys(permits)) == []
     wake(manager)
     manager.idle()
     assert {permits.stage.read(permit)["status"]["phase"] for permit in every} <= {"Denied", "Expired"}

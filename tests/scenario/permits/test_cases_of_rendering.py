@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from tests.scenario.permits.acts import given, stuck, target
+from tests.scenario.permits.actions import given, stuck, target
 from tests.support.api import Manifest, ref
 from tests.support.discovery import cluster_kinds
 from tests.support.permits import Permits, config_map

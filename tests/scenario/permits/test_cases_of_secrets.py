@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from tests.scenario.permits.acts import expire, said, unwritable
+from tests.scenario.permits.actions import expire, said, unwritable
 from tests.support.api import Manifest, ref
 from tests.support.permits import Permits
 

@@ -5,11 +5,11 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from apis.problems import Forbidden
-from manager.controller import Controller
+from manager.controller.controller import Controller
 from tests.support.api import Manifest, eventually, ref
+from tests.support.controller import Running
 from tests.support.faults import Call, Fault, Faulty, Send
 from tests.support.permits import Permits, config_map
-from tests.support.running import Running
 from tests.support.stage import RBAC, group
 from tests.support.stage import config_map as target
 

@@ -18,15 +18,15 @@ import uvloop
 from manager.embedded.faults import Faults, Match
 from manager.render.pool import Renderer
 from tests.support.api import ref
+from tests.support.controller import options
+from tests.support.controller_rbac import NAMESPACE
+from tests.support.fault_server import FAULTS, LANES, RESTARTED, Calm, Choose, Wiring, wiring
 from tests.support.lanes import one_after_the_other, side_by_side
+from tests.support.permit_scenario import KEPT, RETRIED, Chapter, PermitStory, prepare, tell
 from tests.support.permits import office
 from tests.support.permits import permits as in_force
-from tests.support.permitstory import KEPT, RETRIED, Chapter, PermitStory, prepare, tell
-from tests.support.player import player
-from tests.support.rights import NAMESPACE
-from tests.support.running import options
+from tests.support.restarts import player
 from tests.support.stage import Stage
-from tests.support.wiring import FAULTS, LANES, RESTARTED, Calm, Choose, Wiring, wiring
 
 STRIDE = int(os.environ.get("COPYHOLD_STRIDE", "67"))
 LIVES = (KEPT, RETRIED)

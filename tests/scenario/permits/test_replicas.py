@@ -8,10 +8,10 @@ from datetime import UTC, datetime
 import pytest
 
 from apis.copyhold.resourcepermit import KIND
-from manager.permits import proof
-from manager.permits.keys import NAME as KEYS
-from manager.permits.keys import public_keys
-from policy.permits.moments import moment
+from manager.permits.signing import verify
+from manager.permits.signing.keys import NAME as KEYS
+from manager.permits.signing.keys import public_keys
+from policy.kube.timestamps import moment
 from tests.support.api import Manifest, eventually, ref
 from tests.support.names import fresh
 from tests.support.permits import LOCAL
@@ -132,4 +132,4 @@ def test_access_ends_when_the_replica_in_charge_is_killed_at_its_end(place: Plac
     keys = public_keys(place.api.get(ref("v1", "ConfigMap", KEYS, NAMESPACE)).expect(200).body)
     for permit in over:
         assert [(each["type"], each["reason"]) for each in permit["status"]["transitions"]] == TRAIL
-        assert proof.check({"apiVersion": VERSION, "kind": KIND.kind} | permit, keys) == []
+        assert verify.check({"apiVersion": VERSION, "kind": KIND.kind} | permit, keys) == []

@@ -16,13 +16,13 @@ import uvloop
 from manager.render.pool import Renderer
 from tests.realserver.access import Access
 from tests.support.api import Api
+from tests.support.controller import options
 from tests.support.faults import Fault, Once
 from tests.support.lanes import FAULTS, blow, noting, one_after_the_other, side_by_side
+from tests.support.permit_scenario import KEPT, RETRIED, Chapter, PermitStory, prepare, tell
 from tests.support.permits import Office
 from tests.support.permits import permits as in_force
-from tests.support.permitstory import KEPT, RETRIED, Chapter, PermitStory, prepare, tell
-from tests.support.player import player
-from tests.support.running import options
+from tests.support.restarts import player
 from tests.support.stage import Stage
 
 STRIDE = int(os.environ.get("COPYHOLD_STRIDE", "41"))

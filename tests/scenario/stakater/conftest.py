@@ -7,7 +7,7 @@ import pytest
 from tests.realserver.access import Access
 from tests.support import templates
 from tests.support.api import Api
-from tests.support.pulling import helm, helm4, serve, tls
+from tests.support.chart_hosts import helm, helm4, serve, tls
 from tests.support.templates import TemplateStage
 
 __all__ = ["helm", "helm4", "serve", "tls"]

@@ -6,8 +6,8 @@ import pytest
 
 from apis.stakater import V2_VERSION, VERSION
 from tests.support.api import Manifest, Reply, eventually, ref
-from tests.support.desk import TemplateDesk, desk
 from tests.support.stage import config_map
+from tests.support.template_webhook import TemplateDesk, desk
 from tests.support.templates import LEGACY, V1, V2, TemplateStage, labelled
 from tests.support.v2 import force_away
 

@@ -7,9 +7,9 @@ import pytest
 from apis.intent import Family, Identity
 from apis.stakater import V2_VERSION
 from policy.account import Accounts
-from policy.stakater.v2stamp import INSTANCE, INSTANCE_NAME, INSTANCE_NAMESPACE, INSTANCE_REF, INSTANCE_UID
+from policy.stakater.v2labels import INSTANCE, INSTANCE_NAME, INSTANCE_NAMESPACE, INSTANCE_REF, INSTANCE_UID
 from tests.support.api import Api, Manifest, ref
-from tests.support.marks import GROUP
+from tests.support.ownership import GROUP
 from tests.support.stage import config_map
 from tests.support.templates import OUTPUT_FINALIZER, V1, V2, TemplateStage, labelled
 from tests.support.v2 import becomes, config, message, settings

@@ -5,9 +5,9 @@ from typing import Any
 
 from apis.intent import Family
 from apis.kind import parents
-from manager.stakater.charts import Charts
+from manager.render.helm.charts import Charts
 from tests.support.api import eventually, ref
-from tests.support.marks import hold_of
+from tests.support.ownership import hold_of
 from tests.support.stage import config_map, group
 from tests.support.templates import V1, TemplateStage, labelled
 

@@ -1,8 +1,8 @@
 """Templates that would run for ever, or eat all memory: each ends with an error in its instance, and stalls no other."""
 
 from tests.support.api import Manifest, ref
+from tests.support.chart_hosts import Serve, Start
 from tests.support.charts import Repository, chart
-from tests.support.pulling import Serve, Start
 from tests.support.stage import config_map, group
 from tests.support.templates import V1, TemplateStage, labelled
 from tests.support.v2 import message, settings

@@ -9,14 +9,14 @@ import pytest
 import yaml
 
 from apis.problems import Forbidden
-from manager.cluster import ApiCluster
-from manager.stakater import lag
-from manager.world import Event, Resource
+from manager.controller import cache_sync
+from manager.kube.client import ApiCluster
+from manager.kube.interfaces import Event, Resource
 from tests.support.api import Manifest, ref
 from tests.support.faults import Faulty, Once, fail
+from tests.support.lagging_watches import Withholding
 from tests.support.stage import config_map
 from tests.support.templates import V1, TemplateStage, labelled
-from tests.support.withholding import Withholding
 
 OLD, NEW = config_map("settings", {"a": "old"}), config_map("settings", {"a": "new"})
 
@@ -82,7 +82,7 @@ def test_a_template_that_cannot_have_its_name_is_missing(stage: TemplateStage, n
 
 def test_nothing_is_frozen_while_the_watch_does_not_catch_up(stage: TemplateStage, monkeypatch: pytest.MonkeyPatch) -> None:
     """The instance says what it waits for."""
-    monkeypatch.setattr(lag, "PAUSES", (0.0,))
+    monkeypatch.setattr(cache_sync, "PAUSES", (0.0,))
     template = stage.template("settings", OLD)
     manager = stage.wrapped_manager(partial(Withholding, unseen=lambda resource, _event: resource.kind == "Template"))
     stage.retext(template, NEW)

@@ -6,10 +6,10 @@ from functools import partial
 import pytest
 
 from apis.meta import PARENT_PREFIX, Key
-from manager.controller import Controller
-from manager.release import whoami
-from manager.sweep import release
-from manager.uninstall import Failure, keep
+from manager.controller.controller import Controller
+from manager.controller.gc import release
+from manager.install.release import whoami
+from manager.install.uninstall import Failure, keep
 from tests.realserver.access import Access
 from tests.support.api import Manifest, ref
 from tests.support.real import connect

@@ -4,9 +4,9 @@ from datetime import UTC, datetime, timedelta
 from typing import Any
 
 from apis.meta import Manifest
-from manager.embedded.attributes import AUTHENTICATED, Attributes, User
 from manager.embedded.auth.rbac import CLUSTER_ROLE_BINDINGS, CLUSTER_ROLES, GROUP, ROLE_BINDINGS, ROLES
-from manager.embedded.store import Key, Store
+from manager.embedded.meta.attributes import AUTHENTICATED, Attributes, User
+from manager.embedded.storage.store import Key, Store
 
 RBAC = f"{GROUP}/v1"
 ALICE = User("alice", "a-1", (AUTHENTICATED,))

@@ -2,11 +2,11 @@
 
 import pytest
 
-from manager.embedded.attributes import AUTHENTICATED, MASTERS, User
 from manager.embedded.auth.authenticate import Authenticator
 from manager.embedded.auth.tokens import BadToken, Bound, Tokens
-from manager.embedded.status import StatusError
-from manager.embedded.store import Key, Store
+from manager.embedded.meta.attributes import AUTHENTICATED, MASTERS, User
+from manager.embedded.meta.status import StatusError
+from manager.embedded.storage.store import Key, Store
 from tests.manager.embedded.auth.stored import Clock, drop, named, put
 
 ADMIN = User("admin", groups=(MASTERS,))

@@ -5,12 +5,12 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from apis.meta import Manifest
-from manager.embedded.attributes import AUTHENTICATED, MASTERS, Attributes, User
 from manager.embedded.auth.escalation import check_escalation
 from manager.embedded.auth.rbac import GROUP, Authorizer
 from manager.embedded.auth.rule import Rule
-from manager.embedded.status import StatusError
-from manager.embedded.store import Store
+from manager.embedded.meta.attributes import AUTHENTICATED, MASTERS, Attributes, User
+from manager.embedded.meta.status import StatusError
+from manager.embedded.storage.store import Store
 from tests.manager.embedded.auth.stored import ALICE, binding, named, put, role, rule
 
 PODS = rule("pods", "get list")

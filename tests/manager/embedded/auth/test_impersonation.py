@@ -2,11 +2,11 @@
 
 import pytest
 
-from manager.embedded.attributes import AUTHENTICATED, Attributes, User
 from manager.embedded.auth.impersonation import Impersonation
 from manager.embedded.auth.rbac import Authorizer
-from manager.embedded.status import StatusError
-from manager.embedded.store import Store
+from manager.embedded.meta.attributes import AUTHENTICATED, Attributes, User
+from manager.embedded.meta.status import StatusError
+from manager.embedded.storage.store import Store
 from tests.manager.embedded.auth.stored import ALICE, asks, binding, put, role, rule
 
 IDENTITY = "authentication.k8s.io"

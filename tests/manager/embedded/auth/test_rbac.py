@@ -2,10 +2,10 @@
 
 import pytest
 
-from manager.embedded.attributes import MASTERS, Attributes, User
 from manager.embedded.auth.rbac import Authorizer
-from manager.embedded.status import StatusError
-from manager.embedded.store import Store
+from manager.embedded.meta.attributes import MASTERS, Attributes, User
+from manager.embedded.meta.status import StatusError
+from manager.embedded.storage.store import Store
 from tests.manager.embedded.auth.stored import ALICE, asks, binding, drop, put, role, rule
 
 LOGS = {"nonResourceURLs": ["/logs/*"], "verbs": ["get"]}

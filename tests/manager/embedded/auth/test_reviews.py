@@ -3,13 +3,13 @@
 import pytest
 
 from apis.meta import Manifest
-from manager.embedded.attributes import AUTHENTICATED, MASTERS, User
 from manager.embedded.auth.authenticate import Authenticator
 from manager.embedded.auth.rbac import Authorizer
 from manager.embedded.auth.reviews import Reviews
 from manager.embedded.auth.tokens import Tokens
-from manager.embedded.status import StatusError
-from manager.embedded.store import Store
+from manager.embedded.meta.attributes import AUTHENTICATED, MASTERS, User
+from manager.embedded.meta.status import StatusError
+from manager.embedded.storage.store import Store
 from tests.manager.embedded.auth.stored import ALICE, Clock, binding, named, put, role, rule
 
 PODS = {"verb": "get", "resource": "pods", "namespace": "blue"}

@@ -7,7 +7,7 @@ import pytest
 
 from apis.meta import Manifest
 from manager.embedded.kinds.plugins import admit
-from manager.embedded.status import StatusError
+from manager.embedded.meta.status import StatusError
 
 LIMITS = {
     "metadata": {"name": "l", "namespace": "n"},

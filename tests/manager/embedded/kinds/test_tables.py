@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from manager.embedded.kinds.tables import age, custom, duration
-from manager.embedded.served import Column
+from manager.embedded.meta.served import Column
 
 NOW = datetime(2026, 1, 1, tzinfo=UTC)
 

@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 
 from tests.gotemplate.assets import find
-from tests.support.finding import found
 from tests.support.gotemplate import Go, running
+from tests.support.required_programs import found
 
 
 @pytest.fixture(scope="session")

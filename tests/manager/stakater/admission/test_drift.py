@@ -8,7 +8,7 @@ from apis.intent import Identity
 from apis.meta import Manifest
 from apis.stakater.v2template import KIND as TEMPLATE
 from apis.stakater.v2templateinstance import KIND as INSTANCE
-from manager.ours import resource_of
+from manager.controller.handlers import resource_of
 from manager.stakater.admission.drift import NAMESPACES, Drift
 from tests.support.objects import Objects
 from tests.support.outputs import UID, output

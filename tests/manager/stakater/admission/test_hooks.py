@@ -6,7 +6,7 @@ from apis.intent import Family
 from apis.kind import EVERY, NATIVE
 from apis.meta import Manifest
 from apis.stakater import LEGACY, V1
-from manager.admission.register import EVERYWHERE, Reach, Url
+from manager.admission.webhooks import EVERYWHERE, Reach, Url
 from manager.stakater.admission.handlers import handlers
 from manager.stakater.admission.hooks import configurations
 from policy.account import Accounts

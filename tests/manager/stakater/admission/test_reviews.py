@@ -7,10 +7,10 @@ import pytest
 from apis.kind import Kind, find, kinds
 from apis.meta import Manifest
 from apis.stakater import LEGACY, V1
-from manager.ours import resource_of
+from manager.controller.handlers import resource_of
+from manager.kube.interfaces import Resource
 from manager.stakater.admission.instances import Instances
 from manager.stakater.admission.templates import Templates
-from manager.world import Resource
 from tests.support.objects import Objects
 
 MTO_TENANTS = Resource(LEGACY, "v1beta3", "Tenant", "tenants", namespaced=False)

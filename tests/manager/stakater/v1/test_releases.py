@@ -7,7 +7,7 @@ import pytest
 from apis.meta import Manifest
 from apis.problems import Blocked, Invalid, Problem, Unavailable
 from apis.reasons import Reason
-from manager.stakater.chart import Chart, Release
+from manager.render.helm.chart import Chart, Release
 from tests.support.v1rendering import Bench, config, manifests
 
 REPOSITORY = {"name": "redis", "repoUrl": "https://charts.example.com", "version": "14.6.${PATCH}"}

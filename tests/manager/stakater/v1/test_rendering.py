@@ -5,8 +5,8 @@ import pytest
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.stakater import LEGACY
-from manager.stakater.made import Made
-from manager.world import Resource
+from manager.kube.interfaces import Resource
+from manager.reconcile.rendered import Made
 from tests.support.v1rendering import CONFIG_MAPS, Bench, config, manifests
 
 

@@ -10,11 +10,11 @@ from apis.meta import Manifest
 from apis.problems import Blocked, Invalid, Problem, Unavailable
 from apis.reasons import Reason
 from apis.record import SHARED, Record
+from manager.reconcile.plan_context import Trouble
+from manager.reconcile.rendered import Made, Mapped
+from manager.reconcile.status import Standing
 from manager.render.documents import Document
-from manager.report import Standing
-from manager.stakater.made import Made, Mapped
 from manager.stakater.v1.report import report
-from manager.surroundings import Trouble
 from tests.support.build import record, want
 from tests.support.instances import single, spread, template
 

@@ -10,16 +10,16 @@ import pytest
 from apis.kind import Parent, find
 from apis.meta import Manifest, Ref
 from apis.stakater import LEGACY, V1
-from manager.elector import Alone
-from manager.stakater import shelf
+from manager.controller import status_loop
+from manager.controller.cache import State
+from manager.election.elector import Alone
+from manager.kube.interfaces import Cluster, Resource
+from manager.reconcile.plan_context import Surroundings
 from manager.stakater.finalizers import wanted
 from manager.stakater.v1.templates import NAMED, Templates, blocked
-from manager.state import State
-from manager.surroundings import Surroundings
-from manager.world import Cluster, Resource
 from tests.support.instances import single, spread, template
 from tests.support.objects import Objects
-from tests.support.patience import patient
+from tests.support.timeouts import patient
 
 FINALIZER = {V1: "templates.stakater.com/template", LEGACY: "tenantoperator.stakater.com/template"}
 RESOURCES = {group: Resource(group, "v1alpha1", "Template", "templates", namespaced=False) for group in FINALIZER}
@@ -159,7 +159,7 @@ async def test_an_instance_of_the_other_group_names_another_template(stand: Stan
 
 async def test_a_write_on_a_state_that_is_behind_is_tried_again(stand: Stand, monkeypatch: pytest.MonkeyPatch) -> None:
     """The watch may have shown the newer state already."""
-    monkeypatch.setattr(shelf, "PAUSE", 0.01)
+    monkeypatch.setattr(status_loop, "PAUSE", 0.01)
     stand.put(template())
     behind = stand.cluster.objects(RESOURCES[V1])[0]
     behind["metadata"]["labels"] = {"a": "b"}

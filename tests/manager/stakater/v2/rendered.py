@@ -13,16 +13,16 @@ from apis.kind import Parent
 from apis.meta import Key, Manifest, Ref
 from apis.problems import Problem
 from apis.stakater.v2templateinstance import KIND
-from manager.files import Folder, Found
-from manager.index import Index
-from manager.inputs import Inputs, Source
+from manager.dryrun.folder import Folder, Found
+from manager.kube.interfaces import Actor
+from manager.reconcile.index import Index
+from manager.reconcile.plan_context import Surroundings
+from manager.reconcile.rendered import Made
+from manager.reconcile.sources import Inputs, Source
+from manager.render.coercion import Schemas
+from manager.render.helm.charts import Chart, Release
 from manager.render.pool import Renderer
-from manager.schemas import Schemas
-from manager.stakater.charts import Chart, Release
-from manager.stakater.made import Made
 from manager.stakater.rendering import made
-from manager.surroundings import Surroundings
-from manager.world import Actor
 from policy.account import Accounts
 from policy.tenancy import select, tenancy
 

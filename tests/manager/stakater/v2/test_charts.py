@@ -8,10 +8,10 @@ import pytest
 from apis.meta import Manifest
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
-from manager.stakater.archives import RepositoryUnreachable
-from manager.stakater.chart import Chart
-from manager.stakater.charts import Charts
-from tests.manager.stakater.charts.conftest import LOOPBACK, helm_programs
+from manager.render.helm.archives import RepositoryUnreachable
+from manager.render.helm.chart import Chart
+from manager.render.helm.charts import Charts
+from tests.manager.render.helm.conftest import LOOPBACK, helm_programs
 from tests.manager.stakater.v2.rendered import Bench, Recorder, helm, instance, secret, template
 from tests.support.charts import Host, Login, Repository, chart, served
 

@@ -8,8 +8,8 @@ import pytest
 
 from apis.meta import Manifest
 from apis.problems import Unavailable
+from manager.render.helm.archives import RepositoryUnreachable
 from manager.render.pool import Renderer
-from manager.stakater.archives import RepositoryUnreachable
 from manager.stakater.v2.check import check
 from policy.account import Accounts
 from policy.stakater.v2template import Verdict

@@ -9,7 +9,7 @@ from apis.intent import Manner
 from apis.meta import Manifest
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
-from manager.stakater.made import Made, Resolved
+from manager.reconcile.rendered import Made, Resolved
 from tests.manager.stakater.v2.rendered import Bench, config_map, instance, namespace, secret, template
 
 Make = Callable[..., Bench]

@@ -10,11 +10,11 @@ from apis.meta import Manifest
 from apis.problems import Blocked
 from apis.reasons import Reason
 from apis.stakater.v2templateinstance import KIND
-from manager.memory import Memory
-from manager.stakater.made import Made, Resolved
-from manager.stakater.v2.lookback import Lookback, parameters_of
+from manager.reconcile.inventory import Memory
+from manager.reconcile.rendered import Made, Resolved
+from manager.reconcile.state import Tenure
+from manager.stakater.v2.outputs import Lookback, parameters_of
 from manager.stakater.v2.report import resolved, status_of
-from manager.tenure import Tenure
 from policy.stakater.v2status import Course, failure_of
 from tests.support.build import record
 

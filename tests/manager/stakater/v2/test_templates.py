@@ -12,15 +12,15 @@ from apis.meta import Key, Manifest, Ref
 from apis.problems import Unavailable
 from apis.stakater.v2template import KIND
 from apis.stakater.v2templateinstance import KIND as INSTANCE
-from manager.elector import Alone
+from manager.controller.cache import State
+from manager.election.elector import Alone
+from manager.kube.interfaces import Cluster, Resource
+from manager.reconcile.plan_context import Surroundings
 from manager.stakater.v2 import templates
 from manager.stakater.v2.templates import AGAIN, Templates
-from manager.state import State
-from manager.surroundings import Surroundings
-from manager.world import Cluster, Resource
 from policy.stakater.v2template import Verdict
 from tests.support.objects import Objects
-from tests.support.patience import patient
+from tests.support.timeouts import patient
 
 RESOURCE = Resource(KIND.group, KIND.version, KIND.kind, KIND.plural, namespaced=True)
 FINALIZER = "templates.v2.stakater.com/finalizer"

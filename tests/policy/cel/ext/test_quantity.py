@@ -1,4 +1,4 @@
-"""Quantities as values of CEL; how they are read is tested beside `policy.quantity`."""
+"""Quantities as values of CEL; how they are read is tested beside `policy.kube.quantity`."""
 
 import pytest
 

@@ -5,8 +5,8 @@ from dataclasses import asdict
 import pytest
 
 from tests.support.api import Manifest, ref
+from tests.support.chart_hosts import Serve, Start
 from tests.support.charts import Login, Registry, Repository, chart
-from tests.support.pulling import Serve, Start
 from tests.support.templates import TemplateStage
 
 KIND = "stakater.com/kind"

@@ -3,11 +3,11 @@
 import pytest
 import yaml
 
-from policy.stakater.references import TENANT_LABEL
+from policy.substitution import TENANT_LABEL
 from tests.scenario.stakater.v1.published import LIMITS, deny_cross_traffic, limit_range, limits_at, limits_of, pull_secret
 from tests.support.api import Manifest, eventually, ref
-from tests.support.desk import desk
-from tests.support.running import LABEL
+from tests.support.controller import LABEL
+from tests.support.template_webhook import desk
 from tests.support.templates import TemplateStage, labelled
 
 PRINTED = """

@@ -4,11 +4,11 @@ from functools import partial
 
 import pytest
 
-from manager.world import Event, Resource
+from manager.kube.interfaces import Event, Resource
 from tests.support.api import Manifest, ref
+from tests.support.lagging_watches import Withholding
 from tests.support.stage import config_map
 from tests.support.templates import LEGACY, V1, TemplateStage, labelled
-from tests.support.withholding import Withholding
 
 GROUPS = pytest.mark.parametrize("group", [V1, LEGACY])
 

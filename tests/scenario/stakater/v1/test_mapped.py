@@ -2,7 +2,7 @@
 
 import pytest
 
-from policy.stakater.references import TENANT_LABEL
+from policy.substitution import TENANT_LABEL
 from tests.scenario.stakater.v1.published import pull_secret
 from tests.support.api import Manifest, ref
 from tests.support.stage import config_map

@@ -5,7 +5,7 @@ import pytest
 from policy.stakater.v1status import Word
 from tests.scenario.stakater.v1.test_leaving import SETTINGS, at, role
 from tests.support.api import ref
-from tests.support.meddling import Meddling
+from tests.support.interleaving import Meddling
 from tests.support.templates import TemplateStage, labelled
 
 SHARING = pytest.mark.parametrize("shared", [False, True], ids=["each its own", "and what all have"])

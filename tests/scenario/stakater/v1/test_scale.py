@@ -8,9 +8,9 @@ from functools import partial
 import pytest
 
 from apis.meta import PARENT_PREFIX
-from manager.controller import Controller
+from manager.controller.controller import Controller
 from tests.support.api import Manifest, eventually, ref
-from tests.support.running import Running
+from tests.support.controller import Running
 from tests.support.stage import config_map
 from tests.support.templates import TemplateStage, labelled
 

@@ -13,7 +13,7 @@ from tests.support.faults import Fault, Once, kill_after
 from tests.support.lanes import FAULTS
 from tests.support.templates import TemplateStage
 from tests.support.templatesweep import Place, places, sweep, tell
-from tests.support.v1tale import Distribution
+from tests.support.v1scenario import Distribution
 
 
 def test_an_instance_over_two_namespaces_from_its_beginning_to_its_end(stage: TemplateStage, families_access: Access) -> None:

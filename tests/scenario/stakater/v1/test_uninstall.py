@@ -4,12 +4,12 @@ import asyncio
 
 import pytest
 
-from manager import uninstall
-from manager.release import whoami
-from manager.uninstall import Failure
+from manager.install import uninstall
+from manager.install.release import whoami
+from manager.install.uninstall import Failure
 from tests.realserver.access import Access
 from tests.support.api import Manifest, ref
-from tests.support.marks import holders, marks
+from tests.support.ownership import holders, marks
 from tests.support.real import connect
 from tests.support.stage import config_map
 from tests.support.templates import TemplateStage, labelled

@@ -8,7 +8,7 @@ from hypothesis import Phase, given, note, settings
 from hypothesis import strategies as st
 
 from tests.support.api import Manifest, eventually, ref
-from tests.support.running import Running
+from tests.support.controller import Running
 from tests.support.stage import config_map
 from tests.support.templates import LEGACY, V1, TemplateStage, labelled
 

@@ -5,11 +5,11 @@ from functools import partial
 
 import pytest
 
-from manager.world import NAMESPACES, Event, Resource
+from manager.kube.interfaces import NAMESPACES, Event, Resource
 from tests.support.api import ref
+from tests.support.lagging_watches import Unseen, Withholding
 from tests.support.templates import TemplateStage
 from tests.support.v2 import becomes, config, documents, entries, settings
-from tests.support.withholding import Unseen, Withholding
 
 REVERT = {"mode": "revert"}
 GOOD = {"Applied": ("True", "Success"), "Ready": ("True", "Reconciled")}

@@ -18,8 +18,8 @@ from tests.scenario.stakater.v2.published import (
     literals,
 )
 from tests.support.api import Manifest, ref
+from tests.support.chart_hosts import Serve, Start
 from tests.support.charts import Login, Registry, Repository, chart
-from tests.support.pulling import Serve, Start
 from tests.support.templates import TemplateStage
 from tests.support.v2 import becomes, conditions, config, entries, message
 

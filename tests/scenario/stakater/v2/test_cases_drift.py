@@ -5,7 +5,7 @@ from collections.abc import Iterator
 import pytest
 
 from tests.support.api import Manifest, eventually, ref
-from tests.support.desk import desk
+from tests.support.template_webhook import desk
 from tests.support.templates import TemplateStage
 from tests.support.v2 import becomes, config, documents, edit, nudge, settings
 

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.support.api import Manifest, eventually, ref
-from tests.support.refusing import Refusing
+from tests.support.denying_policy import Refusing
 from tests.support.stage import config_map
 from tests.support.templates import OUTPUT_FINALIZER, V2, TemplateStage
 from tests.support.v2 import becomes, config, documents, edit, entries, message, nudge, settings

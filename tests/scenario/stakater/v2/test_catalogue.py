@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 import uvloop
 
-from manager.queue import Queue
+from manager.controller.queue import Queue
 from tests.realserver.access import Access
 from tests.support.api import Api
 from tests.support.faults import Fault, Once, kill_after
@@ -17,7 +17,7 @@ from tests.support.rendering import Shared
 from tests.support.templates import TemplateStage
 from tests.support.templatesweep import Place, places, sweep, tell
 from tests.support.v2catalogue import CATALOGUE
-from tests.support.v2tale import Row, Tale
+from tests.support.v2scenario import Row, Tale
 
 
 @pytest.fixture

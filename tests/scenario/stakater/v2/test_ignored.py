@@ -1,7 +1,7 @@
 """`sync.ignoreFields` that name the place of our marks: others may write there, and the marks stay ours."""
 
-from policy.stakater.marks import STRICT
-from policy.stakater.v2stamp import INSTANCE_NAME, INSTANCE_REF, INSTANCE_UID
+from apis.stakater.marks import STRICT
+from policy.stakater.v2labels import INSTANCE_NAME, INSTANCE_REF, INSTANCE_UID
 from tests.support.api import Manifest
 from tests.support.templates import OUTPUT_FINALIZER, TemplateStage
 from tests.support.v2 import becomes, config, edit, settings

@@ -1,0 +1,1 @@
+"""Assembles a process from the controller, its reconcilers, webhooks, Leases and telemetry."""

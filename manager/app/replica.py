@@ -1,0 +1,288 @@
+"""The running manager, put together: credentials, client, controller, Leases, health, Events; and its graceful end."""
+
+import asyncio
+import contextlib
+import gc
+import os
+import signal
+import time
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from datetime import UTC, datetime, timedelta
+from functools import partial
+
+import structlog
+
+from apis.intent import Family
+from apis.kind import NATIVE, kinds
+from apis.meta import Manifest, Ref
+from apis.problems import Blocked, Forbidden, Invalid, Problem
+from apis.reasons import Reason
+from manager.admission import fallback
+from manager.admission.policies import Policy
+from manager.admission.serve import served
+from manager.admission.sync import keep, policies
+from manager.admission.webhooks import Asked
+from manager.app import preflight
+from manager.app.instrumentation import observer, told
+from manager.app.leases import Electing
+from manager.app.settings import Settings
+from manager.controller.controller import Controller, Options
+from manager.election.elector import Alone
+from manager.election.elector import Elector as Holder
+from manager.kube.client import ApiCluster
+from manager.kube.clock import ServerTime
+from manager.kube.config import load
+from manager.kube.interfaces import Cluster
+from manager.permits.controller import events
+from manager.permits.controller.context import Ears, Permits
+from manager.permits.signing.keys import Keyring
+from manager.permits.webhook.handlers import handlers, template_reader
+from manager.render.coercion import Schemas
+from manager.render.helm.charts import Charts
+from manager.render.pool import Renderer
+from manager.stakater import coexistence
+from manager.stakater.admission.handlers import handlers as template_handlers
+from manager.stakater.admission.hooks import configurations
+from manager.stakater.metrics import TemplateMetrics
+from manager.telemetry.events import Recorder
+from manager.telemetry.health import Exposition, Health
+from manager.telemetry.metrics import CONTENT_TYPE, Metrics
+from manager.transport.client import Client
+from manager.transport.endpoint import Endpoint
+
+log = structlog.get_logger("copyhold")
+
+POLICIES = "policies"
+"""Stands for a parent where the shard of the admission policies is asked for."""
+
+SKEW = timedelta(seconds=2)
+"""By how much two clocks may differ before it is said."""
+
+FINISH = 10.0
+"""Seconds that a graceful stop may take."""
+
+
+async def run(settings: Settings) -> int:
+    """Run until SIGINT or SIGTERM. Answers the exit code: 0 after a signal, 1 when it could not go on."""
+    stop = asyncio.Event()
+    loop = asyncio.get_running_loop()
+    for number in (signal.SIGINT, signal.SIGTERM):
+        loop.add_signal_handler(number, stop.set)
+    try:
+        async with replica(settings) as failed:
+            await _first(stop, failed)
+            if not stop.is_set():
+                log.error("the leases ended: stopping")
+                return 1
+            log.info("stopping")
+    except Problem as problem:
+        log.error("cannot run", reason=str(problem.reason), message=str(problem))
+        return 1
+    return 0
+
+
+async def _first(stop: asyncio.Event, failed: "asyncio.Future[None]") -> None:
+    stopped = asyncio.ensure_future(stop.wait())
+    await asyncio.wait((stopped, asyncio.shield(failed)), return_when=asyncio.FIRST_COMPLETED)
+    stopped.cancel()
+
+
+@asynccontextmanager
+async def replica(settings: Settings) -> AsyncIterator["asyncio.Future[None]"]:
+    """One replica, working inside the block. Gives a future that is done when it cannot go on."""
+    endpoint = await load(settings.kubeconfig, settings.context)
+    metrics = Metrics()
+    failed: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+    async with contextlib.AsyncExitStack() as stack:
+        electing = Electing(settings, metrics)
+        client = Client(endpoint, gate=electing.gate)
+        stack.push_async_callback(client.close)
+        clock = ServerTime(_utc_now, time.monotonic)
+        cluster = ApiCluster(client, observer=observer(metrics), heard=clock.heard)
+        recorder = Recorder(cluster, metrics, instance=settings.identity)
+        renderer = Renderer(workers=settings.render_workers, rendered=metrics.rendered, restarted=metrics.render_worker_restarted)
+        stack.push_async_callback(renderer.close)
+        await _check_kinds(cluster, settings.families)
+        standing = await _standing(cluster, settings)
+        permits = _permits(cluster, settings, clock, recorder, metrics)
+        controller = Controller(
+            cluster,
+            renderer,
+            Schemas(cluster.get_raw),
+            Options(
+                settings.accounts,
+                settings.workers,
+                settings.width,
+                families=settings.families,
+                kinds=settings.kinds,
+                keeps=settings.keeps,
+            ),
+            elector=electing.holder,
+            told=told(recorder, metrics, TemplateMetrics(metrics.registry, settings.families)),
+            keep_policies=None if standing else lambda: _keep(cluster, settings, electing.holder),
+            now=clock,
+            charts=_charts(settings, endpoint, stack),
+        )
+        health = Health(lambda: _missing(controller), Exposition(lambda: _text(metrics, controller, clock), CONTENT_TYPE))
+        if settings.listen:
+            bound = await _listen(health, settings.listen)
+            stack.push_async_callback(health.stop)
+            log.info("listening", address=bound)
+        await preflight.check(cluster)
+        if not settings.take_over:
+            await coexistence.check(cluster, settings.families, clock)
+        await _keep(cluster, settings, Alone())
+        controller.permits = await _served(permits, settings) if settings.native else None
+        if settings.admission is not None:
+            asked = dict(template_handlers(cluster, settings.families, settings.accounts))
+            if settings.native:
+                asked |= handlers(cluster, renderer, permits.keyring.sign, clock, policies=standing)
+            await stack.enter_async_context(
+                served(
+                    cluster,
+                    settings.admission,
+                    asked,
+                    namespace=settings.namespace,
+                    holds=partial(electing.holder.holds, POLICIES),
+                    asked=Asked(settings.native, standing if settings.native else (), partial(configurations, settings.families)),
+                )
+            )
+        telling = asyncio.create_task(recorder.run(), name="events")
+        stack.push_async_callback(_finish, telling, recorder)
+        stack.push_async_callback(electing.stop)  # after the controller has stopped: no write is under way any more
+        stack.push_async_callback(controller.stop)
+        await asyncio.gather(controller.start(), renderer.warm())
+        _settle_memory()
+        watching = asyncio.create_task(_compare_clocks(clock), name="clock")
+        stack.callback(watching.cancel)
+        log.info("running", parents=len(controller.state.parents), tenants=len(controller.state.tenants))
+        await electing.start(controller, failed)
+        yield failed
+
+
+def _charts(settings: Settings, endpoint: Endpoint, stack: contextlib.AsyncExitStack) -> Charts | None:
+    """What renders charts, where a family runs that has them. No chart comes from the API server's address."""
+    if settings.families == NATIVE:
+        return None
+    servers = [endpoint.host, *filter(None, [os.environ.get("KUBERNETES_SERVICE_HOST")])]
+    charts = Charts(settings.helm, allowed=settings.chart_addresses, servers=servers)
+    stack.push_async_callback(charts.close)
+    return charts
+
+
+async def _compare_clocks(clock: ServerTime, period: float = 60.0) -> None:
+    """Say so when this host's clock and the API server's go apart: permits live by the latter, logs and Leases by the former."""
+    told = timedelta(0)
+    while True:
+        skew = clock.skew or timedelta(0)
+        if abs(skew - told) >= SKEW:
+            log.warning("this host's clock differs from the API server's", seconds_ahead=round(skew.total_seconds(), 1))
+            told = skew
+        await asyncio.sleep(period)
+
+
+def _settle_memory() -> None:
+    """What start-up made lives as long as the process: the collector need not look at it again, and less often at the rest."""
+    gc.collect()
+    gc.freeze()
+    gc.set_threshold(20_000, 20, 50)
+
+
+async def _listen(health: Health, address: str) -> str:
+    """Serve health and metrics; the address with the port that was bound. Raises Invalid when it cannot be had."""
+    host, _, port = address.rpartition(":")
+    try:
+        return f"{host}:{await health.start(host.strip('[]'), int(port))}"
+    except OSError as error:
+        why = error.strerror or type(error).__name__
+        raise Invalid(Reason.INVALID, f"cannot listen on {address} ({why}): choose another address with --listen") from error
+
+
+async def _check_kinds(cluster: Cluster, families: frozenset[Family]) -> None:
+    """Raise Blocked, with the remedy, unless the server knows all our kinds: without them there is nothing to wait for."""
+    for kind in kinds(families):
+        try:
+            await cluster.resource(kind.api_version, kind.kind)
+        except Forbidden as problem:
+            remedy = "check the credentials, and that the roles of the manager are there (kubectl apply -k deploy/manager)"
+            raise Forbidden(f"the server refuses us ({problem}); {remedy}") from problem
+        except Blocked as problem:
+            if problem.reason != Reason.KIND_UNKNOWN:
+                raise
+            groups = "" if kind.family is Family.NATIVE else f" {kind.group}"
+            remedy = f"install our CustomResourceDefinitions: copyhold crds{groups} | kubectl apply --server-side -f -"
+            raise Blocked(problem.reason, f"the server does not serve {kind.kind} in {kind.api_version}; {remedy}") from problem
+
+
+async def _keep(cluster: Cluster, settings: Settings, holder: Holder) -> None:
+    """One replica repairs: two of different versions would rewrite each other's text for ever. At the start each looks."""
+    if not holder.holds(POLICIES):
+        return
+    written = await keep(cluster, manager_namespace=settings.namespace, allowed=_allowed(settings), families=settings.guarded)
+    if written:
+        log.info("admission policies written", names=list(written))
+
+
+async def _standing(cluster: ApiCluster, settings: Settings) -> tuple[Policy, ...]:
+    """The policies that our webhook has to stand for: none where the API server judges by them itself. Raises Blocked."""
+    if await fallback.enforced(cluster):
+        return ()
+    await fallback.check(cluster, served=settings.admission is not None)
+    log.info("this API server has no ValidatingAdmissionPolicy: our webhook says what our policies would")
+    ours = policies(manager_namespace=settings.namespace, allowed=_allowed(settings), families=settings.guarded)
+    return tuple(policy for policy in ours if not policy.native)
+
+
+def _allowed(settings: Settings) -> list[str]:
+    return [f"{account.namespace}/{account.name}" for account in settings.allowed_accounts]
+
+
+async def _served(permits: Permits, settings: Settings) -> Permits | None:
+    """Permits are served where admission is; and without it, where they were before: what was given ends on time all the same."""
+    if settings.admission is None and not await permits.keyring.there():
+        log.info("permits are left alone: no admission is served (--admission-service or --admission-url)")
+        return None
+    await permits.keyring.refresh()
+    if settings.admission is None:
+        log.warning("no admission is served: permits are neither made nor reviewed, and those that are active end on time")
+    return permits
+
+
+def _permits(cluster: Cluster, settings: Settings, clock: ServerTime, recorder: Recorder, metrics: Metrics) -> Permits:
+    """What serving permits needs: the keys that all replicas share, and who hears of each transition."""
+
+    def transition(permit: Manifest, made: Manifest) -> None:
+        log.info("permit", **events.line(permit, made))
+        recorder.record(events.notice(permit, made))
+
+    def stands(permit: Manifest, phase: str, overdue: bool) -> None:
+        metrics.permit(Ref.of(permit), phase, overdue=overdue)
+
+    ears = Ears(transition, stands, metrics.approved, metrics.removed)
+    return Permits(Keyring(cluster, settings.namespace, clock), settings.namespace, template_reader(cluster), ears)
+
+
+def _utc_now() -> datetime:
+    return datetime.now(UTC)
+
+
+async def _finish(telling: "asyncio.Task[None]", recorder: Recorder) -> None:
+    telling.cancel()
+    with contextlib.suppress(asyncio.CancelledError):
+        await telling
+    with contextlib.suppress(TimeoutError):
+        async with asyncio.timeout(FINISH / 2):
+            await recorder.flush(final=True)
+
+
+def _missing(controller: Controller) -> list[str]:
+    return controller.watches.missing()
+
+
+def _text(metrics: Metrics, controller: Controller, clock: ServerTime) -> bytes:
+    if clock.skew is not None:
+        metrics.clock_skew.set(clock.skew.total_seconds())
+    metrics.queue_depth.set(len(controller.queue))
+    metrics.watches_open.set(controller.watches.open)
+    return metrics.text()

@@ -1,0 +1,80 @@
+"""How one replica runs: what its flags and its environment say."""
+
+import socket
+from dataclasses import dataclass, field, replace
+
+from apis.intent import Family, Identity
+from apis.kind import NATIVE, Kind
+from manager.admission.serve import Serving, serving
+from manager.stakater.environment import Switches
+from policy.account import Accounts, by_family
+from policy.chart_addresses import Network
+
+
+@dataclass(frozen=True, slots=True)
+class Settings:
+    """See `copyhold run --help`. `listen` is "ADDRESS:PORT", "" for no server.
+
+    `kinds` are those whose parents are reconciled, None for all; `keeps` says whether Templates, Tenants and permit templates are
+    looked after. `admission_url` is `https://HOST:PORT`, `admission_service` "NAMESPACE/NAME:PORT", `admission_listen`
+    "ADDRESS:PORT" and `admission_certificate` a folder; "" for none.
+    """
+
+    kubeconfig: str | None = None
+    context: str | None = None
+    default_account: Identity | None = None
+    allowed_accounts: tuple[Identity, ...] = ()
+    families: frozenset[Family] = NATIVE
+    kinds: frozenset[Kind] | None = None
+    keeps: bool = True
+    template_account: Identity | None = None
+    template_v2_account: Identity | None = None
+    take_over: bool = False
+    helm: tuple[str, ...] = ()
+    chart_addresses: tuple[Network, ...] = ()
+    namespace: str = "copyhold-system"
+    listen: str = ""
+    identity: str = field(default_factory=socket.gethostname)
+    leases: bool = True
+    workers: int = 4
+    width: int = 24
+    render_workers: int = 1
+    admission_url: str = ""
+    admission_service: str = ""
+    admission_listen: str = ""
+    admission_certificate: str = ""
+
+    @property
+    def accounts(self) -> Accounts:
+        """What policy wants to know of accounts."""
+        families = by_family(self.template_account, self.template_v2_account)
+        return Accounts(self.default_account, self.namespace, frozenset(self.allowed_accounts), families)
+
+    @property
+    def admission(self) -> Serving | None:
+        """Where admission is served; None for nowhere. Raises Invalid, naming the flag."""
+        return serving(self.admission_url, self.admission_service, self.admission_listen, self.admission_certificate)
+
+    @property
+    def native(self) -> bool:
+        """Does it work for kinds of the native family? If not, permits are another process's too."""
+        return self.kinds is None or any(kind.family is Family.NATIVE for kind in self.kinds)
+
+    @property
+    def guarded(self) -> frozenset[Family]:
+        """The families whose admission policies it keeps."""
+        return self.families if self.native else self.families - NATIVE
+
+    def switched(self, switches: Switches) -> "Settings":
+        """The same, with what the environment says instead of families and kinds.
+
+        Its account acts for Templates, unless another one was given.
+        """
+        account = Identity(self.namespace, switches.account) if switches.account else None
+        return replace(
+            self,
+            families=NATIVE | switches.families,
+            kinds=switches.kinds,
+            keeps=switches.keeps,
+            template_account=self.template_account or account,
+        )

@@ -1,0 +1,1 @@
+"""The `copyhold` commands. No other package imports click."""

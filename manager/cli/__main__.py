@@ -1,0 +1,6 @@
+"""`python -m manager.cli` runs the `copyhold` command."""
+
+from manager.cli.commands import main
+
+if __name__ == "__main__":
+    main()

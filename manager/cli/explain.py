@@ -1,0 +1,226 @@
+"""The command `copyhold explain`."""
+
+import json
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Any
+
+import click
+import yaml
+
+from apis.meta import Manifest
+from apis.record import SHARED, Record
+from manager.cli.common import (
+    Progress,
+    allowed_accounts_option,
+    context_option,
+    default_account_option,
+    failing_plainly,
+    in_loop,
+    kubeconfig_option,
+    namespace_option,
+    plain,
+)
+from manager.cli.family_options import chart_addresses_option, helm_option, template_account_option, template_v2_account_option
+from manager.cli.plan import View, files_option, looking
+
+# What explaining needs beyond this is imported by it: `copyhold crds` shall not load an HTTP client.
+if TYPE_CHECKING:
+    from manager.inspect.explain import Claim, Explanation
+
+SHOWN = 5
+"""How many fields that a parameter reaches are named."""
+
+LONGEST = 80
+"""Characters that are shown of what is written in a Template."""
+
+
+@click.command()
+@files_option
+@kubeconfig_option
+@context_option
+@click.option("-n", "place", default="", metavar="NAMESPACE", help="The namespace of the object, if its kind has one.")
+@default_account_option
+@allowed_accounts_option
+@namespace_option
+@template_account_option
+@template_v2_account_option
+@helm_option
+@chart_addresses_option
+@click.option("-o", "--output", type=click.Choice(["text", "json", "yaml"]), default="text", show_default=True)
+@click.argument("word", metavar="KIND/NAME")
+@click.argument("field", default="")
+@failing_plainly
+def explain(place: str, output: str, word: str, field: str, **given: Any) -> int:
+    """Tell where an object, or one FIELD of it, comes from; of a parent also what it has made. Nothing is written.
+
+    KIND is what kubectl takes, and KIND.GROUP where kinds have one name. A FIELD is written .spec.ports[0].port,
+    .spec.containers[name=web].image or .metadata.labels[example.com/team]. Which parameters reach it is found out by rendering
+    again, with another value of each of them in turn; that is done in the name of the account that has applied the object, unless
+    one is given.
+
+    \b
+    Exit codes:
+      0  it is explained
+      1  nothing of that name is there or would be made, there is no such field, or an error
+      2  wrong usage
+    """
+    from manager.inspect.explain import explain as ask
+
+    async def work() -> "Explanation":
+        with Progress() as progress:
+            async with looking(View(**given), progress) as planner:
+                return await ask(planner, word, place, field)
+
+    found = in_loop(work())
+    if output == "json":
+        click.echo(json.dumps(document(found), indent=2, ensure_ascii=False))
+        return 0
+    if output == "yaml":
+        click.echo(yaml.safe_dump(document(found), sort_keys=False, width=120, allow_unicode=True), nl=False)
+        return 0
+    for line in lines(found):
+        click.echo(plain(line))
+    return 0
+
+
+# For people.
+
+
+def lines(found: "Explanation") -> Iterator[str]:
+    """The form that people read."""
+    yield str(found.key) if found.there else f"{found.key} (not there)"
+    if found.field and found.there:
+        yield _row("field", f"{found.field}: {json.dumps(found.value) if found.value is not None else '(none)'}")
+    if found.field and found.value is not None and found.tracked and not found.owned:
+        yield _row("owned by", "no field manager: the server has set it")
+    for owned in found.owned:
+        sub = f" of {owned.holder.subresource}" if owned.holder.subresource else ""
+        who = f"{owned.parent} ({owned.holder.manager})" if owned.parent else owned.holder.manager
+        yield _row("owned by", f"{who}, {owned.holder.operation}{sub}")
+    for claim in found.claims:
+        yield from _claim(claim, bool(found.field))
+    if found.there and not found.claims and found.parent is None:
+        yield _row("held by", "no parent")
+    if found.parent is not None:
+        yield from _targets(found)
+
+
+def _claim(claim: "Claim", field: bool) -> Iterator[str]:
+    from manager.inspect.influence import Reach
+
+    record = claim.record
+    words = [claim.mark or ("would make it" if claim.sources and record is None else "not held")]
+    words += [f"as {record.account}"] if record is not None and record.account else []
+    words += [f"last applied {record.last_apply}"] if record is not None and record.last_apply else []
+    words += ["being deleted"] if claim.deleting else []
+    yield _row("parent", f"{claim.parent}: {', '.join(words)}")
+    if record is not None:
+        message = f": {record.message}" if record.message else ""
+        unit = "" if record.unit in ("", SHARED) else f", for {record.unit}"
+        yield _row("  state", f"{record.reason}{message}{unit}")
+    for source in claim.sources:
+        yield _row("  from", source)
+    if claim.written is not None:
+        text = claim.written.text if len(claim.written.text) <= LONGEST else f"{claim.written.text[: LONGEST - 4]} ..."
+        yield _row("  written", f"{claim.written.place}: {text}" if text else claim.written.place)
+    elif not claim.renders:
+        yield _row("  written", "nowhere: what is rendered does not have this field")
+    if claim.frozen:
+        yield _row("  frozen", "it keeps what it was first given; what follows is what would be rendered now")
+    if claim.problem is not None:
+        yield _row("  failed", f"{claim.problem.reason}: {claim.problem}")
+    elif record is not None and not claim.sources and not claim.deleting:
+        yield _row("  from", "nothing: it is not rendered any more")
+    for one in claim.influences:
+        if not claim.renders and one.reach is Reach.NOT:
+            continue
+        paths = "" if field or not one.paths else f": {', '.join(one.paths[:SHOWN])}{_more(len(one.paths))}"
+        yield _row("  parameter", f"{one.name} ({one.origin}) {one.reach}{paths}")
+
+
+def _more(count: int) -> str:
+    return f" and {count - SHOWN} more" if count > SHOWN else ""
+
+
+def _targets(found: "Explanation") -> Iterator[str]:
+    assert found.parent is not None  # noqa: S101 - of a parent
+    for condition in found.parent.status.get("conditions") or ():
+        if condition["type"] == "Ready":
+            yield _row("ready", f"{condition['status']}, {condition['reason']}: {condition['message']}")
+    some = f"{len(found.targets)}" if found.targets else "0 so far: `copyhold plan` tells what it would make"
+    yield _row("targets", some)
+    for record in found.targets:
+        how = "created" if record.created else "adopted" if record.uid else "not held"
+        message = f": {record.message}" if record.message else ""
+        yield _row("", f"{record.ref}: {how}, {record.reason}{message}")
+
+
+def _row(head: str, text: str) -> str:
+    return f"  {head:11} {text}".rstrip()
+
+
+# For programs.
+
+
+def document(found: "Explanation") -> Manifest:
+    """The form that programs read: `explain.copyhold.dev/v1`, to which fields are only ever added; empty ones are left out."""
+    return _filled(
+        apiVersion="explain.copyhold.dev/v1",
+        kind="Explanation",
+        object=_filled(group=found.key.group, kind=found.key.kind, namespace=found.key.namespace, name=found.key.name),
+        there=found.there,
+        field=found.field,
+        value=found.value,
+        owners=[
+            _filled(
+                manager=one.holder.manager,
+                operation=one.holder.operation,
+                subresource=one.holder.subresource,
+                parent=one.parent,
+            )
+            for one in found.owned
+        ],
+        parents=[_claimed(claim) for claim in found.claims],
+        targets=[_recorded(record) for record in found.targets],
+    )
+
+
+def _claimed(claim: "Claim") -> Manifest:
+    problem = claim.problem
+    return _filled(
+        parent=claim.parent,
+        mark=claim.mark,
+        record=_recorded(claim.record) if claim.record is not None else None,
+        sources=list(claim.sources),
+        written=_filled(place=claim.written.place, text=claim.written.text) if claim.written is not None else None,
+        frozen=claim.frozen,
+        deleting=claim.deleting,
+        problem=_filled(reason=str(problem.reason), message=str(problem)) if problem is not None else None,
+        parameters=[
+            _filled(name=one.name, origin=one.origin, reach=one.reach.name.lower(), paths=list(one.paths))
+            for one in claim.influences
+        ],
+    )
+
+
+def _recorded(record: Record) -> Manifest:
+    ref = record.ref
+    return _filled(
+        group=ref.group,
+        version=ref.version,
+        kind=ref.kind,
+        namespace=ref.namespace,
+        name=ref.name,
+        uid=record.uid,
+        unit=record.unit,
+        tenant=record.tenant,
+        account=record.account,
+        created=record.created,
+        lastApply=record.last_apply,
+        reason=str(record.reason),
+        message=record.message,
+    )
+
+
+def _filled(**fields: Any) -> Manifest:
+    return {name: value for name, value in fields.items() if value not in ("", None, [], {}, False)}

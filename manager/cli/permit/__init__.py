@@ -1,0 +1,1 @@
+"""The commands of `copyhold permit` and `kubectl permit`."""

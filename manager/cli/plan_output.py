@@ -1,0 +1,208 @@
+"""Sheets written down: as the text that people read, and as the document that programs read.
+
+The document of `-o json` and `-o yaml` (fields are only ever added within `plan.copyhold.dev/v1`; empty ones are left out, except
+in `summary`):
+
+    apiVersion: plan.copyhold.dev/v1
+    kind: Plan
+    exitCode: 0 | 1 | 2
+    summary: {create, adopt, apply, remove, release, orphan, conflict, failed, unchanged, skipped}   # numbers of targets
+    parents:
+    - kind, namespace, name
+      group: text                      # of kinds that are not our own: families share their names
+      state: Planned | Deleting | Cordoned | Held
+      account: NAMESPACE/NAME          # who acts
+      problem: {reason, message}       # what holds it
+      notes: [text]
+      troubles: [{unit, source, reason, message}]
+      targets:                         # in the order in which they are carried out
+      - verb: Create | Adopt | Apply | Skip | Conflict | Remove | Release | Orphan
+        reason, message
+        group, version, kind, namespace, name, tenant
+        unit: text                     # the namespace or tenant that rendered it; "*" for several
+        sources: [text]                # where it is rendered
+        force: true
+        changes: [{path, before, after}]   # values only where they may be shown
+        marks: true                    # our labels and annotations on it change
+        taken: {path: manager}         # fields that others hold: why it is in Conflict, or what `force` takes
+        falls: [path]                  # fields that fall to their defaults when they are given back
+        problem: {reason, message}     # why the server refuses it
+"""
+
+import json
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from apis.intent import Family
+from apis.meta import Manifest
+from apis.problems import Problem
+from manager.dryrun.preview import Change
+from manager.inspect.plan_report import COUNTS, Sheet, Standing, Target, exit_code, summary
+from manager.reconcile.plan_context import Trouble
+from policy.plan.decide import Verb
+
+API_VERSION = "plan.copyhold.dev/v1"
+
+
+# Writing it down, for people.
+
+
+@dataclass(frozen=True, slots=True)
+class Line:
+    """One line of text, and how it is coloured on a terminal."""
+
+    text: str
+    style: str = ""
+
+
+STYLES = {
+    Verb.CREATE: "green",
+    Verb.ADOPT: "green",
+    Verb.APPLY: "yellow",
+    Verb.SKIP: "dim",
+    Verb.CONFLICT: "bold red",
+    Verb.REMOVE: "red",
+    Verb.RELEASE: "magenta",
+    Verb.ORPHAN: "magenta",
+}
+WORDS = {word: f"to {word}" for word in COUNTS[:6]} | {"conflict": "in conflict"}
+VALUE = 60
+"""Characters of a value that are shown."""
+
+
+def lines(sheets: Sequence[Sheet]) -> Iterator[Line]:
+    """The form that people read. Targets that stay as they are are only counted."""
+    for sheet in sheets:
+        shown = [target for target in sheet.targets if target.count != "unchanged"]
+        account = f", as {sheet.account}" if sheet.account else ""
+        state = "" if sheet.standing == Standing.PLANNED else f" ({sheet.standing.lower()})"
+        yield Line(f"{sheet.parent}{account}{state}", "bold")
+        if sheet.problem is not None:
+            yield Line(f"  held      {sheet.problem.reason}: {sheet.problem}", "bold red")
+        for trouble in sheet.troubles:
+            unit = f"{trouble.unit}: " if trouble.unit else ""
+            yield Line(f"  failed    {unit}{_titled(trouble)} ({trouble.problem.reason})", "bold red")
+        for target in shown:
+            yield from _target_lines(target)
+        for note in sheet.notes:
+            yield Line(f"  note      {note}", "dim")
+        if not shown and not sheet.problem and not sheet.troubles and not sheet.notes:
+            yield Line("  nothing to do", "dim")
+    yield Line(_total(sheets), "bold")
+
+
+def _titled(trouble: Trouble) -> str:
+    message = str(trouble.problem)
+    return message if not trouble.source or trouble.source in message else f"{trouble.source}: {message}"
+
+
+def _target_lines(target: Target) -> Iterator[Line]:
+    preview, style = target.preview, STYLES[target.verb]
+    refused = preview.problem is not None
+    message = f": {target.message}" if target.message else ""
+    force = ", forced" if target.force and preview.taken else ""
+    verb = f"{target.verb.lower():9}"
+    yield Line(f"  {verb} {target.decision.key} ({target.reason}{force}){message}", "bold red" if refused else style)
+    for change in preview.changes:
+        yield Line(f"            {change.path}{_values(change)}", style)
+    if preview.marks and not preview.changes and target.verb == Verb.APPLY:
+        yield Line("            only the marks of Copyhold change", style)
+    for path, manager in sorted(preview.taken.items()):
+        yield Line(f"            {path} {'is taken from' if target.force else 'is held by'} {manager}", style)
+    for path in preview.falls:
+        yield Line(f"            {path} is given back and falls to its default", style)
+
+
+def _values(change: Change) -> str:
+    if change.before is None and change.after is None:
+        return ""
+    return f": {_value(change.before)} -> {_value(change.after)}"
+
+
+def _value(value: Any) -> str:
+    if value is None:
+        return "(none)"
+    text = json.dumps(value)  # escapes whatever a terminal would obey
+    return text if len(text) <= VALUE else f"{text[: VALUE - 4]} ..."
+
+
+def _total(sheets: Sequence[Sheet]) -> str:
+    counted = [f"{number} {WORDS.get(word, word)}" for word, number in summary(sheets).items() if number]
+    held = sum(sheet.problem is not None for sheet in sheets)
+    troubles = sum(len(sheet.troubles) for sheet in sheets)
+    counted += [f"{held} {'parent' if held == 1 else 'parents'} held"] if held else []
+    counted += [f"{troubles} {'source' if troubles == 1 else 'sources'} failed"] if troubles else []
+    return ", ".join(counted) or "nothing to do"
+
+
+# Writing it down, for programs.
+
+
+def document(sheets: Sequence[Sheet]) -> Manifest:
+    """The form that programs read; see the top of this module."""
+    return {
+        "apiVersion": API_VERSION,
+        "kind": "Plan",
+        "exitCode": exit_code(sheets),
+        "summary": summary(sheets),
+        "parents": [_parent(sheet) for sheet in sheets],
+    }
+
+
+def _parent(sheet: Sheet) -> Manifest:
+    parent = sheet.parent
+    return _filled(
+        kind=parent.kind.kind,
+        namespace=parent.namespace,
+        name=parent.name,
+        group="" if parent.kind.family is Family.NATIVE else parent.kind.group,
+        state=str(sheet.standing),
+        account=sheet.account,
+        problem=_problem(sheet.problem),
+        notes=list(sheet.notes),
+        troubles=[
+            _filled(unit=one.unit, source=one.source, reason=str(one.problem.reason), message=str(one.problem))
+            for one in sheet.troubles
+        ],
+        targets=[_target(target) for target in sheet.targets],
+    )
+
+
+def _target(target: Target) -> Manifest:
+    decision, preview = target.decision, target.preview
+    desired, record = decision.item.desired, decision.item.record
+    source = desired or record
+    key = decision.key
+    return _filled(
+        verb=str(target.verb),
+        reason=str(target.reason),
+        message=target.message,
+        group=key.group,
+        version=source.ref.version if source else "",
+        kind=key.kind,
+        namespace=key.namespace,
+        name=key.name,
+        unit=source.unit if source else "",
+        tenant=source.tenant if source else "",
+        sources=list(desired.sources) if desired else [],
+        force=target.force,
+        changes=[_change(change) for change in preview.changes],
+        marks=preview.marks,
+        taken=dict(preview.taken),
+        falls=list(preview.falls),
+        problem=_problem(preview.problem),
+    )
+
+
+def _change(change: Change) -> Manifest:
+    values = {"before": change.before, "after": change.after}
+    return {"path": change.path, **{name: value for name, value in values.items() if value is not None}}
+
+
+def _problem(problem: Problem | None) -> Manifest | None:
+    return None if problem is None else {"reason": str(problem.reason), "message": str(problem)}
+
+
+def _filled(**fields: Any) -> Manifest:
+    return {name: value for name, value in fields.items() if value not in ("", None, [], {}, False)}

@@ -1,0 +1,173 @@
+"""The command `copyhold run`."""
+
+import os
+import socket
+from typing import Any
+
+import click
+
+from apis.intent import Family
+from apis.kind import NATIVE
+from apis.problems import Invalid
+from manager.cli.common import (
+    allowed_accounts_option,
+    context_option,
+    default_account_option,
+    failing_plainly,
+    in_loop,
+    in_pod,
+    kubeconfig_option,
+    namespace_option,
+)
+from manager.cli.family_options import (
+    chart_addresses_option,
+    family_option,
+    helm_option,
+    named,
+    take_over_option,
+    template_account_option,
+    template_v2_account_option,
+)
+from manager.stakater.environment import switches
+
+# What the manager needs beyond this is imported by it: `copyhold crds` shall not load an HTTP client.
+
+
+def _listen(context: click.Context, param: click.Parameter, text: str) -> str:
+    """ADDRESS:PORT, or nothing for no server; without an address all of them."""
+    if text.startswith(":"):
+        text = f"0.0.0.0{text}"  # noqa: S104 - everybody may ask a Pod how it is
+    host, _, port = text.rpartition(":")
+    if text and not (host and port.isdigit() and int(port) < 1 << 16):
+        raise click.BadParameter(f"{text!r} is not ADDRESS:PORT", context, param)
+    return text
+
+
+def _address() -> str:
+    """Everybody may ask a Pod how it is; on a laptop only the laptop."""
+    return "0.0.0.0:8080" if in_pod() else "127.0.0.1:8080"
+
+
+@click.command()
+@kubeconfig_option
+@context_option
+@click.option(
+    "--kind",
+    "wanted",
+    multiple=True,
+    metavar="KIND",
+    help="Reconcile parents of this kind only, `KIND.GROUP` where families have kinds of one name, or those of a whole API group."
+    " May be given several times."
+    " Processes that are given different kinds work beside each other; no kind may be left to two of them. Default: all.",
+)
+@family_option
+@take_over_option
+@template_account_option
+@template_v2_account_option
+@helm_option
+@chart_addresses_option
+@default_account_option
+@allowed_accounts_option
+@namespace_option
+@click.option(
+    "--listen",
+    "--health-probe-bind-address",
+    "listen",
+    default=_address,
+    callback=_listen,
+    metavar="ADDRESS:PORT",
+    show_default="127.0.0.1:8080, in a Pod 0.0.0.0:8080",
+    help="Where /healthz, /readyz and /metrics are served; empty for nowhere.",
+)
+@click.option(
+    "--identity",
+    default=socket.gethostname,
+    show_default="the host's name",
+    metavar="NAME",
+    help="The name of this replica in Leases and Events.",
+)
+@click.option(
+    "--admission-service",
+    default="",
+    metavar="NAMESPACE/NAME:PORT",
+    help="Serve admission, and have the API server ask it by this Service. All replicas share one certificate.",
+)
+@click.option(
+    "--admission-url",
+    default="",
+    metavar="https://HOST:PORT",
+    help="Serve admission there, and have the API server ask it by this URL while this process runs: for development.",
+)
+@click.option(
+    "--admission-listen",
+    default="",
+    metavar="ADDRESS:PORT",
+    help="Where admission is served. Default: 0.0.0.0:9443, with --admission-url what that says.",
+)
+@click.option(
+    "--admission-certificate",
+    "--webhook-cert-path",
+    "admission_certificate",
+    default="",
+    metavar="DIR",
+    help="A folder with tls.crt, tls.key and ca.crt for admission, read again when they change. Default: own certificates.",
+)
+@click.option("--single-replica", is_flag=True, help="Take no Leases: nothing else may run against the cluster.")
+@click.option("--workers", type=click.IntRange(min=1), default=4, show_default=True, help="Parents at the same time.")
+@click.option(
+    "--width",
+    type=click.IntRange(min=1),
+    default=24,
+    show_default=True,
+    help="Requests for one parent's targets at the same time.",
+)
+@click.option(
+    "--render-workers", type=click.IntRange(min=1), default=1, show_default=True, help="Processes that render templates."
+)
+@click.option("--log-level", type=click.Choice(["debug", "info", "warning", "error"]), default="info", show_default=True)
+@click.option(
+    "--log-json/--log-text", "log_json", default=None, help="The form of the log. Default: text on a terminal, else JSON."
+)
+@failing_plainly
+def run(
+    wanted: tuple[str, ...],
+    families: frozenset[Family],
+    single_replica: bool,
+    log_level: str,
+    log_json: bool | None,
+    **given: Any,
+) -> int:
+    """Run the manager against a cluster until SIGINT or SIGTERM.
+
+    The environment variables by which Deployments of Template Operator say what a process does (TEMPLATE_CONTROLLER and its
+    like) are obeyed: with one of them on, only what they name runs.
+
+    \b
+    Exit codes:
+      0  after a signal
+      1  it could not go on
+      2  wrong usage
+    """
+    from manager.app.replica import run as work
+    from manager.app.settings import Settings
+    from manager.telemetry.log import configure
+
+    settings = Settings(
+        families=families,
+        kinds=named(wanted, families) if wanted else None,
+        leases=not single_replica,
+        **given,
+    )
+    try:
+        switched = switches(os.environ)
+        if switched is not None:
+            if wanted or families != NATIVE:
+                raise click.UsageError("--family and --kind go without environment variables that say what runs: leave one out")
+            settings = settings.switched(switched)
+        admission = settings.admission
+    except Invalid as problem:
+        raise click.UsageError(str(problem)) from problem
+    if switched is not None and switched.webhooks and admission is None:
+        raise click.UsageError("ENABLE_WEBHOOKS: say where the API server reaches them with --admission-service")
+    configure(log_level, log_json)
+    return in_loop(work(settings))

@@ -1,0 +1,102 @@
+"""What the watches of our own kinds show: it goes into the state, and wakes whom it concerns."""
+
+from collections.abc import Callable
+from functools import partial
+
+from apis.copyhold.tenant import KIND as TENANT
+from apis.intent import Family
+from apis.kind import Kind, Parent
+from apis.meta import Manifest, Ref
+from manager.controller.cache import State
+from manager.controller.triggers import Wakeups
+from manager.kube.interfaces import Event, Resource
+
+
+class Ours:
+    """Takes events in. `tenant_moved` is told the name of a Tenant that may have other namespaces now."""
+
+    def __init__(self, state: State, wakeups: Wakeups, tenant_moved: Callable[[str], None]) -> None:
+        self._state = state
+        self._wakeups = wakeups
+        self._tenant_moved = tenant_moved
+
+    def handler(self, kind: Kind) -> Callable[[Event], None]:
+        """Who takes in the events of a kind whose family runs here."""
+        if kind.lower is not None:
+            return partial(self._parent, kind)
+        if kind.family is not Family.NATIVE:
+            return self._shelved
+        return self._tenant if kind == TENANT else self._template
+
+    def stranger(self, event: Event) -> None:
+        """A parent of a family that does not run here."""
+        uid = event.object["metadata"]["uid"]
+        if event.type == "DELETED":
+            self._state.strangers.discard(uid)
+        else:
+            self._state.strangers.add(uid)
+
+    def _parent(self, kind: Kind, event: Event) -> None:
+        parent = Parent(kind, event.object)
+        before = self._state.parents.get(parent.uid)
+        if event.type == "DELETED":
+            # As it was last seen: what is told of a deletion after a gap has no spec.
+            self._wakeups.parent_gone(before or parent)
+            self._state.forget(parent.uid)
+        else:
+            self._state.parents[parent.uid] = parent
+            self._wakeups.parent(before, parent)
+
+    def _shelved(self, event: Event) -> None:
+        """A Template that instances name."""
+        key = Ref.of(event.object).key
+        before = self._state.library.pop(key, None)
+        if event.type != "DELETED":
+            self._state.library[key] = event.object
+        self._wakeups.shelved(key, changed=event.type == "DELETED" or before is None or _says(before) != _says(event.object))
+
+    def _template(self, event: Event) -> None:
+        """A permit template."""
+        uid = event.object["metadata"]["uid"]
+        before = self._state.templates.get(uid)
+        if event.type == "DELETED":
+            self._state.templates.pop(uid, None)
+        else:
+            self._state.templates[uid] = event.object
+        if event.type == "DELETED" or before is None or _judged(before) != _judged(event.object):
+            self._wakeups.template(event.object)
+
+    def _tenant(self, event: Event) -> None:
+        name = event.object["metadata"]["name"]
+        before = self._state.tenants.get(name)
+        if event.type == "DELETED":
+            self._state.tenants.pop(name, None)
+        else:
+            self._state.tenants[name] = event.object
+        if event.type == "DELETED" or before is None or looks(before) != looks(event.object):
+            self._tenant_moved(name)
+        elif before.get("status") != event.object.get("status"):
+            # Its status may have been compared with one that was not the latest: the watch was behind.
+            self._wakeups.tenant_changed(name)
+
+
+def resource_of(kind: Kind) -> Resource:
+    """How the server is asked for a kind of ours."""
+    return Resource(kind.group, kind.version, kind.kind, kind.plural, kind.namespaced)
+
+
+def looks(manifest: Manifest) -> tuple[object, ...]:
+    """What of a tenant or a namespace concerns others: labels, annotations, spec, deletion."""
+    metadata = manifest["metadata"]
+    return metadata.get("labels"), metadata.get("annotations"), manifest.get("spec"), metadata.get("deletionTimestamp")
+
+
+def _judged(template: Manifest) -> tuple[object, ...]:
+    """What of a template concerns permits: what it says, and whether it was found right."""
+    return *looks(template), template.get("status")
+
+
+def _says(template: Manifest) -> tuple[object, ...]:
+    """What of a Template concerns its instances: what it says, and whether it is there to stay."""
+    metadata = template["metadata"]
+    return metadata["uid"], metadata.get("generation"), "deletionTimestamp" in metadata

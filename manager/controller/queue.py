@@ -1,0 +1,181 @@
+"""One queue slot per parent: what is to be looked at, when, and never twice at the same time.
+
+Work is keyed (parent, unit). While a parent is being worked on, what arrives for it is kept, and single units can be taken out at
+once by the pass that runs (`urgent`).
+"""
+
+import asyncio
+from collections import defaultdict, deque
+from collections.abc import Callable, Hashable, Iterable
+from dataclasses import dataclass, field
+from typing import Generic, TypeVar
+
+from policy.plan.backoff import follow
+
+K = TypeVar("K", bound=Hashable)
+
+
+@dataclass(slots=True)
+class Work:
+    """What is to be done for one key: everything, or some units."""
+
+    whole: bool = False
+    units: set[str] = field(default_factory=set)
+
+    def __bool__(self) -> bool:
+        return self.whole or bool(self.units)
+
+
+@dataclass(frozen=True, slots=True)
+class _Appointment:
+    """When a key is to be looked at again, by the loop's clock."""
+
+    due: float
+    handle: asyncio.Handle  # uvloop's, of what is due at once, is no TimerHandle and does not know when
+
+
+class _Line(Generic[K]):
+    """Keys that wait for a taker."""
+
+    def __init__(self) -> None:
+        self.keys: deque[K] = deque()
+        self.wake = asyncio.Event()
+
+
+class Queue(Generic[K]):
+    """Guarantees: a key has one taker at a time, first come first served; work that arrives meanwhile is not lost.
+
+    Each key stands in the `line` that it has at the moment. Lines have takers of their own: none waits for another one's keys.
+    """
+
+    def __init__(self, line: Callable[[K], Hashable] = lambda _key: "") -> None:
+        self._line = line
+        self._work: dict[K, Work] = {}
+        self._lines: defaultdict[Hashable, _Line[K]] = defaultdict(_Line)
+        self._running: set[K] = set()
+        self._timers: dict[tuple[K, str | None], _Appointment] = {}
+        self._marks: dict[tuple[K, str | None], float] = {}
+        self._still = asyncio.Event()
+        self._still.set()
+        self._waiting: list[asyncio.Future[None]] = []
+
+    def __len__(self) -> int:
+        return len(self._work)
+
+    def add(self, key: K, units: Iterable[str] | None = None) -> None:
+        """Something of `key` is to be looked at: these units, or (None) everything."""
+        work = self._work.setdefault(key, Work())
+        if units is None:
+            work.whole = True
+        else:
+            work.units.update(units)
+        if not work:
+            del self._work[key]
+            return
+        self._still.clear()
+        if key not in self._running:
+            self._line_up(key)
+
+    def _line_up(self, key: K) -> None:
+        """Whoever waits already keeps its place, unless its line is another one by now."""
+        line = self._lines[self._line(key)]
+        if key in line.keys:
+            return
+        self._step_out(key)
+        line.keys.append(key)
+        line.wake.set()
+
+    def _step_out(self, key: K) -> None:
+        for line in self._lines.values():
+            if key in line.keys:
+                line.keys.remove(key)
+
+    def later(self, key: K, unit: str | None, seconds: float) -> None:
+        """The same after a while; an earlier appointment for the same unit stands."""
+        loop = asyncio.get_running_loop()
+        former = self._timers.get((key, unit))
+        due = loop.time() + seconds
+        if former is not None and former.due <= due:
+            return
+        if former is not None:
+            former.handle.cancel()
+        self._timers[key, unit] = _Appointment(due, loop.call_at(due, self._due, key, unit))
+
+    def follow(self, key: K, unit: str | None = None) -> None:
+        """Something that `key` reads has changed: as `add`, but for what changes without an end only once in a while."""
+        owed = self._work.get(key)
+        if owed is not None and (owed.whole or unit in owed.units):
+            return
+        now = asyncio.get_running_loop().time()
+        self._marks[key, unit], seconds = follow(self._marks.get((key, unit), 0.0), now)
+        if seconds:
+            self.later(key, unit, seconds)
+        else:
+            self.add(key, None if unit is None else (unit,))
+
+    def _due(self, key: K, unit: str | None) -> None:
+        self._timers.pop((key, unit), None)
+        self.add(key, None if unit is None else (unit,))
+
+    def forget(self, key: K) -> None:
+        """Drop all appointments and work of a key."""
+        for timer in [timer for timer in self._timers if timer[0] == key]:
+            self._timers.pop(timer).handle.cancel()
+        for mark in [mark for mark in self._marks if mark[0] == key]:
+            del self._marks[mark]
+        self._work.pop(key, None)
+        self._step_out(key)
+        self._rest()
+
+    async def take(self, line: Hashable = "") -> tuple[K, Work]:
+        """Wait for the next key of a line; it is the taker's until `done`."""
+        waiting = self._lines[line]
+        while not waiting.keys:
+            waiting.wake.clear()
+            await waiting.wake.wait()
+        key = waiting.keys.popleft()
+        self._running.add(key)
+        return key, self._work.pop(key, Work())
+
+    def urgent(self, key: K, free: Callable[[str], bool] = lambda _unit: True) -> frozenset[str]:
+        """Take the single units that have arrived for a key while its pass runs; those that are not `free` stay."""
+        work = self._work.get(key)
+        if work is None or work.whole:
+            return frozenset()
+        taken = frozenset(filter(free, work.units))
+        work.units -= taken
+        if not work:
+            del self._work[key]
+        return taken
+
+    def done(self, key: K) -> None:
+        """The taker is through; what arrived meanwhile is ready now."""
+        self._running.discard(key)
+        for waiter in self._waiting:
+            if not waiter.done():
+                waiter.set_result(None)
+        self._waiting.clear()
+        if key in self._work:
+            self._line_up(key)
+        self._rest()
+
+    def _rest(self) -> None:
+        if not self._work and not self._running:
+            self._still.set()
+
+    async def ended(self, concerns: Callable[[K], bool]) -> None:
+        """Wait until no taker has a key that this concerns."""
+        while any(concerns(key) for key in self._running):
+            waiter = asyncio.get_running_loop().create_future()
+            self._waiting.append(waiter)
+            await waiter
+
+    async def still(self) -> None:
+        """Wait until nothing is ready and nothing runs. Appointments may stand."""
+        await self._still.wait()
+
+    def stop(self) -> None:
+        """Cancel all appointments."""
+        for timer in self._timers.values():
+            timer.handle.cancel()
+        self._timers.clear()

@@ -1,0 +1,1 @@
+"""Previews what a write would change, on an API server or on a folder of manifests."""

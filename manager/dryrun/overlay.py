@@ -1,0 +1,114 @@
+"""A server with files on top, as a World.
+
+Parents, Templates, Tenants, namespaces and CustomResourceDefinitions of the files are taken as if they had been applied; other
+objects in the files are left out, because the server knows better what is there.
+"""
+
+from apis.kind import find
+from apis.meta import Manifest, Ref, split_api_version
+from apis.problems import Blocked, Gone
+from apis.reasons import Reason
+from manager.dryrun.folder import VERSION, Folder, named, selector_of
+from manager.kube.interfaces import Actor, Listing, Resource, World
+from policy.tenancy import labels_of
+
+
+class Overlaid:
+    """Implements World: the objects of `above` that matter to selecting and planning stand before those of `below`."""
+
+    def __init__(self, below: World, above: Folder) -> None:
+        self._below = below
+        self._above = above
+
+    async def resource(self, api_version: str, kind: str) -> Resource:
+        """As the server says; a kind that it lacks, if it is ours or the files declare it."""
+        try:
+            return await self._below.resource(api_version, kind)
+        except Blocked as problem:
+            group, _ = split_api_version(api_version)
+            if problem.reason != Reason.KIND_UNKNOWN or not self._declares(group, kind):
+                raise
+        return await self._above.resource(api_version, kind)
+
+    async def any_version(self, group: str, kind: str) -> Resource:
+        """As the server says; a kind that it lacks, if it is ours or the files declare it."""
+        try:
+            return await self._below.any_version(group, kind)
+        except Blocked as problem:
+            if problem.reason != Reason.KIND_UNKNOWN or not self._declares(group, kind):
+                raise
+        return await self._above.any_version(group, kind)
+
+    def _declares(self, group: str, kind: str) -> bool:
+        return find(group, kind) is not None or any((one.group, one.kind) == (group, kind) for one in self._above.declared)
+
+    async def served(self) -> tuple[Resource, ...]:
+        """As the server says."""
+        return await self._below.served()
+
+    def doubt(self) -> None:
+        """Passed on to the server."""
+        self._below.doubt()
+
+    async def get(
+        self, resource: Resource, namespace: str, name: str, *, actor: Actor | None = None, metadata: bool = False
+    ) -> Manifest | None:
+        """The object as it would be after the files were applied."""
+        try:
+            live = await self._below.get(resource, namespace, name, actor=actor, metadata=metadata)
+        except Gone as problem:
+            if problem.what != "kind" or not self._declares(resource.group, resource.kind):
+                raise
+            live = None
+        wanted = self._above.find(resource, namespace, name) if _counts(resource) else None
+        return live if wanted is None else updated(live, wanted)
+
+    async def list(
+        self,
+        resource: Resource,
+        namespace: str = "",
+        *,
+        labels: str = "",
+        fields: str = "",
+        actor: Actor | None = None,
+        metadata: bool = False,
+    ) -> Listing:
+        """The objects as they would be after the files were applied."""
+        own = list(self._above.select(resource, namespace)) if _counts(resource) else []
+        try:
+            if not own:
+                return await self._below.list(resource, namespace, labels=labels, fields=fields, actor=actor, metadata=metadata)
+            # Labels may be those of the files: select afterwards.
+            listing = await self._below.list(resource, namespace, actor=actor, metadata=metadata)
+        except Gone as problem:
+            if problem.what != "kind" or not self._declares(resource.group, resource.kind):
+                raise
+            listing = Listing([], VERSION)
+        live = {Ref.of(item).key: item for item in listing.items}
+        wanted = {Ref.of(item).key: updated(live.get(Ref.of(item).key), item) for item in own}
+        selector, name = selector_of(labels), named(fields)
+        items = [
+            item for key, item in sorted((live | wanted).items()) if selector.matches(labels_of(item)) and name in ("", key.name)
+        ]
+        return Listing(items, listing.resource_version)
+
+
+def _counts(resource: Resource) -> bool:
+    """Objects of these kinds are taken from the files even where there is a server."""
+    return find(resource.group, resource.kind) is not None or (resource.group, resource.kind) == ("", "Namespace")
+
+
+def updated(live: Manifest | None, wanted: Manifest) -> Manifest:
+    """What an object is after it was applied from a file: identity, status and labels that the file does not name stay."""
+    if live is None:
+        return wanted
+    metadata = dict(live["metadata"])
+    for field in ("labels", "annotations"):
+        both = {**(metadata.get(field) or {}), **(wanted["metadata"].get(field) or {})}
+        if both:
+            metadata[field] = both
+    # Not all kinds have a spec: the fields of a Template stand beside its metadata.
+    if any(value != live.get(field) for field, value in wanted.items() if field not in ("apiVersion", "metadata", "status")):
+        metadata["generation"] = metadata.get("generation", 0) + 1
+    status = {"status": live["status"]} if "status" in live else {}
+    return {**{key: value for key, value in wanted.items() if key != "status"}, "metadata": metadata, **status}

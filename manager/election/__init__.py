@@ -1,0 +1,1 @@
+"""Leader election with Leases: decides which replica reconciles which parents."""

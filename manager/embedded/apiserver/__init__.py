@@ -1,0 +1,1 @@
+"""The request path of the embedded API server, from HTTP to the verbs."""

@@ -1,0 +1,1 @@
+"""Validates CRDs, and prunes, defaults and validates custom resources."""

@@ -1,0 +1,1 @@
+"""Stores the objects of the embedded cluster, in memory and in SQLite."""

@@ -1,0 +1,1 @@
+"""The read-only analysis behind `copyhold plan` and `copyhold explain`."""

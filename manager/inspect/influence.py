@@ -1,0 +1,183 @@
+"""Which parameters of a Template reach an object, or a field of it: found out by trying.
+
+Each parameter in turn is given another value, the Template is rendered again, and the two renderings are compared. That holds for
+every way to write a Template, and says nothing of what a value means. What never renders with another value is not known.
+"""
+
+import json
+from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from enum import StrEnum
+from typing import Any
+
+from apis.intent import Family, Intent
+from apis.kind import Parent
+from apis.meta import Key, Manifest
+from apis.problems import Problem
+from apis.record import Record
+from manager.dryrun.preview import changes
+from manager.kube.interfaces import Actor
+from manager.reconcile.desired import Rendering, render
+from manager.reconcile.plan_context import Request, Surroundings
+from manager.reconcile.planner import owner_of
+from manager.reconcile.sources import Inputs
+from policy.account import account
+from policy.kube.goscalars import is_bool, is_float
+from policy.ssa.fields import Path, at
+from policy.ssa.payload import Desired
+from policy.tenancy import select
+
+
+class Reach(StrEnum):
+    """What became of a field when a parameter had another value."""
+
+    REACHES = "reaches it"
+    DECIDES = "decides under which name it is made, or whether"
+    NOT = "does not reach it"
+    UNCLEAR = "may reach it: with no other value that was tried it renders"
+
+
+@dataclass(frozen=True, slots=True)
+class Influence:
+    """One parameter: where its value comes from, and what it reaches. `paths` are fields, when no field was asked for."""
+
+    name: str
+    origin: str
+    reach: Reach
+    paths: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class Trial:
+    """The renderings of one parent for the unit of one target."""
+
+    around: Surroundings
+    parent: Parent
+    key: Key
+    unit: str
+    records: Mapping[Key, Record]
+    request: Request
+
+    async def rendered(self, intent: Intent, template: Manifest | None = None) -> Rendering:
+        """What the unit comes to; `template` stands in for the one that the instance names. Raises what holds the parent."""
+        around = self.around if template is None else replace(self.around, templates=lambda _ref: template)
+        identity = account(intent, self.parent.namespace, around.accounts)
+        selection = select(intent, around.tenancy, reserved=around.reserved)
+        units = [unit for key, unit in selection.units.items() if key == self.unit] or list(selection.units.values())
+        actor = Actor(identity, self.parent.uid)
+        inputs = Inputs(around.world, around.renderer, self.parent, intent, around.tenancy, actor, around.note)
+        owner = owner_of(self.parent, identity)
+        return await render(around, inputs, intent, owner, units, self.records, self.request.now)
+
+
+async def rendered(trial: Trial) -> tuple[Desired | None, Rendering]:
+    """The target as it is rendered now, and all that is rendered with it. Raises what keeps it from being rendered."""
+    rendering = await trial.rendered(trial.parent.intent())
+    desired = rendering.desired.get(trial.key)
+    if desired is None and rendering.troubles:
+        raise rendering.troubles[0].problem
+    return desired, rendering
+
+
+async def influences(trial: Trial, desired: Desired, rendering: Rendering, path: Path) -> list[Influence]:
+    """What each parameter of the Template does to the target (empty path), or to one field of it."""
+    made = next(iter(rendering.made.values()), None)
+    if made is None:
+        return []
+    found = []
+    for parameter in made.parameters:
+        tried = [one async for one in _others(trial, made.template, parameter.name, parameter.value)]
+        reach, paths = _strongest([_reach(desired, one, path) for one in tried])
+        found.append(Influence(parameter.name, _origin(trial.parent, parameter.name, made.template), reach, paths))
+    return found
+
+
+async def _others(trial: Trial, template: Manifest, name: str, value: Any) -> AsyncIterator[Rendering]:
+    """The renderings with other values: of a list or a map all of them, else the first that renders."""
+    intent = _without(trial.parent.intent(), name)
+    for candidate in others(value):
+        try:
+            rendering = await trial.rendered(intent, altered(template, intent.family, name, candidate))
+        except Problem:
+            continue
+        if rendering.troubles:
+            continue
+        yield rendering
+        if not isinstance(value, list | dict):
+            return
+
+
+def _reach(desired: Desired, after: Rendering, path: Path) -> tuple[Reach, tuple[str, ...]]:
+    other = after.desired.get(desired.key)
+    if other is None:
+        return Reach.DECIDES, ()
+    if path:
+        return (Reach.NOT if at(desired.manifest, path) == at(other.manifest, path) else Reach.REACHES), ()
+    paths = tuple(change.path for change in changes(desired.manifest, other.manifest))
+    return (Reach.REACHES if paths else Reach.NOT), paths
+
+
+def _strongest(found: Sequence[tuple[Reach, tuple[str, ...]]]) -> tuple[Reach, tuple[str, ...]]:
+    """What most is said by: fields that change, then that the target goes, then that nothing happens."""
+    order = (Reach.REACHES, Reach.DECIDES, Reach.NOT)
+    return min(found, key=lambda one: order.index(one[0]), default=(Reach.UNCLEAR, ()))
+
+
+def _without(intent: Intent, name: str) -> Intent:
+    """The intent of an instance that does not give this parameter."""
+    groups = []
+    for group in intent.groups:
+        if group.instance is not None:
+            kept = tuple(one for one in group.instance.parameters if one.name != name)
+            group = replace(group, instance=replace(group.instance, parameters=kept))
+        groups.append(group)
+    return replace(intent, groups=tuple(groups))
+
+
+def _origin(parent: Parent, name: str, template: Manifest) -> str:
+    given = [one for group in parent.intent().groups if group.instance for one in group.instance.parameters if one.name == name]
+    if not given:
+        return f"the value of Template {template['metadata']['name']}"
+    return "set by the instance" if given[0].source is None else "read as the instance says"
+
+
+def altered(template: Manifest, family: Family, name: str, value: Any) -> Manifest:
+    """A Template whose parameter has this value, whatever it asks of one. Pure."""
+    given = {"value": json.dumps(value) if isinstance(value, list | dict) else value}
+    if isinstance(value, list | dict):
+        given["type"] = "array" if isinstance(value, list) else "object"
+    place = template.get("spec") or {} if family is Family.V2 else template
+    parameters = [
+        {key: part for key, part in one.items() if key not in _DEMANDS} | given if one.get("name") == name else one
+        for one in place.get("parameters") or ()
+    ]
+    return template | ({"spec": place | {"parameters": parameters}} if family is Family.V2 else {"parameters": parameters})
+
+
+_DEMANDS = frozenset({"required", "validation", "disableOverride"})
+
+
+def others(value: Any) -> Iterator[Any]:
+    """Values that are like this one and not the same, the likeliest to render first. Pure."""
+    if isinstance(value, list):
+        yield [next(others(item)) for item in value] or ["other"]
+        if value:
+            yield [*value, next(others(value[-1]))]
+    elif isinstance(value, dict):
+        yield {key: next(others(part)) for key, part in value.items()} or {"other": "other"}
+        if value:
+            yield {f"{key}x": part for key, part in value.items()}
+    else:
+        yield from _texts("" if value is None else str(value))
+
+
+def _texts(text: str) -> Iterator[str]:
+    if text.isdecimal():
+        yield str(int(text) + 1)
+    elif is_bool(text):
+        yield "false" if text in ("t", "T", "TRUE", "true", "True") else "true"
+    elif is_float(text):
+        yield f"{text}1" if "." in text and "e" not in text.lower() else "1.5"
+    yield f"{text}x"
+    yield f"x{text}"
+    yield ""

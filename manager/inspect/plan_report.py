@@ -1,0 +1,117 @@
+"""The plan of one parent: what would be done to each of its targets, and whether all of it would come true.
+
+Exit codes, the same for every output format:
+
+    1   something would not come true: a parent that is held (invalid, no account, no tenant), a source or document that fails,
+        a target that is in Conflict, refused by the server, or whose removal the delete budget holds; or the command failed
+    2   otherwise, when at least one target would be written
+    0   otherwise: nothing to do
+"""
+
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from enum import StrEnum
+
+from apis.kind import Parent
+from apis.problems import Problem
+from apis.reasons import Reason
+from manager.dryrun.preview import Preview
+from manager.reconcile.plan_context import Trouble
+from policy.plan.decide import Decision, Verb
+
+QUIET = frozenset(
+    {
+        Reason.ABSENT,
+        Reason.CONDITION_NOT_MET,
+        Reason.REPLACED,
+        Reason.TERMINATING,
+        Reason.UNCHANGED,
+    }
+)
+"""Reasons to skip that are no failure."""
+
+
+class Standing(StrEnum):
+    """How a parent stands before anything is done."""
+
+    PLANNED = "Planned"
+    DELETING = "Deleting"
+    CORDONED = "Cordoned"
+    HELD = "Held"
+
+
+@dataclass(frozen=True, slots=True)
+class Target:
+    """One target: what would be done, and what that would change."""
+
+    decision: Decision
+    preview: Preview
+
+    @property
+    def force(self) -> bool:
+        """True when fields that others hold would be taken."""
+        desired = self.decision.item.desired
+        return desired is not None and desired.policy.force
+
+    @property
+    def verb(self) -> Verb:
+        """The decision's verb, unless the server would answer with a conflict."""
+        return Verb.CONFLICT if self.preview.taken and not self.force else self.decision.verb
+
+    @property
+    def reason(self) -> Reason:
+        """Why, or why not."""
+        if self.preview.problem is not None:
+            return self.preview.problem.reason
+        return Reason.FIELD_TAKEN if self.verb != self.decision.verb else self.decision.reason
+
+    @property
+    def message(self) -> str:
+        """What there is to say about it."""
+        return str(self.preview.problem) if self.preview.problem is not None else self.decision.message
+
+    @property
+    def count(self) -> str:
+        """Under which word of the summary it falls."""
+        if self.preview.problem is not None:
+            return "failed"
+        if self.verb != Verb.SKIP:
+            return self.verb.lower()
+        if self.decision.remark:
+            return "apply"
+        if self.reason == Reason.UNCHANGED:
+            return "unchanged"
+        return "skipped" if self.reason in QUIET else "failed"
+
+
+@dataclass(frozen=True, slots=True)
+class Sheet:
+    """The plan of one parent."""
+
+    parent: Parent
+    standing: Standing
+    account: str = ""
+    problem: Problem | None = None
+    notes: tuple[str, ...] = ()
+    troubles: tuple[Trouble, ...] = ()
+    targets: tuple[Target, ...] = ()
+
+
+COUNTS = ("create", "adopt", "apply", "remove", "release", "orphan", "conflict", "failed", "unchanged", "skipped")
+_WRITES = frozenset(COUNTS[:6])
+_ERRORS = frozenset({"conflict", "failed"})
+
+
+def summary(sheets: Iterable[Sheet]) -> dict[str, int]:
+    """How many targets fall under each word of COUNTS."""
+    counted = Counter(target.count for sheet in sheets for target in sheet.targets)
+    return {word: counted[word] for word in COUNTS}
+
+
+def exit_code(sheets: Sequence[Sheet]) -> int:
+    """0: nothing to do, 2: changes, 1: something would not come true."""
+    counts = summary(sheets)
+    if any(sheet.problem or sheet.troubles for sheet in sheets) or any(counts[word] for word in _ERRORS):
+        return 1
+    return 2 if any(counts[word] for word in _WRITES) else 0

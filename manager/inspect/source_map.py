@@ -1,0 +1,81 @@
+"""The place in a Template where a field of a target is written, as it is written there.
+
+Of manifests that is the field in `resources.manifests`, with its references; of a Go template the line of its text.
+"""
+
+import json
+from dataclasses import dataclass
+from typing import Any
+
+from apis.intent import Family
+from apis.kind import find
+from apis.meta import Manifest, Ref
+from manager.reconcile.desired import Rendering
+from manager.reconcile.rendered import Made
+from manager.render.documents import Document, Origin
+from manager.render.lines import line_of
+from policy.ssa.fields import Path, at, step, steps
+from policy.ssa.masking import is_secret
+from policy.ssa.payload import Desired
+
+
+@dataclass(frozen=True, slots=True)
+class Written:
+    """`place` is within the Template: `manifests[0].data.colour`, `gotemplate line 7`. `text` is empty where it is a Secret's."""
+
+    place: str
+    text: str = ""
+
+
+def written(rendering: Rendering, desired: Desired, path: Path) -> Written | None:
+    """Where the field, or the part of the target that it stands in, is written; None where that is not to be told. Pure."""
+    found = ((made, one) for made in rendering.made.values() for one in made.documents if _is(one, desired))
+    made, document = next(found, (None, None))
+    if made is None or document is None or not path:
+        return None
+    if not is_secret(desired.manifest):
+        return _place(made, document, path)
+    place = _place(made, document, path) or _place(made, document, ("stringData", *path[1:]))
+    return None if place is None else Written(place.place)
+
+
+def _place(made: Made, document: Document, path: Path) -> Written | None:
+    return _line(made, document.origin, path) if document.origin is not None else _field(made, document.source, path)
+
+
+def _is(document: Document, desired: Desired) -> bool:
+    ref, key = Ref.of(document.manifest), desired.key
+    return (ref.group, ref.kind, ref.name) == (key.group, key.kind, key.name) and ref.namespace in ("", key.namespace)
+
+
+def _field(made: Made, source: str, path: Path) -> Written | None:
+    """The source of a manifest is itself a path below `resources`; a text above the field may stand for a map with it."""
+    resources = made.template.get("resources") or {}
+    for length in range(len(path), 0, -1):
+        text = at(resources, (*steps(source), *path[:length]))
+        if text is not None:
+            return Written(source + _shown(path[:length]), _text(text)) if length == len(path) or isinstance(text, str) else None
+    return None
+
+
+def _line(made: Made, origin: Origin, path: Path) -> Written | None:
+    begins = line_of(origin.text, origin.position, path)
+    if begins is None or begins > len(origin.text.lines):
+        return None
+    number = origin.text.lines[begins - 1]
+    return Written(f"gotemplate line {number}", _source(made.template).split("\n")[number - 1].strip())
+
+
+def _source(template: Manifest) -> str:
+    kind = find(Ref.of(template).group, Ref.of(template).kind)
+    place = "spec" if kind is not None and kind.family is Family.V2 else "resources"
+    text: str = template[place]["gotemplate"]
+    return text
+
+
+def _shown(path: Path) -> str:
+    return "".join(f"[{part}]" if part.isdecimal() or "=" in part else step(part) for part in path)
+
+
+def _text(value: Any) -> str:
+    return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)

@@ -1,0 +1,40 @@
+"""Fields that a kind does not have: a server leaves them out, so that what somebody meant by them does not happen."""
+
+from collections.abc import Iterator
+from functools import cache
+
+from apis.crd import crd
+from apis.intent import Family
+from apis.kind import Kind, Parent, find
+from apis.meta import Manifest, Ref
+from manager.controller.cache import State
+from manager.embedded.crd.structural import from_crd_version, prune
+from manager.embedded.meta.schema import Schema
+
+
+def misspelt(parent: Parent) -> Iterator[str]:
+    """A note for each unknown field of an object that comes from a file; of one that was stored there are none. Pure.
+
+    A kind of our own refuses them: that is a problem, and needs no note.
+    """
+    if parent.kind.family is not Family.NATIVE:
+        yield from _notes(parent.kind, parent.object, str(parent))
+
+
+def misspelt_templates(parent: Parent, state: State) -> Iterator[str]:
+    """The same for the Templates that it names. Raises Invalid where the parent cannot be read. Pure."""
+    for ref in {group.instance.template for group in parent.intent().groups if group.instance is not None}:
+        template, kind = state.template(ref), find(ref.group, ref.kind)
+        if template is not None and kind is not None:
+            yield from _notes(kind, template, kind.title(template))
+
+
+def _notes(kind: Kind, manifest: Manifest, title: str) -> Iterator[str]:
+    _, unknown = prune(_schema(kind), {name: value for name, value in manifest.items() if name != "status"})
+    for place in unknown:
+        yield f"{title}: {place}: {Ref.of(manifest).kind} has no such field, and a server leaves it out: correct its name"
+
+
+@cache
+def _schema(kind: Kind) -> Schema:
+    return from_crd_version(crd(kind)["spec"]["versions"][0])

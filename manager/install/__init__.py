@@ -1,0 +1,1 @@
+"""Installs Copyhold's CRDs and admission policies, uninstalls them, and unlocks orphaned objects."""

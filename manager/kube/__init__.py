@@ -1,0 +1,1 @@
+"""The Kubernetes API client: credentials, discovery, requests, watches and errors."""

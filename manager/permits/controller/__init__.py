@@ -1,0 +1,1 @@
+"""The reconciler of ResourcePermits and the status loop of permit templates."""

@@ -1,0 +1,1 @@
+"""Signs and verifies the audit trail of a permit, and manages the signing keys."""

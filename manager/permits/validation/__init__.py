@@ -1,0 +1,1 @@
+"""Validates permits, permit templates and their parameters."""

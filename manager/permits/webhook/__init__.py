@@ -1,0 +1,1 @@
+"""The admission webhook that validates permits and signs their transitions."""

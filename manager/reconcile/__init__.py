@@ -1,0 +1,1 @@
+"""One reconcile of one parent: plan, record in the inventory, apply, and write the status."""

@@ -1,0 +1,1 @@
+"""Pulls and caches Helm charts, and renders them with the helm binary."""

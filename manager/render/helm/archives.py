@@ -1,0 +1,206 @@
+"""The archives of charts that were pulled, on disk: one pull for all who ask for a chart at the same time, least used go first.
+
+The folder is private and goes with `close`. A failure is remembered for as long as it took: many who ask one after the other for
+a chart of a repository that does not answer do not each wait for it.
+"""
+
+import asyncio
+import shutil
+import sys
+from collections import OrderedDict
+from collections.abc import Sequence
+from dataclasses import asdict, dataclass
+from os import environ, getpid
+from pathlib import Path
+from time import monotonic
+from typing import Any, Final
+
+import orjson
+import structlog
+
+from apis.problems import Invalid, Problem, Unavailable
+from apis.reasons import Reason
+from manager import processes
+from manager.render import wire
+from manager.render.helm.chart import Chart
+from manager.render.helm.pull.job import MIB, Job, Limits, Pulled
+from manager.render.helm.tempdir import Folder
+
+log = structlog.get_logger("copyhold")
+
+ANSWER: Final = 64 * 1024  # bytes: what a pull says is short
+PULLS: Final = 4  # at once
+RETRY: Final = 60.0
+"""Seconds after which an unreachable repository is asked again."""
+
+ROOM: Final = 256 * MIB
+"""Bytes of archives that are kept at most."""
+
+LIBRARIES: Final = ("yaml", "re2", "orjson", "cryptography", "_cffi_backend")
+AUTHORITIES: Final = ("SSL_CERT_FILE", "SSL_CERT_DIR")
+"""Variables that name the authorities to trust; all else of our environment stays here."""
+
+
+class RepositoryUnreachable(Unavailable):
+    """A repository or registry does not answer, refuses the credentials, or has no such chart (now)."""
+
+    def __init__(self, message: str) -> None:
+        super().__init__(message, retry_after=RETRY)
+        self.reason = Reason.REPOSITORY_UNREACHABLE
+
+
+@dataclass(frozen=True, slots=True)
+class Archive:
+    """A chart on disk. `remote_schema`: its schema of values refers to something outside of it."""
+
+    path: Path
+    digest: str
+    size: int
+    remote_schema: bool
+    good_until: float  # of the monotonic clock
+
+
+class Archives:
+    """Pulls charts, and keeps `ROOM` bytes of them; a version that may move is good for `latest` seconds.
+
+    They take no more than half of the file system of temporary files: the rest is for pulls that are under way, and for helm.
+    """
+
+    def __init__(
+        self,
+        allowed: Sequence[str] = (),
+        servers: Sequence[str] = (),
+        limits: Limits | None = None,
+        *,
+        latest: float = 60.0,
+    ) -> None:
+        self._allowed, self._servers = tuple(allowed), tuple(servers)
+        self._limits = limits or Limits()
+        self._room = ROOM
+        self._latest = latest
+        self._folder: Folder | None = None
+        self._kept: OrderedDict[str, Archive] = OrderedDict()
+        self._pulls: dict[str, asyncio.Task[Archive]] = {}
+        self._failures: dict[str, tuple[float, Problem]] = {}
+        self._slots = asyncio.Semaphore(PULLS)
+        self._count = 0
+
+    async def get(self, chart: Chart) -> Archive:
+        """The archive of a chart. Raises Invalid, RepositoryUnreachable."""
+        key = chart.digest
+        kept = self._kept.get(key)
+        if kept is not None and monotonic() < kept.good_until:
+            self._kept.move_to_end(key)
+            return kept
+        failed = self._failures.get(key)
+        if failed is not None and monotonic() < failed[0]:
+            raise failed[1].with_traceback(None)
+        if key not in self._pulls:
+            task = asyncio.create_task(self._pulled(key, chart), name=f"pull {chart}")
+            self._pulls[key] = task
+            task.add_done_callback(lambda done: self._over(key, done))
+        return await asyncio.shield(self._pulls[key])  # whoever gives up does not take it from the others
+
+    async def close(self) -> None:
+        """End the pulls that are under way and remove the folder. Safe to call again."""
+        tasks = list(self._pulls.values())
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+        self._kept.clear()
+        if self._folder is not None:
+            self._folder.remove()
+            self._folder = None
+
+    def _over(self, key: str, task: asyncio.Task[Archive]) -> None:
+        del self._pulls[key]
+        if not task.cancelled():
+            task.exception()  # those who waited have it; when nobody did any more it is nobody's
+
+    async def _pulled(self, key: str, chart: Chart) -> Archive:
+        async with self._slots:
+            started = monotonic()
+            try:
+                archive = await self._pull(chart)
+            except Problem as problem:
+                took = monotonic() - started
+                log.warning("chart not pulled", chart=str(chart), problem=problem, seconds=round(took, 3))
+                now = monotonic()
+                self._failures = {each: failure for each, failure in self._failures.items() if failure[0] > now}
+                self._failures[key] = (now + took, problem)
+                raise
+        seconds = round(monotonic() - started, 3)
+        log.info("chart pulled", chart=str(chart), digest=archive.digest, bytes=archive.size, seconds=seconds)
+        self._keep(key, archive)
+        return archive
+
+    def _keep(self, key: str, archive: Archive) -> None:
+        self._drop(key)
+        self._kept[key] = archive
+        while len(self._kept) > 1 and sum(each.size for each in self._kept.values()) > self._room:
+            self._drop(next(iter(self._kept)))
+
+    def _drop(self, key: str) -> None:
+        before = self._kept.pop(key, None)
+        if before is not None:
+            before.path.unlink()
+
+    async def _pull(self, chart: Chart) -> Archive:
+        into = self._file()
+        said: dict[str, Any] = {}
+        try:
+            said = await _asked(self._job(chart, into))
+        finally:
+            if "pulled" not in said:
+                into.unlink(missing_ok=True)
+        if "pulled" in said:
+            good = float("inf") if chart.exact else monotonic() + self._latest
+            pulled = Pulled(**said["pulled"])
+            return Archive(into, pulled.digest, pulled.size, pulled.remote_schema, good)
+        why = f"failed to pull {chart}: {said.get('unreachable') or said.get('unfit')}"
+        raise RepositoryUnreachable(why) if "unreachable" in said else Invalid(Reason.HELM_FAILED, why)
+
+    def _file(self) -> Path:
+        if self._folder is None:
+            self._folder = Folder()
+            self._room = min(ROOM, shutil.disk_usage(self._folder.path).total // 2)
+        self._count += 1
+        return self._folder.path / f"{self._count}.tgz"
+
+    def _job(self, chart: Chart, into: Path) -> Job:
+        return Job(
+            url=chart.url,
+            name=chart.name,
+            version=chart.version,
+            into=str(into),
+            username=chart.username,
+            password=chart.password,
+            docker_config=chart.docker_config.decode(errors="replace"),
+            allowed=self._allowed,
+            servers=self._servers,
+            limits=self._limits,
+        )
+
+
+async def _asked(job: Job) -> dict[str, Any]:
+    """What the process that pulls answers; when it does not, that is why. Credentials go through its stdin."""
+    process = await processes.start(
+        sys.executable,
+        *("-s", "-P", "-m", "manager.render.helm.pull", str(getpid())),
+        environment={**wire.environment(LIBRARIES), **{name: environ[name] for name in AUTHORITIES if name in environ}},
+        stdin=asyncio.subprocess.PIPE,
+        stdout=asyncio.subprocess.PIPE,
+        stderr=asyncio.subprocess.DEVNULL,  # a traceback may quote a value
+        cwd="/",
+    )
+    try:
+        async with asyncio.timeout(job.limits.wall):
+            said, _ = await process.communicate(orjson.dumps(asdict(job)))
+        answer = orjson.loads(said[:ANSWER])
+    except TimeoutError:
+        return {"unreachable": f"it was not there within {job.limits.wall:g} s"}
+    except orjson.JSONDecodeError:
+        return {"unreachable": "the process that pulls it ended without an answer"}
+    finally:
+        await processes.end(process)
+    return answer if isinstance(answer, dict) else {}

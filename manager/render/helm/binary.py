@@ -1,0 +1,240 @@
+"""The programs helm that are here, and `helm template` within bounds: offline, with nothing of this process's surroundings."""
+
+import asyncio
+import contextlib
+import errno
+import os
+import re
+import resource
+import shutil
+import tempfile
+from base64 import b64encode
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Final
+
+from apis.problems import Blocked, Invalid
+from apis.reasons import Reason
+from manager import processes
+from manager.render.helm.chart import Release
+
+MIB: Final = 1 << 20
+NAMES: Final = ("helm", "helm3", "helm4")
+"""What is looked for on PATH."""
+
+OLDEST: Final = (3, 16)
+"""The first version that has all options of ours; the last of them to come was --skip-schema-validation."""
+
+MESSAGE: Final = 1024
+"""Characters of what helm says that go into a message."""
+
+
+@dataclass(frozen=True, slots=True)
+class Limits:
+    """The bounds of one run of helm. Sizes are in bytes, times in seconds."""
+
+    wall: float = 30.0
+    cpu: int = 60  # the kernel kills, should we be gone
+    data: int = 512 * MIB  # what the process may write to; RLIMIT_AS says nothing of Go, which reserves far more than it uses
+    output: int = 16 * MIB
+    errors: int = MIB // 4  # of what is said on stderr, the rest is dropped
+
+
+@dataclass(frozen=True, slots=True)
+class _Said:
+    code: int
+    output: bytes
+    errors: str
+
+
+class _TooMuch(Exception):
+    """More output than its bound."""
+
+
+class Programs:
+    """The helm programs: those named, or those on PATH. Each is asked for its version once."""
+
+    def __init__(self, named: Sequence[str] = (), limits: Limits | None = None) -> None:
+        self._named = tuple(named)
+        self._limits = limits or Limits()
+        self._versions: dict[str, tuple[int, int]] = {}
+        self._asking = asyncio.Lock()
+
+    async def of(self, major: int | None) -> str:
+        """The path of a helm of that major version, of any when None, and not older than `OLDEST`. Raises Blocked."""
+        found = self._candidates()
+        async with self._asking:
+            for path in found:
+                if path not in self._versions:
+                    self._versions[path] = await self._asked(path)
+                version = self._versions[path]
+                if version >= OLDEST and major in (None, version[0]):
+                    return path
+        what = "helm" if major is None else f"helm {major}"
+        if major in (None, OLDEST[0]):
+            what += f" ({_words(OLDEST)} or newer)"
+        others = ", ".join(f"{path} is version {_words(self._versions[path])}" for path in found)
+        raise Blocked(
+            Reason.HELM_FAILED,
+            f"there is no {what} here{f' ({others})' if others else ''}:"
+            f" install it on the PATH of the manager{f' as helm{major}' if major else ''}, or name it with --helm PATH",
+        )
+
+    def _candidates(self) -> list[str]:
+        if not self._named:
+            return [path for name in NAMES if (path := shutil.which(name))]
+        found = {name: shutil.which(name) for name in self._named}
+        if missing := [name for name, path in found.items() if path is None]:
+            raise Blocked(Reason.HELM_FAILED, f"--helm {missing[0]} is no program that can be run; name the path of helm")
+        return [path for path in found.values() if path]
+
+    async def _asked(self, path: str) -> tuple[int, int]:
+        with tempfile.TemporaryDirectory(prefix="copyhold-helm-") as folder:
+            try:
+                said = await run([path, "version", "--template", "{{.Version}}"], folder, self._limits)
+            except (OSError, TimeoutError, _TooMuch) as error:
+                raise Blocked(Reason.HELM_FAILED, f"{path} cannot be run ({type(error).__name__}); is it helm?") from None
+        found = re.match(rb"v?(\d+)\.(\d+)\.", said.output)
+        if said.code != 0 or found is None:
+            raise Blocked(Reason.HELM_FAILED, f"{path} does not say which version of helm it is; is it helm?")
+        return int(found[1]), int(found[2])
+
+
+def _words(version: tuple[int, int]) -> str:
+    return ".".join(map(str, version))
+
+
+async def template(program: str, release: Release, archive: Path, limits: Limits, *, skip_schema: bool) -> str:
+    """What `helm template` prints for a release of an archive: CRDs and hooks, but no tests. Raises Invalid, OSError.
+
+    It runs in a folder beside the archive. `skip_schema` leaves out the check of values against the chart's schema, for which
+    helm might fetch what that refers to.
+    """
+    with tempfile.TemporaryDirectory(prefix="copyhold-helm-", dir=archive.parent) as folder:
+        os.link(archive, Path(folder, "chart.tgz"))  # whoever drops the archive meanwhile does not disturb
+        schema = ["--skip-schema-validation"] if skip_schema else []
+        try:
+            options = [*_options(release, folder), *schema]
+            said = await run([program, "template", *options, "--", release.name, "./chart.tgz"], folder, limits)
+        except ValueError:
+            raise _invalid(release, "a value holds what no file and no argument can (a NUL character)") from None
+        except TimeoutError:
+            raise _invalid(release, f"helm did not come to an end within {limits.wall:g} s, and was stopped") from None
+        except _TooMuch:
+            raise _invalid(release, f"helm prints more than {limits.output} bytes, and was stopped") from None
+        except OSError as error:
+            if error.errno != errno.E2BIG:
+                raise
+            raise _invalid(release, "a value to set is longer than an argument can be; put it into `values`") from None
+    if said.code != 0:
+        raise _invalid(release, explained(said.code, said.errors, release.withheld, limits))
+    try:
+        return said.output.decode()
+    except UnicodeDecodeError:
+        raise _invalid(release, "what helm prints is not UTF-8") from None
+
+
+def _options(release: Release, folder: str) -> Iterable[str]:
+    """The options of a release. Its values go into a file: arguments can be seen by everybody on this host."""
+    yield from ("--include-crds", "--skip-tests", f"--namespace={release.namespace}")
+    if release.values.strip():
+        descriptor = os.open(Path(folder, "values.yaml"), os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
+        with os.fdopen(descriptor, "w", encoding="utf-8") as file:
+            file.write(release.values)
+        yield "--values=values.yaml"
+    for name, value, as_string in release.sets:
+        yield f"--set{'-string' if as_string else ''}={name}={value}"
+
+
+def _invalid(release: Release, why: str) -> Invalid:
+    return Invalid(Reason.HELM_FAILED, f"{release.chart}: {why}")
+
+
+def explained(code: int, errors: str, withheld: Iterable[str], limits: Limits) -> str:
+    """What helm said, as one line of at most `MESSAGE` characters, without warnings and without what is withheld."""
+    if code != 1:  # 1 is helm's own way to fail; anything else is the end of the process
+        how = f"was ended by signal {-code}" if code < 0 else f"ended with code {code}"
+        return f"helm {how}: the chart may need more than {limits.data} bytes of memory or {limits.cpu} s of CPU"
+    said = _without(errors, withheld)
+    _, mark, told = said.partition("Error: ")
+    text = " ".join((told if mark else said).split()).removesuffix("Use --debug flag to render out invalid YAML").strip()
+    if "failed to parse values.yaml" in text:
+        text = f"the values are not a YAML mapping: {text}"
+    return text if len(text) <= MESSAGE else text[: MESSAGE - 3] + "..."
+
+
+def _without(text: str, withheld: Iterable[str]) -> str:
+    """A text with "(withheld)" for each of some others, for their lines and for their base64."""
+    parts = {
+        part
+        for whole in withheld
+        for part in (whole, *whole.splitlines(), b64encode(whole.encode()).decode())
+        if len(part.strip()) > 2
+    }
+    for part in sorted(parts, key=len, reverse=True):
+        text = text.replace(part, "(withheld)")
+    return text
+
+
+async def run(command: Sequence[str], folder: str, limits: Limits) -> _Said:
+    """Run helm in a folder that is its home. Raises OSError, TimeoutError, _TooMuch; then, and when cancelled, it is gone."""
+    process = await processes.start(
+        *command,
+        environment=_environment(folder, limits),
+        stdin=asyncio.subprocess.DEVNULL,
+        stdout=asyncio.subprocess.PIPE,
+        stderr=asyncio.subprocess.PIPE,
+        cwd=folder,
+    )
+    try:
+        _bound(process.pid, limits)
+        if process.stdout is None or process.stderr is None:
+            raise OSError("no pipes")
+        async with asyncio.timeout(limits.wall), asyncio.TaskGroup() as group:
+            output = group.create_task(_whole(process.stdout, limits.output))
+            errors = group.create_task(_beginning(process.stderr, limits.errors))
+            ended = group.create_task(process.wait())
+        return _Said(ended.result(), output.result(), errors.result().decode(errors="replace"))
+    except ExceptionGroup as failed:
+        raise failed.exceptions[0] from None
+    finally:
+        await processes.end(process)
+
+
+def _environment(folder: str, limits: Limits) -> Mapping[str, str]:
+    homes = {f"HELM_{name}_HOME": str(Path(folder, name.lower())) for name in ("CACHE", "CONFIG", "DATA")}
+    # No network: what a chart refers to is not fetched. (Go asks no proxy for loopback addresses: `remote_schema` is for those.)
+    nowhere = dict.fromkeys(("HTTP_PROXY", "HTTPS_PROXY"), "http://0.0.0.0:1")
+    memory = {"GOMEMLIMIT": str(limits.data * 3 // 4), "GOMAXPROCS": "2"}
+    return {"PATH": os.environ.get("PATH", ""), "HOME": folder, "TMPDIR": folder, **homes, **nowhere, **memory}
+
+
+def _bound(pid: int, limits: Limits) -> None:
+    """Bound a process that has just started; where the system cannot, time and output are the bounds that are left."""
+    with contextlib.suppress(OSError):  # no such file where the system has no such killer
+        Path(f"/proc/{pid}/oom_score_adj").write_text("1000")  # when memory is short, take it and not us
+    if not hasattr(resource, "prlimit"):
+        return
+    with contextlib.suppress(ProcessLookupError):  # it has ended already
+        resource.prlimit(pid, resource.RLIMIT_DATA, (limits.data, limits.data))
+        resource.prlimit(pid, resource.RLIMIT_CPU, (limits.cpu, limits.cpu))
+        resource.prlimit(pid, resource.RLIMIT_CORE, (0, 0))
+
+
+async def _whole(stream: asyncio.StreamReader, bound: int) -> bytes:
+    parts: list[bytes] = []
+    size = 0
+    while part := await stream.read(MIB):
+        parts.append(part)
+        size += len(part)
+        if size > bound:
+            raise _TooMuch
+    return b"".join(parts)
+
+
+async def _beginning(stream: asyncio.StreamReader, bound: int) -> bytes:
+    kept = b""
+    while part := await stream.read(MIB):
+        kept += part[: bound - len(kept)]
+    return kept

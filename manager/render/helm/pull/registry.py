@@ -1,0 +1,214 @@
+"""Pulls from an OCI registry: the manifest of a tag, then its layer with the archive (distribution API, over TLS always)."""
+
+import json
+import re
+from base64 import b64decode
+from binascii import Error as NotBase64
+from collections.abc import Mapping
+from dataclasses import dataclass
+from hashlib import sha256
+from typing import Any, Final
+from urllib.parse import urlencode
+
+from manager.render.helm.pull.errors import Unfit, Unreachable
+from manager.render.helm.pull.job import Job
+from manager.render.helm.pull.versions import chosen
+from manager.render.helm.pull.web import REFUSED, Answer, Web, basic, joined, split, unauthorized
+
+SCHEME: Final = "oci://"
+MANIFEST: Final = "application/vnd.oci.image.manifest.v1+json"
+LAYERS: Final = frozenset({"application/vnd.cncf.helm.chart.content.v1.tar+gzip", "application/tar+gzip"})
+ALIASES: Final = {"docker.io": "registry-1.docker.io", "index.docker.io": "registry-1.docker.io"}
+PAGES: Final = 20
+_REFERENCE = re.compile(
+    r"oci://([A-Za-z0-9.-]+|\[[0-9A-Fa-f:.]+\])(:\d{1,5})?((?:/[a-z0-9]+(?:[._-]+[a-z0-9]+)*)+)(?::([\w.-]{1,128}))?"
+)
+_EXACT = re.compile(r"v?\d+\.\d+\.\d+([-+][0-9A-Za-z.+-]+)?")
+_STRICT = re.compile(r"\d+\.\d+\.\d+([-+][0-9A-Za-z.+-]+)?")
+_PARAMETER = re.compile(r'(\w+)=(?:"([^"]*)"|([^\s",]+))')
+
+
+def speaks(url: str) -> bool:
+    """Does the URL name a registry?"""
+    return url.startswith(SCHEME)
+
+
+def pull(web: Web, job: Job) -> bytes:
+    """The archive of the job's chart: `<url>/<name>`, or `<url>` where that ends with the name already. Raises Failure."""
+    whole = job.url.rstrip("/")
+    try:
+        return fetch(web, job, f"{whole}/{job.name}".rstrip("/"))
+    except Unreachable:
+        if not whole.endswith(f"/{job.name}"):
+            raise
+    return fetch(web, job, whole)
+
+
+def fetch(web: Web, job: Job, reference: str) -> bytes:
+    """The archive of a reference, in the version of its tag, or that of the job. Raises Failure."""
+    session = _Session(web, job, _place(reference))
+    return session.archive(session.place.tag or _tag(session, job.version))
+
+
+@dataclass(frozen=True, slots=True)
+class _Place:
+    host: str  # with its port
+    repository: str
+    tag: str
+
+    @property
+    def base(self) -> str:
+        return f"https://{self.host}/v2/{self.repository}"
+
+
+def _place(reference: str) -> _Place:
+    found = _REFERENCE.fullmatch(reference)
+    if found is None:
+        raise Unfit(
+            "the reference is not of the form oci://HOST/PATH, with a path of lower-case letters, digits, '.', '_' and '-'"
+        )
+    host, port, path, tag = (found[group] or "" for group in (1, 2, 3, 4))
+    return _Place(ALIASES.get(host, host) + port, path.removeprefix("/"), tag)
+
+
+def _tag(session: "_Session", wanted: str) -> str:
+    """The tag of a version: tags have no `+`, so that helm writes `_` for it."""
+    if _EXACT.fullmatch(wanted):
+        return wanted.replace("+", "_")
+    versions = (tag.replace("_", "+") for tag in session.tags())
+    version = chosen(wanted, filter(_STRICT.fullmatch, versions))  # helm takes no others for versions: no `v1.2.3`
+    if version is None:
+        raise Unreachable(f"the registry has no version {wanted or 'that is no pre-release'!r} of it")
+    return version.replace("+", "_")
+
+
+class _Session:
+    """What is asked of one repository of a registry, with the authorization that it came to want."""
+
+    def __init__(self, web: Web, job: Job, place: _Place) -> None:
+        self.place = place
+        self._web = web
+        self._limits = job.limits
+        self._login = basic(job.username, job.password) or _configured(job.docker_config, place)
+        self._authorization = ""
+
+    def archive(self, tag: str) -> bytes:
+        """The archive of a tag."""
+        manifest = _json(self._get(f"{self.place.base}/manifests/{tag}", self._limits.document, Accept=MANIFEST))
+        layers = manifest.get("layers")
+        for layer in layers if isinstance(layers, list) else ():
+            if isinstance(layer, dict) and layer.get("mediaType") in LAYERS:
+                return self._layer(str(layer.get("digest")))
+        raise Unfit("what the registry has under that name is not a chart")
+
+    def _layer(self, digest: str) -> bytes:
+        if not re.fullmatch(r"sha256:[0-9a-f]{64}", digest):
+            raise Unfit("the digest of the chart in the registry is not SHA-256")
+        body = self._get(f"{self.place.base}/blobs/{digest}", self._limits.archive).body
+        if f"sha256:{sha256(body).hexdigest()}" != digest:
+            raise Unreachable("the archive is not the one that the registry tells of: their digests differ")
+        return body
+
+    def tags(self) -> list[str]:
+        """All tags."""
+        found: list[str] = []
+        url = f"{self.place.base}/tags/list?n=1000"
+        for _ in range(PAGES):
+            answer = self._get(url, self._limits.document)
+            tags = _json(answer).get("tags")
+            found += [tag for tag in tags if isinstance(tag, str)] if isinstance(tags, list) else []
+            following = re.match(r'\s*<([^>]+)>\s*;\s*rel="?next', answer.headers.get("link", ""))
+            if following is None:
+                return found
+            url = joined(url, following[1])
+        raise Unfit("the registry has more tags of it than are looked at; name an exact version")
+
+    def _get(self, url: str, bound: int, **headers: str) -> Answer:
+        answer = self._ask(url, bound, headers)
+        if answer.status == 401 and not self._authorization:
+            self._authorization = self._granted(answer.headers.get("www-authenticate", ""))
+            answer = self._ask(url, bound, headers)
+        if answer.status in REFUSED:
+            raise unauthorized(answer.status, given=bool(self._login))
+        if answer.status == 404:
+            raise Unreachable(f"the registry has no {self.place.repository} in that version")
+        if answer.status != 200:
+            raise Unreachable(f"the registry answers with {answer.status}")
+        return answer
+
+    def _ask(self, url: str, bound: int, headers: Mapping[str, str]) -> Answer:
+        _, origin = split(self.place.base)
+        given = (origin, self._authorization) if self._authorization else None
+        return self._web.get(url, bound, headers=headers, authorization=given)
+
+    def _granted(self, challenge: str) -> str:
+        """The header that a challenge asks for: the credentials, or the token that is given for them."""
+        kind, _, rest = challenge.partition(" ")
+        if kind.lower() == "basic" and self._login:
+            return self._login
+        if kind.lower() != "bearer":
+            raise unauthorized(401, given=bool(self._login))
+        parameters = {name.lower(): quoted or bare for name, quoted, bare in _PARAMETER.findall(rest)}
+        return f"Bearer {self._token(parameters)}"
+
+    def _token(self, parameters: Mapping[str, str]) -> str:
+        realm = parameters.get("realm", "")
+        if not realm.startswith("https://"):  # the credentials go there
+            raise Unreachable("the registry names no place of HTTPS where it gives tokens")
+        query = {name: parameters[name] for name in ("service", "scope") if name in parameters}
+        query.setdefault("scope", f"repository:{self.place.repository}:pull")
+        url = f"{realm}{'&' if '?' in realm else '?'}{urlencode(query)}"
+        _, origin = split(url)
+        answer = self._web.get(url, self._limits.document, authorization=(origin, self._login) if self._login else None)
+        if answer.status in REFUSED:
+            raise unauthorized(answer.status, given=bool(self._login))
+        if answer.status != 200:
+            raise Unreachable(f"the registry gives no token: {answer.status}")
+        given = _json(answer)
+        token = given.get("token") or given.get("access_token")
+        if not isinstance(token, str) or not token.isascii() or not token.isprintable():
+            raise Unreachable("the registry gives no token")
+        return token
+
+
+def _json(answer: Answer) -> dict[str, Any]:
+    try:
+        found = json.loads(answer.body)
+    except (ValueError, RecursionError):
+        found = None
+    if not isinstance(found, dict):
+        raise Unreachable("the registry does not answer with JSON")
+    return found
+
+
+def _configured(docker_config: str, place: _Place) -> str:
+    """The login for a registry in a `.dockerconfigjson`, the one of the longest path; empty when there is none."""
+    if not docker_config:
+        return ""
+    try:
+        auths = json.loads(docker_config)["auths"]
+        entries = {_scope(key): value for key, value in auths.items() if isinstance(value, dict)}
+    except (ValueError, KeyError, TypeError, AttributeError, RecursionError):
+        raise Unreachable("the .dockerconfigjson of the credentials is not a JSON object with `auths`") from None
+    fitting = [scope for scope in entries if f"{place.host}/{place.repository}/".startswith(f"{scope}/")]
+    return _entry_login(entries[max(fitting, key=len)]) if fitting else ""
+
+
+def _scope(key: str) -> str:
+    """`https://index.docker.io/v1/` -> `registry-1.docker.io`; `ghcr.io/team` as it is."""
+    bare = re.sub(r"^https?://", "", key).rstrip("/")
+    host, slash, path = re.sub(r"/v[12]$", "", bare).partition("/")
+    return ALIASES.get(host, host) + slash + path
+
+
+def _entry_login(entry: Mapping[str, Any]) -> str:
+    username, password = entry.get("username"), entry.get("password")
+    if isinstance(username, str) and isinstance(password, str):
+        return basic(username, password)
+    try:
+        name, _, word = b64decode(entry["auth"], validate=True).decode().partition(":")
+    except (KeyError, TypeError, ValueError, NotBase64):
+        raise Unreachable(
+            "the .dockerconfigjson of the credentials has neither `auth` nor user name and password for the registry"
+        ) from None
+    return basic(name, word)

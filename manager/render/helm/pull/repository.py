@@ -1,0 +1,66 @@
+"""Pulls from a chart repository: an index.yaml over HTTP(S), and archives beside it or anywhere else."""
+
+from dataclasses import replace
+from hashlib import sha256
+from urllib.parse import urlsplit, urlunsplit
+
+from manager.render.helm.pull import registry
+from manager.render.helm.pull.errors import Unreachable
+from manager.render.helm.pull.index import Entry, entries
+from manager.render.helm.pull.job import Job
+from manager.render.helm.pull.versions import chosen
+from manager.render.helm.pull.web import REFUSED, Answer, Web, basic, joined, split, unauthorized
+
+
+def pull(web: Web, job: Job) -> bytes:
+    """The archive. Raises Failure."""
+    index = _get(web, job, _at(job.url, "index.yaml"), job.limits.index)
+    entry = _choose(job, entries(index, job.name))
+    url = _at(job.url, entry.url)
+    # Some repositories are an index of what is in a registry.
+    archive = _from_registry(web, job, url) if registry.speaks(url) else _get(web, job, url, job.limits.archive)
+    if entry.digest and sha256(archive).hexdigest() != entry.digest:
+        raise Unreachable("the archive is not the one that the index tells of: their digests differ")
+    return archive
+
+
+def _at(repository: str, name: str) -> str:
+    """Where something of a repository is. What is named without a host is asked for with the repository's query, as helm does:
+    some have their token in it.
+    """
+    parts, _ = split(repository)
+    found = joined(urlunsplit((parts.scheme, parts.netloc, parts.path.rstrip("/") + "/", "", "")), name)
+    whole = urlsplit(name)
+    if whole.scheme or whole.netloc or not parts.query:
+        return found
+    return urlunsplit(urlsplit(found)._replace(query=parts.query))
+
+
+def _from_registry(web: Web, job: Job, url: str) -> bytes:
+    """The user name and password are for the repository's host, and for no other that its index names."""
+    same = urlsplit(url).hostname == urlsplit(job.url).hostname
+    return registry.fetch(web, job if same else replace(job, username="", password=""), url)
+
+
+def _choose(job: Job, offered: list[Entry]) -> Entry:
+    if not offered:
+        raise Unreachable(f"the repository has no chart {job.name!r}")
+    version = chosen(job.version, (entry.version for entry in offered))
+    if version is None:
+        raise Unreachable(f"the repository has no version {job.version or 'that is no pre-release'!r} of it")
+    return next(entry for entry in offered if entry.version == version)
+
+
+def _get(web: Web, job: Job, url: str, bound: int) -> bytes:
+    _, origin = split(job.url)
+    login = basic(job.username, job.password)
+    answer = web.get(url, bound, authorization=(origin, login) if login else None)
+    return _body(answer, url, given=bool(login))
+
+
+def _body(answer: Answer, url: str, *, given: bool) -> bytes:
+    if answer.status in REFUSED:
+        raise unauthorized(answer.status, given=given)
+    if answer.status != 200:
+        raise Unreachable(f"{split(url)[0].path} is answered with {answer.status}")
+    return answer.body

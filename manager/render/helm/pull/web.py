@@ -1,0 +1,207 @@
+"""HTTP for pulls: every connection is to an address that was looked at, every answer has a bound, credentials stay at their host.
+
+Guarantees: the address that is checked is the one that is connected to, for redirects and for what an index or a registry names
+as well; a header of credentials goes to one origin only, or from HTTP to the same host's HTTPS; no redirect leads from HTTPS to
+HTTP.
+"""
+
+import socket
+import ssl
+from base64 import b64encode
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+from functools import cache
+from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
+from ipaddress import ip_address, ip_network
+from typing import Final, TypeAlias
+from urllib.parse import SplitResult, quote, urljoin, urlsplit
+
+from manager.render.helm.pull.errors import Unfit, Unreachable
+from manager.render.helm.pull.job import Limits
+from policy.chart_addresses import Address, Network, refusal
+
+PORTS: Final = {"http": 80, "https": 443}
+REDIRECTS: Final = frozenset({301, 302, 303, 307, 308})
+REFUSED: Final = frozenset({401, 403})
+AS_WRITTEN: Final = "%/?:@!$&'()*+,;="
+"""What stands in a path or query as it is, beside letters, digits and `_.-~` (RFC 3986); the rest is escaped, as Go does."""
+
+NO_URL: Final = "the URL of the repository, or one that it names, is none"
+Origin: TypeAlias = tuple[str, str, int]
+
+
+@dataclass(frozen=True, slots=True)
+class Answer:
+    """A whole answer; header names are lower case."""
+
+    status: int
+    headers: Mapping[str, str]
+    body: bytes = field(repr=False)
+
+
+class Reach:
+    """Where connections may go."""
+
+    def __init__(self, allowed: tuple[str, ...], servers: tuple[str, ...]) -> None:
+        self._allowed: list[Network] = [ip_network(network) for network in allowed]
+        self._servers = {address for host in servers for address in _quietly(host)}
+
+    def connect(self, host: str, port: int, timeout: float) -> socket.socket:
+        """A connection to one of the host's addresses that may be reached. Raises OSError, Unreachable."""
+        refused = ""
+        failed: OSError | None = None
+        for address in _addresses(host, port):
+            if why := refusal(address, self._allowed, self._servers):
+                refused = (
+                    f"the host {host} is at {address}, {why}, which no chart may be pulled from;"
+                    f" an administrator can allow it with --chart-address {address}"
+                )
+                continue
+            try:
+                return socket.create_connection((str(address), port), timeout)
+            except OSError as error:
+                failed = error
+        raise failed or Unreachable(refused or f"the host {host} has no address")
+
+
+def _addresses(host: str, port: int) -> list[Address]:
+    found = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)
+    return [ip_address(entry[4][0]) for entry in found]
+
+
+def _quietly(host: str) -> list[Address]:
+    try:
+        return _addresses(host, 443)
+    except OSError:  # a server that has no address here is not reached by it either
+        return []
+
+
+class Web:
+    """GET and POST over connections that `reach` lets through."""
+
+    def __init__(self, reach: Reach, limits: Limits) -> None:
+        self._reach = reach
+        self._limits = limits
+
+    def get(
+        self, url: str, bound: int, *, headers: Mapping[str, str] | None = None, authorization: tuple[Origin, str] | None = None
+    ) -> Answer:
+        """The answer, of at most `bound` bytes, after redirects; `authorization` is for that origin alone. Raises Failure."""
+        for _ in range(self._limits.redirects + 1):
+            parts, place = split(url)
+            sent = dict(headers or {})
+            if authorization is not None and _is_told(authorization[0], place):
+                sent["Authorization"] = authorization[1]
+            answer = self._once(parts, place, sent, bound)
+            if answer.status not in REDIRECTS or "location" not in answer.headers:
+                return answer
+            url = joined(url, answer.headers["location"])
+            if place[0] == "https" and not url.lower().startswith("https://"):
+                raise Unreachable(f"the host {place[1]} redirects from HTTPS to something else")
+        raise Unreachable(f"more than {self._limits.redirects} redirects")
+
+    def _once(self, parts: SplitResult, place: Origin, headers: Mapping[str, str], bound: int) -> Answer:
+        scheme, host, port = place
+        target = quote((parts.path or "/") + (f"?{parts.query}" if parts.query else ""), safe=AS_WRITTEN)
+        connection = _KINDS[scheme](host, port, self._reach, self._limits.connection)
+        try:
+            connection.request("GET", target, headers={"User-Agent": "copyhold", "Accept": "*/*", **headers})
+            return _read(connection.getresponse(), host, bound)
+        except ssl.SSLError as error:
+            why = getattr(error, "verify_message", "") or error.reason or "TLS failed"
+            raise Unreachable(f"the host {host} cannot be trusted: {why}") from None
+        except TimeoutError:
+            raise Unreachable(f"the host {host} does not answer") from None
+        except OSError as error:
+            raise Unreachable(f"the host {host} cannot be reached: {error.strerror or type(error).__name__}") from None
+        except (HTTPException, ValueError) as error:
+            raise Unreachable(f"the host {host} does not speak HTTP as it should ({type(error).__name__})") from None
+        finally:
+            connection.close()
+
+
+def _is_told(origin: Origin, place: Origin) -> bool:
+    """Does what is meant for an origin go to a place? To itself, and to the same host where that is asked over TLS instead."""
+    return place == origin or (place[1] == origin[1] and (origin[0], place[0]) == ("http", "https"))
+
+
+class _Plain(HTTPConnection):
+    def __init__(self, host: str, port: int, reach: Reach, timeout: float) -> None:
+        super().__init__(host, port, timeout=timeout)
+        self._reach, self._patience = reach, timeout
+
+    def connect(self) -> None:
+        self.sock = self._reach.connect(self.host, self.port, self._patience)
+
+
+class _Secure(HTTPSConnection):
+    def __init__(self, host: str, port: int, reach: Reach, timeout: float) -> None:
+        super().__init__(host, port, timeout=timeout, context=_trust())
+        self._reach, self._patience = reach, timeout
+
+    def connect(self) -> None:
+        bare = self._reach.connect(self.host, self.port, self._patience)
+        try:
+            self.sock = _trust().wrap_socket(bare, server_hostname=self.host)
+        except BaseException:
+            bare.close()
+            raise
+
+
+_KINDS: Final[Mapping[str, Callable[[str, int, Reach, float], HTTPConnection]]] = {"http": _Plain, "https": _Secure}
+
+
+@cache
+def _trust() -> ssl.SSLContext:
+    """The system's authorities, or those that SSL_CERT_FILE and SSL_CERT_DIR name."""
+    context = ssl.create_default_context()
+    # Authorities without key identifiers, which Go takes, would be refused from Python 3.13 on.
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT
+    return context
+
+
+def _read(response: HTTPResponse, host: str, bound: int) -> Answer:
+    body = response.read(bound + 1)
+    if len(body) > bound:
+        raise Unfit(f"the host {host} sends more than {bound} bytes")
+    if response.length:  # what is missing of the length that was told; http.client itself says nothing
+        raise Unreachable(f"the host {host} broke off in the middle of its answer")
+    # Of a header that comes twice the first counts, as in Go: registries offer several ways to log in.
+    return Answer(response.status, {name.lower(): value for name, value in reversed(response.getheaders())}, body)
+
+
+def joined(base: str, url: str) -> str:
+    """A URL as seen from another one. Raises Unfit."""
+    try:
+        return urljoin(base, url)
+    except ValueError:
+        raise Unfit(NO_URL) from None
+
+
+def split(url: str) -> tuple[SplitResult, Origin]:
+    """The parts of a URL, and its origin. Raises Unfit."""
+    try:
+        parts = urlsplit(url)
+        port = parts.port
+    except ValueError:
+        raise Unfit(NO_URL) from None
+    if parts.scheme not in PORTS or not parts.hostname:
+        raise Unfit("the URL of the repository, or one that it names, is not of the form https://HOST/PATH or http://HOST/PATH")
+    if parts.username is not None or parts.password is not None:
+        raise Unfit("the URL of the repository, or one that it names, holds credentials; put them into a Secret and name that")
+    return parts, (parts.scheme, parts.hostname, port or PORTS[parts.scheme])
+
+
+def basic(username: str, password: str) -> str:
+    """The header of credentials; empty when there are none."""
+    return f"Basic {b64encode(f'{username}:{password}'.encode()).decode()}" if username or password else ""
+
+
+def unauthorized(status: int, *, given: bool) -> Unreachable:
+    """What to say of a 401 or 403."""
+    remedy = (
+        "the repository refuses the credentials; check the user name and the password"
+        if given
+        else "the repository wants credentials; put them into a Secret and name it in the Template"
+    )
+    return Unreachable(f"unauthorized ({status}): {remedy}")

@@ -1,0 +1,64 @@
+"""Takes our finalizer off Templates and other objects, when nobody is there any more who would."""
+
+from collections.abc import Callable
+from datetime import datetime
+
+from apis.intent import Family
+from apis.kind import EVERY, Kind, kinds
+from apis.meta import Manifest
+from apis.problems import Blocked, Gone, Problem
+from apis.reasons import Reason
+from manager.kube.interfaces import Cluster, Resource
+from manager.stakater.coexistence import check
+from manager.stakater.finalizers import write
+
+
+async def unhold(cluster: Cluster, now: Callable[[], datetime], families: frozenset[Family] = EVERY) -> list[tuple[str, Problem]]:
+    """Off the Templates of these families whose original does not live: it has the same finalizer. The Templates are the users'.
+
+    Answers what could not be let go, and why.
+    """
+    failures: list[tuple[str, Problem]] = []
+    for kind in kinds(families):
+        if kind.lower is not None or kind.family is Family.NATIVE:
+            continue
+        resource = await served(cluster, kind)
+        if resource is None:
+            continue
+        try:
+            await check(cluster, frozenset({kind.family}), now)
+        except Blocked as problem:
+            if problem.reason != Reason.ORIGINAL_ALIVE:
+                failures.append((str(kind), problem))
+            continue
+        failures += await let_go(cluster, kind, resource)
+    return failures
+
+
+async def let_go(cluster: Cluster, kind: Kind, resource: Resource) -> list[tuple[str, Problem]]:
+    """Our finalizer off all objects of a kind; answers those of which it could not be taken, and why."""
+    failures: list[tuple[str, Problem]] = []
+    for manifest in (await cluster.list(resource, metadata=True)).items:
+        try:
+            await _off(cluster, kind, manifest)
+        except Gone:
+            continue
+        except Problem as problem:
+            failures.append((kind.title(manifest), problem))
+    return failures
+
+
+async def served(cluster: Cluster, kind: Kind) -> Resource | None:
+    """A kind as the server has it; None when it has not."""
+    try:
+        return await cluster.resource(kind.api_version, kind.kind)
+    except Blocked as problem:
+        if problem.reason == Reason.KIND_UNKNOWN:
+            return None
+        raise
+
+
+async def _off(cluster: Cluster, kind: Kind, manifest: Manifest) -> None:
+    finalizers = manifest["metadata"].get("finalizers") or []
+    if kind.finalizer in finalizers:
+        await write(cluster, kind, manifest, [name for name in finalizers if name != kind.finalizer])

@@ -1,0 +1,85 @@
+"""Does Template Operator itself run here? Two managers of one kind undo each other's work.
+
+What lives is seen by two things that its installations have in common: its Deployments, whatever their namespace, and the Leases
+whose holder is a Pod of such a Deployment. Its own names for Leases are not documented.
+
+Caveat: ours may stand in place of the original, in Deployments of the same names, whose containers run `copyhold run` then. These
+and our own Leases are not taken for the original; what an older Pod of such a Deployment still holds is.
+"""
+
+from collections.abc import Callable, Iterable, Iterator
+from datetime import datetime, timedelta
+
+from apis.intent import Family
+from apis.meta import Manifest
+from apis.problems import Blocked, Forbidden
+from apis.reasons import Reason
+from manager.election.group import PART_OF
+from manager.kube.interfaces import Cluster, Resource
+
+DEPLOYMENTS = Resource("apps", "v1", "Deployment", "deployments", namespaced=True)
+LEASES = Resource("coordination.k8s.io", "v1", "Lease", "leases", namespaced=True)
+
+NAMES = {
+    Family.V1: "template-operator-manager",
+    Family.LEGACY: "template-operator-old-manager",
+    Family.V2: "template-operator-v2-controller-manager",
+}
+"""The Deployment in which the original serves a family."""
+
+SKEW = timedelta(seconds=5)
+"""By how much two clocks may differ."""
+
+
+async def check(cluster: Cluster, families: frozenset[Family], now: Callable[[], datetime]) -> None:
+    """Raise Blocked, with the remedy, while an original of one of these families lives.
+
+    Raises Forbidden, with the remedy, when that cannot be looked up.
+    """
+    wanted = {family: name for family, name in NAMES.items() if family in families}
+    if not wanted:
+        return
+    try:
+        deployments = (await cluster.list(DEPLOYMENTS)).items
+        leases = (await cluster.list(LEASES)).items
+    except Forbidden as problem:
+        remedy = "let the manager list deployments.apps and leases.coordination.k8s.io everywhere, or start with --take-over"
+        raise Forbidden(f"whether Template Operator runs cannot be looked up ({problem}): {remedy}") from problem
+    for family, name in wanted.items():
+        found = [*running(deployments, name), *fresh(leases, name, now())]
+        if found:
+            raise Blocked(
+                Reason.ORIGINAL_ALIVE,
+                f"{family}: the original is alive ({'; '.join(found)}): scale Deployment {name} to zero and wait for its Leases, "
+                "or start with --take-over",
+            )
+
+
+def running(deployments: Iterable[Manifest], name: str) -> Iterator[str]:
+    """The Deployments of this name that have replicas or will have them, but not those that run ours. Pure.
+
+    A Pod that is not available just now, as while its node is drained, comes back beside us.
+    """
+    for deployment in deployments:
+        metadata, spec, status = deployment["metadata"], deployment["spec"], deployment.get("status") or {}
+        replicas = spec.get("replicas", 1) or status.get("replicas")
+        if metadata["name"] == name and replicas and not _runs_ours(spec["template"]["spec"]):
+            yield f"Deployment {metadata['namespace']}/{metadata['name']} has replicas"
+
+
+def _runs_ours(pod: Manifest) -> bool:
+    """Does a container run `copyhold run`? The original's take a command and flags, and no such word."""
+    words = (" ".join([*(each.get("command") or ()), *(each.get("args") or ())]).split() for each in pod["containers"])
+    return any("run" in said for said in words)
+
+
+def fresh(leases: Iterable[Manifest], name: str, now: datetime) -> Iterator[str]:
+    """The Leases that a Pod of the Deployment of this name holds, in force by our clock. Pure."""
+    for lease in leases:
+        metadata, spec = lease["metadata"], lease.get("spec") or {}
+        ours = PART_OF.items() <= (metadata.get("labels") or {}).items()
+        renewed, holder = spec.get("renewTime"), spec.get("holderIdentity") or ""
+        if ours or not renewed or not holder.startswith(f"{name}-"):
+            continue
+        if now - datetime.fromisoformat(renewed) <= timedelta(seconds=spec.get("leaseDurationSeconds") or 0) + SKEW:
+            yield f"Lease {metadata['namespace']}/{metadata['name']} is held by {holder}"

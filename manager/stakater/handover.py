@@ -1,0 +1,55 @@
+"""Hands a family back: takes away what would keep anybody else from serving it, and leaves its objects as they are.
+
+| What | Why it goes |
+| --- | --- |
+| the webhooks | they must be answered, and nobody does any more |
+| the policy that guards the status of its kinds | the original writes that |
+| our own finalizer on instances | the original does not know it; those that it knows are its own |
+
+Marks on targets bind nobody but us, and what is recorded of them stays: should we serve the family again, we know our own. What
+is recorded of instances that go meanwhile is dropped by the sweep of any manager that runs.
+"""
+
+from collections.abc import Iterator
+
+from apis.intent import Family
+from apis.kind import parents
+from apis.meta import FINALIZER
+from apis.problems import Gone, Problem
+from manager.admission import guards
+from manager.admission.fallback import kind_of
+from manager.admission.policies import VALIDATING
+from manager.kube.interfaces import Cluster
+from manager.stakater.admission.hooks import name_of
+from manager.stakater.cleanup import let_go, served
+
+
+async def hand_over(cluster: Cluster, families: frozenset[Family]) -> list[tuple[str, Problem]]:
+    """Do so for these families. Answers what could not be let go, and why. Raises the problems of admission's kinds."""
+    for family in sorted(families):
+        for admission, name in _admission(family):
+            await _drop(cluster, admission, name)
+    failures: list[tuple[str, Problem]] = []
+    for kind in parents(families):
+        resource = await served(cluster, kind) if kind.finalizer == FINALIZER else None
+        failures += await let_go(cluster, kind, resource) if resource is not None else []
+    return failures
+
+
+def _admission(family: Family) -> Iterator[tuple[str, str]]:
+    """The webhooks first: nothing could be written to the kinds before."""
+    yield VALIDATING, name_of(family)
+    for manifest in reversed(guards.statuses(family).manifests()):
+        yield manifest["kind"], manifest["metadata"]["name"]
+
+
+async def _drop(cluster: Cluster, kind: str, name: str) -> None:
+    resource = await kind_of(cluster, kind)
+    found = await cluster.get(resource, "", name, metadata=True) if resource is not None else None
+    if resource is None or found is None:
+        return
+    metadata = found["metadata"]
+    try:
+        await cluster.delete(resource, "", name, uid=metadata["uid"], resource_version="")
+    except Gone:
+        return

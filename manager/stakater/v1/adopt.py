@@ -1,0 +1,90 @@
+"""What the original has made in namespaces that have left an instance of many since: put on record, so that it is taken back.
+
+The original keeps no record that we could read, and what it has frozen we never write. But what it made names the instance as its
+controller, and its entries in `status.deployedNamespaces` say where that is.
+"""
+
+import asyncio
+
+import structlog
+
+from apis.kind import Parent
+from apis.meta import Manifest, Ref
+from apis.problems import Forbidden, Gone
+from apis.reasons import Reason
+from apis.record import Record
+from apis.stakater.instance import POLICY
+from manager.kube.interfaces import Actor, Resource, World
+from manager.reconcile.context import Desk
+from manager.reconcile.state import Tenure
+from policy.account import account
+from policy.ssa.ownership import controller_of
+from policy.stakater.frozen import forsaken, of_original
+from policy.tenancy import select
+
+log = structlog.get_logger("copyhold")
+
+WIDTH = 8
+"""How many lists are read at the same time."""
+
+NEEDED = frozenset({"list", "get", "delete"})
+
+
+async def inherit(desk: Desk, tenure: Tenure) -> None:
+    """Put on record what the original has made where it is not wanted any more. Reads metadata, as the account.
+
+    A kind that the account may not list is left out, and the log says so. Raises the problems of reading: then the status goes on
+    to say where there is something to look for.
+    """
+    parent, around = tenure.parent, desk.around(tenure.parent)
+    deployed = of_original(parent)
+    if not deployed:
+        return
+    intent = parent.intent()
+    units = select(intent, around.tenancy, reserved=around.reserved).units.keys()
+    left = forsaken(deployed, units, around.tenancy.namespaces)
+    if not left:
+        return
+    identity = account(intent, parent.namespace, around.accounts)
+    actor, who = Actor(identity, parent.uid), f"{identity.namespace}/{identity.name}"
+    kinds = [kind for kind in await desk.cluster.served() if kind.namespaced and kind.verbs >= NEEDED]
+    pairs = [(kind, space) for space in left for kind in kinds]
+    gate = asyncio.Semaphore(WIDTH)
+
+    async def listed(kind: Resource, space: str) -> list[Manifest] | None:
+        async with gate:
+            return await _controlled(around.world, kind, space, actor, parent)
+
+    answers = list(zip(pairs, await asyncio.gather(*(listed(*pair) for pair in pairs)), strict=True))
+    unread = sorted({kind.plural for (kind, _), found in answers if found is None})
+    log.info("looked for what the original has made", parent=str(parent), namespaces=left, forbidden=unread)
+    records = (_record(one, kind, space, who) for (kind, space), found in answers for one in found or ())
+    tenure.records |= {record.key: record for record in records if record.key not in tenure.records}
+
+
+async def _controlled(world: World, kind: Resource, space: str, actor: Actor, parent: Parent) -> list[Manifest] | None:
+    """The objects of a kind that name this parent as their controller; None where they may not be listed."""
+    try:
+        found = (await world.list(kind, space, actor=actor, metadata=True)).items
+    except Gone:
+        return []
+    except Forbidden:
+        return None
+    return [one for one in found if (controller_of(one) or {}).get("uid") == parent.uid]
+
+
+def _record(found: Manifest, kind: Resource, space: str, who: str) -> Record:
+    """As if we had made it: what controls it made it."""
+    return Record(
+        ref=Ref.of(found),
+        resource=kind.plural,
+        cluster_scoped=False,
+        unit=space,
+        tenant="",
+        policy=POLICY.kept,
+        account=who,
+        uid=found["metadata"]["uid"],
+        created=True,
+        ok=True,
+        reason=Reason.SUCCEEDED,
+    )

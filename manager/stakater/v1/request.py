@@ -1,0 +1,87 @@
+"""What is to be rendered of a Template of v1: for all namespaces of an instance alike, and for one of them."""
+
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from apis.intent import Instance
+from apis.kind import find
+from apis.meta import Manifest, Ref
+from apis.problems import Blocked
+from apis.reasons import Reason
+from apis.stakater.template import Helm, Resources, Template
+from manager.render.documents import ChartTexts
+from policy.stakater.parameters import given
+from policy.stakater.tenants import tenant_of
+from policy.substitution import Values
+from policy.tenancy import Tenancy, Unit
+
+REPOSITORY = "chart.repository"
+
+
+@dataclass(frozen=True, slots=True)
+class Chosen:
+    """A Template and what an instance gives for its parameters. Its parts are shared by all namespaces, and travel once."""
+
+    manifest: Manifest
+    template: Template
+    given: dict[str, str]
+    resources: Resources
+    chart: ChartTexts | None
+
+    @property
+    def name(self) -> str:
+        """The name of the Template."""
+        name: str = self.manifest["metadata"]["name"]
+        return name
+
+    def at(self, field: str) -> str:
+        """How messages call a field of its resources."""
+        return f"Template {self.name}, resources.{field}"
+
+
+@dataclass(frozen=True, slots=True)
+class Ask:
+    """A Template for one namespace."""
+
+    unit: Unit
+    chosen: Chosen
+    values: Values
+
+
+def choose(templates: Callable[[Ref], Manifest | None], instance: Instance) -> Chosen:
+    """The Template that an instance names, and its parameters.
+
+    Raises Blocked(TemplateNotFound), and Invalid for a Template that cannot be read or parameters that do not fit.
+    """
+    manifest, kind = templates(instance.template), find(instance.template.group, instance.template.kind)
+    if manifest is None or kind is None:
+        message = f"Template {instance.template.name} is not there: create it, or delete the instance"
+        raise Blocked(Reason.TEMPLATE_NOT_FOUND, message)
+    template: Template = kind.parse(manifest)
+    resources = template.resources or Resources()
+    values = given(template.parameters, instance.parameters, instance.template.name)
+    chart = _texts(resources.helm, instance.template.name) if resources.helm else None
+    return Chosen(manifest, template, values, resources, chart)
+
+
+def ask(chosen: Chosen, unit: Unit, tenancy: Tenancy) -> Ask:
+    """The same for one namespace, whose labels and annotations templates may refer to."""
+    metadata = (tenancy.namespaces.get(unit.namespace) or {}).get("metadata") or {}
+    labels, annotations = metadata.get("labels") or {}, metadata.get("annotations") or {}
+    return Ask(unit, chosen, Values(chosen.given, unit.namespace, tenant_of(unit.namespace, tenancy), labels, annotations))
+
+
+def _texts(helm: Helm, template: str) -> ChartTexts:
+    """All texts of a chart that may hold references, by the paths of their fields in it."""
+    repository = helm.chart.repository if helm.chart else None
+    plain = {"releaseName": helm.release_name or template}
+    guarded: dict[str, str] = {}
+    if repository is not None:
+        plain |= {f"{REPOSITORY}.name": repository.name, f"{REPOSITORY}.version": repository.version or ""}
+        plain[f"{REPOSITORY}.repoUrl"] = repository.repo_url or ""
+        for field, secret in (("username", repository.username), ("password", repository.password)):
+            if secret is not None:
+                parts = {"name": secret.name, "namespace": secret.namespace or "", "key": secret.key}
+                guarded |= {f"{REPOSITORY}.{field}.{part}": text for part, text in parts.items()}
+    sets = tuple((one.name, one.value) for one in helm.set_values)
+    return ChartTexts(plain, guarded, helm.values or "", sets)

@@ -1,0 +1,32 @@
+"""The Secrets and ConfigMaps that a Template names: read once per pass, as the account, and watched."""
+
+from dataclasses import dataclass
+
+from apis.meta import Manifest
+from apis.problems import Blocked, Problem
+from apis.reasons import Reason
+from manager.reconcile.sources import Inputs, Source
+from manager.stakater.errors import told
+
+
+@dataclass(frozen=True, slots=True)
+class Originals:
+    """What is read for the namespaces of one instance; nothing in `reserved` namespaces, whatever the account may."""
+
+    inputs: Inputs
+    reserved: frozenset[str]
+
+    async def find(self, kind: str, namespace: str, name: str, unit: str = "") -> Manifest:
+        """The object; a change of it concerns this unit ("": all of them). Raises a Problem that names it."""
+        title = f"{kind} {namespace}/{name}"
+        if namespace in self.reserved:
+            message = f"{title} is in the manager's own namespace, of which no Template reads anything: move it elsewhere"
+            raise Blocked(Reason.REFUSED, message)
+        try:
+            resource = await self.inputs.world.resource("v1", kind)
+            found = await self.inputs.read(Source(resource, namespace, name, ""), unit)
+        except Problem as problem:
+            raise told(problem, problem.reason, f"{title}: {problem}") from problem
+        if not found:
+            raise Blocked(Reason.SOURCE_MISSING, f"{title} is not there: create it")
+        return found[0]

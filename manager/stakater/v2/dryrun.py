@@ -1,0 +1,124 @@
+"""Rehearses what a pass would write: nothing of a new rendering is applied unless the server would take all of it."""
+
+import asyncio
+from collections.abc import Collection, Iterator
+from dataclasses import dataclass
+
+from apis.meta import Key
+from apis.problems import Blocked, Gone, Problem, Stale
+from apis.reasons import Reason
+from manager.reconcile.context import Desk, Wait
+from manager.reconcile.live import resource_of
+from manager.reconcile.plan_context import Trouble
+from manager.reconcile.planner import Proposal
+from manager.reconcile.ssa import rehearse as ask
+from policy.plan.decide import Decision, Verb
+from policy.plan.order import Plan
+
+WAITS = frozenset({Reason.FOREIGN, Reason.TAKEN_OVER})
+"""Conflicts that end when the object changes, which no watch of ours shows."""
+
+
+@dataclass(frozen=True, slots=True)
+class Verdict:
+    """What speaks against applying. `later` does not, but keeps the pass from being over: it becomes possible by this very pass.
+
+    `stale` are targets that are not as they were decided on.
+    """
+
+    refused: tuple[Problem, ...] = ()
+    later: tuple[Problem, ...] = ()
+    lines: tuple[str, ...] = ()
+    waits: frozenset[Wait] = frozenset()
+    stale: frozenset[Key] = frozenset()
+
+
+async def rehearse(desk: Desk, plan: Plan, proposal: Proposal) -> Verdict:
+    """A server-side dry run of every object that would be written, after all that is known without one."""
+    coming = _kinds_to_come(plan)
+    later = [trouble for trouble in proposal.troubles if _comes(trouble, coming)]
+    refused = [(f"{trouble.source}: {trouble.problem}", trouble.problem) for trouble in proposal.troubles if trouble not in later]
+    conflicts = [decision for decision in plan.decisions if decision.verb is Verb.CONFLICT]
+    refused += [(f"{each.key}: {each.reason}: {each.message}", Blocked(each.reason, each.message)) for each in conflicts]
+    refused += [(f"{key}: {problem}", problem) for key, problem in _unseen(plan)]
+    stale: list[Key] = []
+    if not refused:
+        for key, problem in await _dry_run(desk, plan):
+            if isinstance(problem, Stale) and not isinstance(problem, Gone):
+                stale.append(key)
+            else:
+                refused.append((f"{key}: {problem.reason}: {problem}", _for_good(problem)))
+    return Verdict(
+        refused=tuple(problem for _, problem in refused),
+        later=tuple(trouble.problem for trouble in later),
+        lines=tuple(line for line, _ in refused) or tuple(f"{trouble.source}: {trouble.problem}" for trouble in later),
+        waits=frozenset(_waits(conflicts)),
+        stale=frozenset(stale),
+    )
+
+
+def _for_good(problem: Problem) -> Problem:
+    """A place that is not there is no passing state: somebody has to make it."""
+    return Blocked(problem.reason, str(problem)) if isinstance(problem, Gone) else problem
+
+
+def _unseen(plan: Plan) -> Iterator[tuple[Key, Problem]]:
+    """What could not be looked at, and why."""
+    for decision in plan.decisions:
+        if decision.item.desired is not None and isinstance(decision.item.condition, Problem):
+            yield decision.key, decision.item.condition
+
+
+def _waits(conflicts: Collection[Decision]) -> Iterator[Wait]:
+    for decision in conflicts:
+        desired = decision.item.desired
+        if desired is not None and decision.reason in WAITS:
+            yield Wait(resource_of(desired), desired.ref.namespace, desired.ref.name, desired.unit)
+
+
+# What this very rendering makes possible: kinds that it defines, and namespaces that it creates.
+
+
+def _kinds_to_come(plan: Plan) -> frozenset[tuple[str, str]]:
+    definitions = [
+        decision.item.desired.manifest["spec"]
+        for decision in plan.decisions
+        if decision.item.desired is not None and decision.key.kind == "CustomResourceDefinition"
+    ]
+    return frozenset((spec.get("group", ""), (spec.get("names") or {}).get("kind", "")) for spec in definitions)
+
+
+def _comes(trouble: Trouble, coming: frozenset[tuple[str, str]]) -> bool:
+    """Is it only that the kind is not served yet, and does this rendering define it?"""
+    ref = trouble.ref
+    return trouble.problem.reason == Reason.KIND_UNKNOWN and ref is not None and (ref.group, ref.kind) in coming
+
+
+def _spaces_to_come(plan: Plan) -> frozenset[str]:
+    return frozenset(
+        decision.key.name
+        for decision in plan.decisions
+        if (decision.key.group, decision.key.kind, decision.verb) == ("", "Namespace", Verb.CREATE)
+    )
+
+
+# The dry run.
+
+
+async def _dry_run(desk: Desk, plan: Plan) -> list[tuple[Key, Problem]]:
+    """What the server refuses, by target."""
+    spaces = _spaces_to_come(plan)
+    writes = [each for each in plan.writes if each.item.desired is not None and each.verb is not Verb.REMOVE]
+    asked = [each for each in writes if each.key.namespace not in spaces]
+    lanes = asyncio.Semaphore(desk.width)
+
+    async def answer(decision: Decision) -> Problem | None:
+        async with lanes:
+            try:
+                await ask(desk.cluster, plan.owner, decision)
+            except Problem as problem:
+                return problem
+        return None
+
+    answers = await asyncio.gather(*(answer(decision) for decision in asked))
+    return [(decision.key, problem) for decision, problem in zip(asked, answers, strict=True) if problem is not None]

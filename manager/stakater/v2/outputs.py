@@ -1,0 +1,103 @@
+"""Looks back at the objects of a v2 instance: what its outputs read from them, and what bears its label when memory is lost."""
+
+import asyncio
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+
+from apis.kind import Parent
+from apis.meta import Key, Manifest
+from apis.problems import Blocked, Gone, Invalid, Problem
+from apis.reasons import Reason
+from apis.record import Record
+from manager.kube.interfaces import Actor, Cluster, Resource
+from manager.reconcile.context import Desk
+from manager.reconcile.live import resource_of
+from manager.reconcile.recover import recover
+from manager.reconcile.rendered import Made
+from manager.reconcile.sources import Source
+from manager.reconcile.state import Tenure
+from policy.account import account
+from policy.kube.jsonpath import Budget
+from policy.stakater.outputs import LOOKS, Extracted, context_of, extract, joined, published, sources
+
+
+@dataclass(frozen=True, slots=True)
+class Lookback:
+    """What the outputs came to. `failures` None: the Template has none. `problems`: reads that are tried again."""
+
+    values: Mapping[str, Mapping[str, str]] | None = None
+    failures: tuple[str, ...] | None = None
+    sources: frozenset[Source] = frozenset()
+    problems: tuple[Problem, ...] = ()
+
+
+async def look_back(desk: Desk, tenure: Tenure, template: Manifest, parameters: Mapping[str, object]) -> Lookback:
+    """Read the outputs of a Template, as the account of the instance; every object that is read is to be watched.
+
+    Never raises a Problem: an output that cannot be read is said, and changes nothing else.
+    """
+    declared = (template.get("spec") or {}).get("outputs") or ()
+    if not declared:
+        return Lookback()
+    reader = _Reader(desk, tenure)
+    context = context_of(tenure.parent.object, parameters)
+    found = joined([await reader.output(output, context) for output in declared])
+    return Lookback(found.values or None, found.failures, frozenset(reader.sources), tuple(reader.problems))
+
+
+class _Reader:
+    """The objects of one instance, each read once."""
+
+    def __init__(self, desk: Desk, tenure: Tenure) -> None:
+        around, parent = desk.around(tenure.parent), tenure.parent
+        self._world = around.world
+        self._actor = Actor(account(parent.intent(), parent.namespace, around.accounts), parent.uid)
+        self._home = parent.namespace
+        self._records = {record.ref: record for record in tenure.records.values() if record.uid and not record.gone}
+        self._budget = Budget(LOOKS)
+        self._read: dict[Key, Manifest | None] = {}
+        self.sources: set[Source] = set()
+        self.problems: list[Problem] = []
+
+    async def output(self, output: Manifest, context: Manifest) -> Extracted:
+        """One output, or why there is none."""
+        try:
+            refs = sources(output, context, self._records, self._home, self._budget)
+        except Invalid as problem:
+            return Extracted(failures=(str(problem),))
+        try:
+            objects = await asyncio.gather(*(self._object(self._records[ref]) for ref in refs))
+        except Problem as problem:
+            self.problems.append(problem)
+            return Extracted(failures=(f"output {output.get('name')!r}: {problem}",))
+        return extract(output, [each for each in objects if each is not None], self._budget)
+
+    async def _object(self, record: Record) -> Manifest | None:
+        resource, ref = resource_of(record), record.ref
+        self.sources.add(Source(resource, ref.namespace, ref.name, ""))
+        if record.key not in self._read:
+            self._read[record.key] = await self._world.get(resource, ref.namespace, ref.name, actor=self._actor)
+        return self._read[record.key]
+
+
+def parameters_of(made: Made | None, parent: Parent, resolved: Iterable[Manifest], *, frozen: bool) -> dict[str, object]:
+    """What outputs may name: of a frozen instance, and of one that is about to be, only what its status shows."""
+    if made is None:
+        return dict(published(parent.status.get("resolvedParameters") or ()))
+    return dict(published(resolved)) if frozen else {each.name: each.value for each in made.parameters}
+
+
+async def discover(cluster: Cluster, parent: Parent, tracked: Iterable[tuple[str, str]]) -> dict[Key, Record]:
+    """What provably is of an instance that has nothing on record, among the (group, kind) that it ever rendered."""
+    kinds = [await _served(cluster, group, kind) for group, kind in tracked]
+    return await recover(cluster, parent, [resource for resource in kinds if resource is not None])
+
+
+async def _served(cluster: Cluster, group: str, kind: str) -> Resource | None:
+    """Any version of a kind; None when the kind is gone, and its objects with it."""
+    try:
+        return await cluster.any_version(group, kind)
+    except (Blocked, Gone) as problem:
+        if problem.reason in (Reason.KIND_UNKNOWN, Reason.ABSENT):
+            return None
+        raise

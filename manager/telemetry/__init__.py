@@ -1,0 +1,1 @@
+"""Logs, Prometheus metrics, Kubernetes Events and health probes."""

@@ -1,0 +1,1 @@
+"""HTTP and TLS. This package knows nothing about Kubernetes."""

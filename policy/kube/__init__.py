@@ -1,0 +1,1 @@
+"""Kubernetes value types: quantities, timestamps, conditions and JSONPath."""

@@ -1,0 +1,1 @@
+"""Chooses one verb and one reason for each target, and orders the writes."""

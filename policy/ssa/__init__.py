@@ -1,0 +1,1 @@
+"""Server-side apply: payloads, and ownership as recorded in managedFields."""

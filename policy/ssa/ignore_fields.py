@@ -1,0 +1,76 @@
+"""What an ignored path carries after the first apply: what our entry still owns there, as it is now. Pure.
+
+A field that somebody else sets is dropped from our entry, and is sent no more: it keeps its value, and no later apply of ours
+takes it back. Elements of a list that the server merges by key are told apart by that key; a list that it replaces as a whole is
+written with what is there, place by place. An element that was not there before is written as rendered.
+"""
+
+from typing import Any
+
+import orjson
+
+from apis.meta import Manifest
+from policy.ssa.ownership import extract_at
+from policy.ssa.paths import Path
+
+Step = str | int | None
+
+
+def ignoring(manifest: Manifest, live: Manifest, fields: Manifest, path: Path) -> Manifest:
+    """The manifest, with what stands at one path brought in line with the live object. `fields` is our entry's field set."""
+    result: Manifest = _ignoring(manifest, live, fields, path.steps, whole=False)
+    return result
+
+
+def _ignoring(value: Any, live: Any, fields: Manifest | None, steps: tuple[Step, ...], *, whole: bool) -> Any:
+    """One step down. `whole`: within a value that is written as a whole, where what is left out would be lost."""
+    whole = whole or (fields is not None and not any(key != "." for key in fields))  # a leaf: owned as one value
+    step, rest = steps[0], steps[1:]
+    if isinstance(step, str):
+        return _in_map(value, live, fields, step, rest, whole=whole) if isinstance(value, dict) else value
+    return _in_list(value, live, fields, steps, whole=whole) if isinstance(value, list) else value
+
+
+def _in_map(value: Manifest, live: Any, fields: Manifest | None, key: str, rest: tuple[Step, ...], *, whole: bool) -> Manifest:
+    there = live.get(key) if isinstance(live, dict) else None
+    nested = (fields or {}).get(f"f:{key}")
+    if rest:
+        return value | {key: _ignoring(value[key], there, nested, rest, whole=whole)} if key in value else value
+    others = {name: inner for name, inner in value.items() if name != key}
+    if there is None or (nested is None and not whole):
+        return others
+    return others | {key: there if whole else extract_at(there, nested or {})}
+
+
+def _in_list(value: list[Any], live: Any, fields: Manifest | None, steps: tuple[Step, ...], *, whole: bool) -> list[Any]:
+    step, rest = steps[0], steps[1:]
+    # A list that nothing of is ours any more was replaced by somebody as a whole, or is not there.
+    whole = whole or not fields
+    result = []
+    for at, item in enumerate(value):
+        found, nested = _element(item, at, live, fields or {}, whole=whole)
+        if step not in (None, at) or found is None:
+            result.append(item)
+        elif rest:
+            result.append(_ignoring(item, found, nested, rest, whole=whole))
+        elif whole or nested is not None:
+            result.append(found if whole else extract_at(found, nested or {}))
+    return result
+
+
+def _element(item: Any, at: int, live: Any, fields: Manifest, *, whole: bool) -> tuple[Any, Manifest | None]:
+    """The live element that an element of the manifest is, and what we own of it."""
+    if not isinstance(live, list):
+        return None, None
+    if whole:
+        return (live[at] if at < len(live) else None), None
+    for key, nested in fields.items():
+        if key.startswith("k:") and isinstance(item, dict):
+            wanted: Manifest = orjson.loads(key[2:])
+            if all(item.get(name, part) == part for name, part in wanted.items()):
+                return next((one for one in live if _has(one, wanted)), None), nested
+    return None, None
+
+
+def _has(one: Any, wanted: Manifest) -> bool:
+    return isinstance(one, dict) and all(one.get(name) == part for name, part in wanted.items())

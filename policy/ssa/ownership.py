@@ -1,0 +1,254 @@
+"""Field sets of `metadata.managedFields`: which entry is ours, what it proves, and who else holds an object.
+
+An object is ours when its managedFields hold an Apply entry of our manager and that entry owns our parent label. A label
+alone proves nothing: anybody can copy it.
+"""
+
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import dataclass
+from functools import cache
+from typing import Any
+
+import orjson
+
+from apis.kind import EVERY, find, parents
+from apis.meta import GROUP, MANAGED, PARENT_PREFIX, PROTECTED, TARGET_PREFIX, Manifest, split_api_version
+from apis.stakater.marks import OUTPUT_FINALIZER, STRICT
+from policy.ssa.payload import digest_of, is_mark
+
+MANAGER_PREFIX = f"{GROUP}/"
+
+
+def field_manager(holder: str) -> str:
+    """The field manager that a holder sends: itself, unless its kind shares one among all its objects (`Kind.field_manager`)."""
+    return holder if holder.startswith(MANAGER_PREFIX) else holder.partition("/")[0]
+
+
+@cache
+def _sharing() -> dict[str, str]:
+    """The field managers that all objects of a kind share, and the kind in lower case."""
+    return {kind.field_manager: kind.kind.lower() for kind in parents(EVERY) if kind.field_manager != GROUP}
+
+
+@dataclass(frozen=True, slots=True)
+class Holding:
+    """One parent's proven hold on an object."""
+
+    manager: str  # the holder: copyhold.dev/<kind>/<uid>
+    mark: str  # "created" or "adopted": what that parent applied
+    fields: str  # digest of its managedFields entry: the fields, and when an apply last changed the object
+
+    @property
+    def parent(self) -> str:
+        """The UID of the parent."""
+        return self.manager.rpartition("/")[2]
+
+    @property
+    def house(self) -> str:
+        """The holder without the UID: field manager and kind."""
+        return self.manager.rpartition("/")[0]
+
+
+@dataclass(frozen=True, slots=True)
+class Live:
+    """What is there, as far as deciding needs it: metadata only."""
+
+    uid: str
+    version: str
+    terminating: bool = False
+    holdings: tuple[Holding, ...] = ()
+    finalizers: tuple[str, ...] = ()
+    controller: str = ""  # the UID in its controller owner reference
+
+    def held_by(self, manager: str) -> Holding | None:
+        """The hold of this manager, if it is proven."""
+        return next((holding for holding in self.holdings if holding.manager == manager), None)
+
+    def others(self, manager: str) -> tuple[Holding, ...]:
+        """The proven holds of other parents."""
+        return tuple(holding for holding in self.holdings if holding.manager != manager)
+
+
+def observe(manifest: Manifest) -> Live:
+    """Read the metadata of a live object."""
+    metadata = manifest["metadata"]
+    return Live(
+        uid=metadata["uid"],
+        version=metadata["resourceVersion"],
+        terminating="deletionTimestamp" in metadata,
+        holdings=tuple(_holdings(metadata)),
+        finalizers=tuple(metadata.get("finalizers") or ()),
+        controller=(controller_of(manifest) or {}).get("uid", ""),
+    )
+
+
+def controller_of(manifest: Manifest) -> Manifest | None:
+    """The owner reference of its controller; an object has one at most."""
+    owners = manifest["metadata"].get("ownerReferences") or ()
+    return next((owner for owner in owners if owner.get("controller")), None)
+
+
+def _holdings(metadata: Manifest) -> Iterator[Holding]:
+    labels = metadata.get("labels") or {}
+    for entry in metadata.get("managedFields") or ():
+        if not _applies(entry):
+            continue
+        fields = entry.get("fieldsV1") or {}
+        owned = fields.get("f:metadata", {}).get("f:labels", {})
+        for holder in _holders(entry.get("manager", ""), owned):
+            label = f"{PARENT_PREFIX}{holder.rpartition('/')[2]}"
+            if label in labels and f"f:{label}" in owned:
+                # The time: an apply of ours that we do not know of (sent before a crash, landing late) may change values alone.
+                yield Holding(holder, labels[label], digest_of([fields, entry.get("time")]))
+
+
+def _holders(manager: str, labels: Manifest) -> Iterator[str]:
+    """The parents for whom an entry may speak: the one whose own manager it is, or those whose labels a shared one owns."""
+    if manager.startswith(MANAGER_PREFIX):
+        if manager.count("/") == 2:
+            yield manager
+    elif manager in _sharing():
+        prefix = f"f:{PARENT_PREFIX}"
+        yield from (f"{manager}/{_sharing()[manager]}/{label[len(prefix) :]}" for label in labels if label.startswith(prefix))
+
+
+def applied_by(manifest: Manifest) -> Iterator[str]:
+    """The parents whose entries an object has, proven or not; of those that share a manager, whose label its entry owns."""
+    for entry in manifest["metadata"].get("managedFields") or ():
+        labels = (entry.get("fieldsV1") or {}).get("f:metadata", {}).get("f:labels", {})
+        yield from _holders(entry.get("manager", ""), labels)
+
+
+def _applies(entry: Manifest) -> bool:
+    return entry.get("operation") == "Apply" and not entry.get("subresource")
+
+
+def entry_of(manifest: Manifest, manager: str) -> Manifest | None:
+    """The `fieldsV1` of this holder's Apply entry, proven or not."""
+    sent = field_manager(manager)
+    for entry in manifest["metadata"].get("managedFields") or ():
+        if entry.get("manager") == sent and _applies(entry):
+            return entry.get("fieldsV1") or {}
+    return None
+
+
+def extract(manifest: Manifest, fields: Manifest) -> Manifest:
+    """The part of a live object that a field set owns (structured-merge-diff's extraction).
+
+    Sets are written as `f:<field>`, `k:<key of an associative list>`, `v:<value of a set>`; `.` owns the place itself.
+    """
+    owned = extract_at(manifest, fields) if fields else {}
+    return {"apiVersion": manifest["apiVersion"], "kind": manifest["kind"], **owned}
+
+
+def extract_at(value: Any, fields: Manifest) -> Any:
+    """The owned part of a value; a leaf of the field set owns all that is below it."""
+    inner = {key: nested for key, nested in fields.items() if key != "."}
+    if not inner:
+        return value
+    if isinstance(value, dict):
+        owned = ((key[2:], nested) for key, nested in inner.items() if key.startswith("f:"))
+        return {name: extract_at(value[name], nested) for name, nested in owned if name in value}
+    if isinstance(value, list):
+        return [extract_at(item, nested) for key, nested in inner.items() for item in value if _is_item(item, key)]
+    return value
+
+
+def _is_item(item: Any, key: str) -> bool:
+    wanted: Any = orjson.loads(key[2:]) if key[:2] in ("k:", "v:") else None
+    if key.startswith("k:"):
+        return isinstance(item, dict) and all(item.get(name) == part for name, part in wanted.items())
+    return key.startswith("v:") and bool(item == wanted)
+
+
+def paths(fields: Manifest, prefix: str = "") -> Iterator[str]:
+    """The leaves of a field set as readable paths: `.data.a`, `.spec.ports[port=80].name`."""
+    for key, nested in fields.items():
+        if key == ".":
+            continue
+        path = f"{prefix}.{key[2:]}" if key.startswith("f:") else f"{prefix}[{key[2:]}]"
+        yield from paths(nested, path) if any(inner != "." for inner in nested) else (path,)
+
+
+def orphan_patch(manifest: Manifest, manager: str, *, exists: Callable[[str], bool]) -> list[Manifest]:
+    """The JSON patch that drops our marks and our managedFields entry and leaves the content; `manager` is the holder that goes.
+
+    Marks that several parents share go with the last of them, and so does what v2 lets nobody else take off. `exists` says
+    whether the parent with a UID still lives: marks of the dead bind nobody. The patch tests the resourceVersion, so it is only
+    applied to the object that was looked at.
+    """
+    metadata = manifest["metadata"]
+    others = [hold for hold in observe(manifest).others(manager) if exists(hold.parent)]
+    staying = _Staying(frozenset(hold.parent for hold in others), metadata.get("annotations") or {})
+    operations: list[Manifest] = [{"op": "test", "path": "/metadata/resourceVersion", "value": metadata["resourceVersion"]}]
+    for place in ("labels", "annotations"):
+        gone = (key for key in metadata.get(place) or {} if is_mark(key) and not staying.need(key))
+        operations.extend({"op": "remove", "path": f"/metadata/{place}/{_escape(key)}"} for key in gone)
+    sent = field_manager(manager)
+    if any(field_manager(hold.manager) == sent for hold in others):
+        return operations
+    if sent != manager:
+        operations.extend(_let_loose(manifest))
+    entries = metadata.get("managedFields") or []
+    for index in reversed(range(len(entries))):
+        if entries[index].get("manager") == sent:
+            operations.append({"op": "test", "path": f"/metadata/managedFields/{index}/manager", "value": sent})
+            operations.append({"op": "remove", "path": f"/metadata/managedFields/{index}"})
+    return operations
+
+
+def _let_loose(manifest: Manifest) -> list[Manifest]:
+    """What would keep a target of v2 from being changed or deleted, although nobody manages it any more."""
+    strict = STRICT in (manifest["metadata"].get("labels") or {})
+    label = [{"op": "remove", "path": f"/metadata/labels/{_escape(STRICT)}"}] if strict else []
+    return [*label, *without_finalizer(manifest, OUTPUT_FINALIZER)]
+
+
+def disowning(manifest: Manifest, holder: str, *, exists: Callable[[str], bool]) -> list[Manifest]:
+    """The operations by which garbage collection does not take an object after what a parent gave it: owner references go.
+
+    Those to the parent itself; and to other objects of ours, as a Template, unless another living parent holds the object.
+    """
+    alone = not any(exists(hold.parent) for hold in observe(manifest).others(holder))
+    owners = manifest["metadata"].get("ownerReferences") or []
+    operations: list[Manifest] = []
+    for index in reversed(range(len(owners))):
+        group, _ = split_api_version(owners[index]["apiVersion"])
+        if owners[index]["uid"] == holder.rpartition("/")[2] or (alone and find(group, owners[index]["kind"]) is not None):
+            path = f"/metadata/ownerReferences/{index}"
+            operations += [{"op": "test", "path": f"{path}/uid", "value": owners[index]["uid"]}, {"op": "remove", "path": path}]
+    return operations
+
+
+def without_finalizer(manifest: Manifest, finalizer: str) -> list[Manifest]:
+    """The operations that take one finalizer off, tested; none when it is not there."""
+    finalizers = manifest["metadata"].get("finalizers") or []
+    if finalizer not in finalizers:
+        return []
+    path = f"/metadata/finalizers/{finalizers.index(finalizer)}"
+    return [{"op": "test", "path": path, "value": finalizer}, {"op": "remove", "path": path}]
+
+
+@dataclass(frozen=True, slots=True)
+class _Staying:
+    """The other living parents when one leaves, and the annotations by which they protect."""
+
+    living: frozenset[str]
+    annotations: Manifest
+
+    def need(self, mark: str) -> bool:
+        """Does this mark stay? Shared ones while somebody applies them, others while their own parent lives."""
+        if mark == MANAGED:
+            return bool(self.living)
+        if mark == PROTECTED:
+            return any(f"{TARGET_PREFIX}{uid}" in self.annotations for uid in self.living)
+        return mark.rpartition("/")[2] in self.living
+
+
+def pointer(path: Iterable[str]) -> str:
+    """The place of a field as a JSON patch names it."""
+    return "".join(f"/{_escape(key)}" for key in path)
+
+
+def _escape(key: str) -> str:
+    return key.replace("~", "~0").replace("/", "~1")

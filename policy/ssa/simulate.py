@@ -1,0 +1,177 @@
+"""Server-side apply on paper: what managedFields say of one payload, without a server. Pure.
+
+A list is merged by the keys that somebody's entry names and replaced otherwise, and a field that only we owned and no longer
+apply goes. Defaults are not known here.
+"""
+
+from collections.abc import Iterator
+from typing import Any
+
+import orjson
+
+from apis.meta import Manifest
+from policy.ssa.fields import step
+from policy.ssa.ownership import entry_of, field_manager, paths
+from policy.ssa.payload import is_mark
+
+# What managedFields say.
+
+_IDENTITY = frozenset({"f:name", "f:namespace", "f:uid"})
+
+
+def _entries(live: Manifest) -> Iterator[tuple[str, Manifest]]:
+    for entry in live["metadata"].get("managedFields") or ():
+        if not entry.get("subresource"):
+            yield entry.get("manager", ""), entry.get("fieldsV1") or {}
+
+
+def _others(live: Manifest, holder: str) -> Manifest:
+    """What all other managers own, as one field set."""
+    owned: Manifest = {}
+    sent = field_manager(holder)
+    for name, fields in _entries(live):
+        if name != sent:
+            owned = _union(owned, fields)
+    return owned
+
+
+def _union(first: Manifest, second: Manifest) -> Manifest:
+    return {key: _union(first.get(key, {}), second.get(key, {})) for key in first.keys() | second.keys()}
+
+
+def falling(live: Manifest, manager: str) -> tuple[str, ...]:
+    """The fields that fall to their defaults, or go, when this manager gives its fields back. Marks are not told."""
+    mine = entry_of(live, manager) or {}
+    others = set(paths(_others(live, manager)))
+    return tuple(sorted(path for path in paths(mine) if path not in others and not _is_mark_path(path)))
+
+
+def _is_mark_path(path: str) -> bool:
+    for place in (".metadata.labels.", ".metadata.annotations."):
+        if path.startswith(place):
+            return is_mark(path.removeprefix(place))
+    return False
+
+
+def held_by_others(body: Manifest, live: Manifest, manager: str) -> dict[str, str]:
+    """The fields of a payload that others hold with another value: server-side apply's conflicts, path -> manager."""
+    found: dict[str, str] = {}
+    sent = field_manager(manager)
+    for name, fields in _entries(live):
+        if name == sent:
+            continue
+        for path in _clashes(body, live, fields, ""):
+            found[path] = f"{found[path]}, {name}" if path in found else name
+    return found
+
+
+def _clashes(wanted: Any, live: Any, fields: Manifest, path: str) -> Iterator[str]:
+    inner = {key: nested for key, nested in fields.items() if key != "."}
+    if not inner:
+        if "." not in fields and not same(wanted, live):
+            yield path
+        return
+    for key, nested in inner.items():
+        if key in _IDENTITY and path == ".metadata":
+            continue
+        mine, theirs = _part(wanted, key), _part(live, key)
+        if mine is not None and theirs is not None:
+            yield from _clashes(mine, theirs, nested, f"{path}{_field(key)}")
+
+
+def _field(key: str) -> str:
+    return step(key[2:]) if key.startswith("f:") else f"[{key[2:]}]"
+
+
+def _part(value: Any, key: str) -> Any:
+    """The part of a value that one key of a field set names; None when it is not there."""
+    if key.startswith("f:"):
+        return value.get(key[2:]) if isinstance(value, dict) else None
+    return next((item for item in value if _is(item, key)), None) if isinstance(value, list) else None
+
+
+def _is(item: Any, key: str) -> bool:
+    wanted = orjson.loads(key[2:])
+    if key.startswith("k:"):
+        return isinstance(item, dict) and all(item.get(name) == part for name, part in wanted.items())
+    return bool(item == wanted)
+
+
+# Server-side apply on paper.
+
+
+def merged(live: Manifest, body: Manifest, manager: str) -> Manifest:
+    """The object after this manager applied this payload, as far as managedFields tell."""
+    mine, others = entry_of(live, manager) or {}, _others(live, manager)
+    kept = _without(live, mine, body, others)
+    result: Manifest = _merge(kept, {**body, "apiVersion": live["apiVersion"]}, _union(mine, others) or None)
+    return result
+
+
+def _merge(live: Any, wanted: Any, owned: Manifest | None) -> Any:
+    """`owned` is what anybody owns here: None when nobody does, empty when it is owned as one piece."""
+    if same(wanted, live):
+        return live
+    if isinstance(live, dict) and isinstance(wanted, dict):
+        if owned == {} and live:
+            return wanted
+        fields = owned or {}
+        both = {key: _merge(live[key], value, fields.get(f"f:{key}")) for key, value in wanted.items() if key in live}
+        return {**live, **wanted, **both}
+    if isinstance(live, list) and isinstance(wanted, list):
+        return _merge_lists(live, wanted, owned or {})
+    return wanted
+
+
+def _merge_lists(live: list[Any], wanted: list[Any], owned: Manifest) -> list[Any]:
+    keys = [key for key in owned if key[:2] in ("k:", "v:")]
+    if not keys:
+        return wanted
+    if keys[0].startswith("v:"):
+        return [*live, *(item for item in wanted if item not in live)]
+    names = tuple(orjson.loads(keys[0][2:]))
+    fresh = {_identity(item, names): item for item in wanted}
+    kept = []
+    for item in live:
+        nested = next((owned[key] for key in keys if _is(item, key)), None)
+        kept.append(_merge(item, fresh.pop(_identity(item, names), item), nested))
+    return [*kept, *fresh.values()]
+
+
+def _identity(item: Any, names: tuple[str, ...]) -> tuple[Any, ...]:
+    return tuple(item.get(name) for name in names) if isinstance(item, dict) else (item,)
+
+
+def _without(live: Any, mine: Manifest, wanted: Any, others: Manifest) -> Any:
+    """Without the fields that we owned, no longer want, and nobody else owns."""
+    for key, nested in mine.items():
+        there = None if key == "." else _part(live, key)
+        if there is None:
+            continue
+        mine_still = _part(wanted, key)
+        if mine_still is None and key not in others:
+            live = _cut(live, key)
+        elif nested.keys() - {"."}:
+            live = _put(live, key, _without(there, nested, mine_still, others.get(key, {})))
+    return live
+
+
+def _cut(value: Any, key: str) -> Any:
+    if key.startswith("f:"):
+        return {name: item for name, item in value.items() if name != key[2:]}
+    return [item for item in value if not _is(item, key)]
+
+
+def _put(value: Any, key: str, part: Any) -> Any:
+    if key.startswith("f:"):
+        return {**value, key[2:]: part}
+    return [part if _is(item, key) else item for item in value]
+
+
+def same(wanted: Any, live: Any) -> bool:
+    """Does the live value say what is wanted? It may say more: a server fills in defaults."""
+    if isinstance(wanted, dict) and isinstance(live, dict):
+        return all(key in live and same(value, live[key]) for key, value in wanted.items())
+    if isinstance(wanted, list) and isinstance(live, list):
+        return len(wanted) == len(live) and all(map(same, wanted, live))
+    return bool(wanted == live)

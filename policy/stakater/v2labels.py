@@ -1,0 +1,82 @@
+"""What a target of v2 is given in its manifest: whose it is, and the finalizer that holds it for a clean removal. Pure."""
+
+from hashlib import sha256
+from typing import Any
+
+from apis.intent import Manner
+from apis.meta import GROUP, Manifest
+from apis.stakater import V2
+from apis.stakater.marks import OUTPUT_FINALIZER, STRICT
+from apis.stakater.v2template import Mode, Sync
+from policy.ssa.paths import parse
+
+INSTANCE_UID = f"{V2}/instance-uid"
+INSTANCE_NAME = f"{V2}/instance-name"
+INSTANCE_NAMESPACE = f"{V2}/instance-namespace"
+INSTANCE = f"{V2}/instance"
+INSTANCE_REF = f"{V2}/instance-ref"
+
+LONGEST = 63
+"""Characters of a label value."""
+
+
+def stamped(manifest: Manifest, instance: Manifest, mode: Mode) -> Manifest:
+    """The manifest with the marks of the instance that renders it; they win over what it says itself."""
+    metadata = manifest["metadata"]
+    owner = instance["metadata"]
+    name, namespace = owner["name"], owner.get("namespace") or ""
+    labels = {
+        INSTANCE_UID: owner.get("uid") or "",
+        INSTANCE_NAME: label_value(name),
+        INSTANCE_NAMESPACE: label_value(namespace),
+        INSTANCE: label_value(name),
+    }
+    own = {key: value for key, value in (metadata.get("labels") or {}).items() if key != STRICT}
+    strict = {STRICT: "true"} if mode is Mode.STRICT else {}
+    finalizers = [one for one in metadata.get("finalizers") or () if one != OUTPUT_FINALIZER]
+    marked = {
+        **metadata,
+        "labels": {**own, **labels, **strict},
+        "annotations": {**(metadata.get("annotations") or {}), INSTANCE_REF: f"{namespace}/{name}"},
+        "finalizers": [*finalizers, OUTPUT_FINALIZER],
+    }
+    return {**manifest, "metadata": marked}
+
+
+def is_stamp(key: str) -> bool:
+    """Is it a label or annotation that says whose a target of v2 is, or how it is guarded? Nobody else has a say in these."""
+    return f"{GROUP}/" in key or key.startswith(f"{V2}/")
+
+
+def restamped(manifest: Manifest, wanted: Manifest) -> Manifest:
+    """A manifest as `sync.ignoreFields` have left it, with the identity and the marks of the one that is `wanted`."""
+    metadata, of = manifest.get("metadata") or {}, wanted["metadata"]
+    fixed: dict[str, Any] = {field: of[field] for field in ("name", "namespace") if field in of}
+    for place in ("labels", "annotations"):
+        theirs = {key: value for key, value in (metadata.get(place) or {}).items() if not is_stamp(key)}
+        ours = {key: value for key, value in (of.get(place) or {}).items() if is_stamp(key)}
+        fixed |= {place: {**theirs, **ours}} if theirs or ours or place in metadata else {}
+    if OUTPUT_FINALIZER in (of.get("finalizers") or ()):
+        others = [one for one in metadata.get("finalizers") or () if one != OUTPUT_FINALIZER]
+        fixed["finalizers"] = [*others, OUTPUT_FINALIZER]
+    identity = {field: wanted[field] for field in ("apiVersion", "kind")}
+    return {**manifest, **identity, "metadata": {**metadata, **fixed}}
+
+
+def label_value(name: str) -> str:
+    """The name, or where it is too long for a label its beginning and a hash of the whole."""
+    if len(name) <= LONGEST:
+        return name
+    digest = sha256(name.encode()).hexdigest()[:8]
+    return f"{name[: LONGEST - 1 - len(digest)]}-{digest}"
+
+
+def manner(sync: Sync | None, *, secret: bool = False) -> Manner:
+    """How the targets are written: what is there is taken, and fields that others may change keep what they hold.
+
+    `secret`: a parameter may come from a Secret. Raises Invalid for an entry of `sync.ignoreFields` that is no path.
+    """
+    ignored = sync.ignore_fields if sync else ()
+    for path in ignored:
+        parse(path)
+    return Manner(take=True, ignore=ignored, secret=secret)

@@ -1,0 +1,41 @@
+"""How long a pass waits for the watch of Templates (ADR 31)."""
+
+import asyncio
+from typing import Any
+from unittest.mock import create_autospec
+
+import pytest
+
+from apis.meta import Ref
+from apis.problems import Unavailable
+from manager.controller.cache import State
+from manager.controller.cache_sync import catch_up
+from manager.kube.interfaces import World
+
+TEMPLATE = Ref("templates.stakater.com", "v1alpha1", "Template", "", "settings")
+STORED = {"metadata": {"uid": "one", "generation": 2}}
+
+
+async def _waited(behind: float, monkeypatch: pytest.MonkeyPatch) -> float:
+    """Seconds that a pass waits for a watch that is `behind` seconds late."""
+    pauses: list[float] = []
+    world: Any = create_autospec(World, instance=True)
+    state: Any = create_autospec(State, instance=True)
+    world.get.return_value = STORED
+    state.template.side_effect = lambda _: STORED if sum(pauses) >= behind else None
+    with monkeypatch.context() as patched:
+        patched.setattr(asyncio, "sleep", create_autospec(asyncio.sleep, side_effect=pauses.append))
+        await catch_up(world, state, TEMPLATE)
+    return sum(pauses)
+
+
+@pytest.mark.parametrize(("behind", "most"), [(0, 0), (0.1, 0.2), (9.5, 10)])
+async def test_a_watch_has_ten_seconds_to_catch_up(behind: float, most: float, monkeypatch: pytest.MonkeyPatch) -> None:
+    """One that is not behind costs no pause, and the last pause is followed by a look."""
+    assert behind <= await _waited(behind, monkeypatch) <= most
+
+
+async def test_a_watch_that_is_further_behind_is_given_up(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The problem is one that is tried again."""
+    with pytest.raises(Unavailable, match="has not shown its latest change"):
+        await _waited(10.5, monkeypatch)

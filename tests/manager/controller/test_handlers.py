@@ -1,0 +1,186 @@
+"""What the manager makes of the events of its own kinds: whom they wake, and what is known afterwards."""
+
+from collections.abc import Callable
+from typing import Any
+
+import pytest
+
+from apis.copyhold.tenant import KIND as TENANT
+from apis.kind import Kind, find
+from apis.meta import Key, Manifest
+from apis.stakater import LEGACY, V1, V2
+from manager.controller.cache import State
+from manager.controller.handlers import Ours
+from manager.controller.queue import Queue
+from manager.controller.triggers import Wakeups
+from manager.kube.interfaces import Event
+from manager.reconcile.index import Index
+
+ALL = "*"
+
+
+def kind(group: str, name: str) -> Kind:
+    """A kind of ours."""
+    found = find(group, name)
+    assert found is not None
+    return found
+
+
+class Scene:
+    """A replica that hears of our kinds; `shelf` are the Templates of which their keepers were told, `tenants` the Tenants."""
+
+    def __init__(self) -> None:
+        self.state, self.queue = State(), Queue[str]()
+        self.shelf: list[Key] = []
+        self.tenants: list[str] = []
+        wakeups = Wakeups(
+            self.state, Index(), self.queue, {}, frozenset(), tenant_changed=self.tenants.append, shelf_changed=self.shelf.append
+        )
+        self.moved: list[str] = []
+        self.ours = Ours(self.state, wakeups, self.moved.append)
+
+    def hear(self, of: Kind, type_: str, manifest: Manifest) -> None:
+        """An event of a kind."""
+        self.ours.handler(of)(Event(type_, manifest))
+
+    async def woken(self) -> set[str]:
+        """The parents that are to be looked at; afterwards there are none."""
+        found = set()
+        while len(self.queue):
+            uid, _ = await self.queue.take()
+            found.add(uid)
+            self.queue.done(uid)
+        return found
+
+    async def calm(self) -> None:
+        """Forget what was told until now."""
+        await self.woken()
+        self.shelf.clear()
+
+
+def instance(group: str, template: str, *, generation: int = 1, name: str = "one", **metadata: Any) -> Manifest:
+    """A TemplateInstance of a family."""
+    of = kind(group, "TemplateInstance")
+    named = {"templateRef": {"name": template, "namespace": "platform"}} if group == V2 else {"template": template}
+    about = {"name": name, "namespace": "team", "uid": name, "generation": generation, **metadata}
+    return {"apiVersion": of.api_version, "kind": of.kind, "metadata": about, "spec": named}
+
+
+def template(group: str, name: str, **metadata: Any) -> Manifest:
+    """A Template of a family."""
+    of = kind(group, "Template")
+    about = {
+        "name": name,
+        "uid": f"uid-{name}",
+        "generation": 1,
+        **({"namespace": "platform"} if group == V2 else {}),
+        **metadata,
+    }
+    return {"apiVersion": of.api_version, "kind": of.kind, "metadata": about}
+
+
+def key(group: str, name: str) -> Key:
+    """The identity of a Template."""
+    return Key(group, "Template", "platform" if group == V2 else "", name)
+
+
+FAMILIES = pytest.mark.parametrize("group", [V1, LEGACY, V2])
+
+
+@FAMILIES
+@pytest.mark.parametrize(
+    ("type_", "change"),
+    [
+        pytest.param("MODIFIED", {"generation": 2}, id="edited"),
+        pytest.param("MODIFIED", {"uid": "another"}, id="made anew"),
+        pytest.param("MODIFIED", {"deletionTimestamp": "now"}, id="is being deleted"),
+        pytest.param("DELETED", {}, id="gone"),
+    ],
+)
+async def test_a_template_that_says_something_else_wakes_the_instances_that_name_it(
+    group: str, type_: str, change: dict[str, Any]
+) -> None:
+    """Them alone, and its keeper."""
+    scene = Scene()
+    of = kind(group, "TemplateInstance")
+    scene.hear(kind(group, "Template"), "ADDED", template(group, "app"))
+    scene.hear(of, "ADDED", instance(group, "app"))
+    scene.hear(of, "ADDED", instance(group, "other", name="two"))
+    await scene.calm()
+    scene.hear(kind(group, "Template"), type_, template(group, "app", **change))
+    assert await scene.woken() == {"one"}
+    assert scene.shelf == [key(group, "app")]
+    assert (scene.state.library == {}) is (type_ == "DELETED")
+
+
+@FAMILIES
+async def test_a_finalizer_of_a_template_wakes_its_keeper_alone(group: str) -> None:
+    """So do its status and its labels: what it says to its instances is the same."""
+    scene = Scene()
+    scene.hear(kind(group, "Template"), "ADDED", template(group, "app"))
+    scene.hear(kind(group, "TemplateInstance"), "ADDED", instance(group, "app"))
+    await scene.calm()
+    changed = template(group, "app", finalizers=["x/y"], labels={"a": "b"}) | {"status": {"phase": "Valid"}}
+    scene.hear(kind(group, "Template"), "MODIFIED", changed)
+    assert await scene.woken() == set()
+    assert scene.shelf == [key(group, "app")]
+
+
+@FAMILIES
+async def test_the_keeper_of_a_template_hears_who_names_it(group: str) -> None:
+    """When an instance comes, names another one, and goes; also when the news of its end has no spec."""
+    scene = Scene()
+    of = kind(group, "TemplateInstance")
+    scene.hear(of, "ADDED", instance(group, "app"))
+    assert scene.shelf == [key(group, "app")]
+    scene.shelf.clear()
+    scene.hear(of, "MODIFIED", instance(group, "app", labels={"a": "b"}))
+    assert scene.shelf == []
+    scene.hear(of, "MODIFIED", instance(group, "new", generation=2))
+    assert sorted(scene.shelf) == sorted([key(group, "app"), key(group, "new")])
+    assert [parent.uid for parent in scene.state.users(key(group, "new"))] == ["one"]
+    scene.shelf.clear()
+    remains = {"apiVersion": of.api_version, "kind": of.kind, "metadata": {"name": "one", "namespace": "team", "uid": "one"}}
+    scene.hear(of, "DELETED", remains)
+    assert scene.shelf == [key(group, "new")]
+    assert list(scene.state.users(key(group, "new"))) == []
+
+
+async def test_templates_of_one_name_in_several_families_are_not_mixed_up() -> None:
+    """Neither are their instances."""
+    scene = Scene()
+    for group in (V1, LEGACY):
+        scene.hear(kind(group, "Template"), "ADDED", template(group, "app"))
+        scene.hear(kind(group, "TemplateInstance"), "ADDED", instance(group, "app", name=group))
+    await scene.calm()
+    scene.hear(kind(LEGACY, "Template"), "MODIFIED", template(LEGACY, "app", generation=2))
+    assert await scene.woken() == {LEGACY}
+
+
+def test_parents_of_families_that_run_elsewhere_are_known_to_exist() -> None:
+    """Until they go: their marks are not those of the dead."""
+    scene = Scene()
+    there = Event("ADDED", {"metadata": {"name": "x", "uid": "far"}})
+    scene.ours.stranger(there)
+    assert scene.state.exists("far")
+    assert scene.state.living == {"far"}
+    scene.ours.stranger(Event("DELETED", there.object))
+    assert not scene.state.exists("far")
+
+
+def tenant(version: str, namespaces: list[str]) -> Manifest:
+    """A Tenant whose status names these namespaces."""
+    metadata: dict[str, Any] = {"name": "red", "uid": "red", "resourceVersion": version, "generation": 1}
+    return {"kind": "Tenant", "metadata": metadata, "spec": {}, "status": {"namespaces": namespaces}}
+
+
+def test_a_status_that_a_lagging_watch_brings_is_compared_again() -> None:
+    """While the watch was behind, a Tenant's status may have been held against an older one and found right."""
+    scene = Scene()
+    hear: Callable[[Manifest], None] = lambda manifest: scene.hear(TENANT, "MODIFIED", manifest)  # noqa: E731
+    scene.state.tenants["red"] = tenant("7", ["a", "d"])
+    hear(tenant("8", ["a", "b"]))
+    assert scene.tenants == ["red"]
+    hear(tenant("9", ["a", "b"]))
+    assert scene.tenants == ["red"], "what says the same is no news"
+    assert scene.moved == []

@@ -1,0 +1,303 @@
+"""`copyhold explain`: on files alone, and on a server beside a manager; what is told, and the exit codes."""
+
+import json
+from collections.abc import Mapping
+from pathlib import Path
+
+import pytest
+import yaml
+from click.testing import CliRunner, Result
+
+from apis.kind import Parent
+from apis.meta import Key, Manifest
+from apis.problems import Gone
+from apis.record import Record
+from manager.cli.commands import main
+from manager.inspect.plan import Memories
+from tests.support.api import ref
+from tests.support.instances import single, spread, template
+from tests.support.stage import Stage, config_map, group
+
+ACCOUNTS = ("--template-service-account", "platform/templates", "--template-v2-service-account", "platform/templates")
+SPACE = ref("v1", "Namespace", "build")
+
+
+def call(*words: str) -> Result:
+    """The command."""
+    return CliRunner().invoke(main, ["explain", *words], prog_name="copyhold")
+
+
+@pytest.fixture
+def files(tmp_path: Path) -> str:
+    """A Template with two parameters, two instances of it, and a ConfigMap that one of them would adopt."""
+    parameters = [{"name": "CPU", "value": "1", "validation": "^[0-9]+$"}, {"name": "NAME", "value": "limits"}]
+    text = {"cpu": "${CPU}", "fixed": "x", "space": "${NAMESPACE}"}
+    made = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "${NAME}"}, "data": text}
+    secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "given"}, "stringData": {"word": "hunter2"}}
+    objects = [
+        SPACE,
+        ref("v1", "Namespace", "other"),
+        template(parameters=parameters, manifests=[made, secret]),
+        single(parameters=[{"name": "CPU", "value": "2"}]).object,
+        spread(selector={"matchLabels": {"kubernetes.io/metadata.name": "other"}}).object,
+        config_map("limits", {"cpu": "8"}, "build"),
+        ref("v1", "Secret", "given", "build") | {"data": {"word": "aHVudGVyMg=="}},
+    ]
+    return in_file(tmp_path / "objects.yaml", *objects)
+
+
+def in_file(path: Path, *manifests: Manifest) -> str:
+    """Write manifests, and say where."""
+    path.write_text(yaml.safe_dump_all(manifests))
+    return str(path)
+
+
+def test_a_field_is_explained_from_files(files: str) -> None:
+    """The instance, the place in the Template, and what each parameter does to the field."""
+    result = call("-f", files, *ACCOUNTS, "ConfigMap/limits", "-n", "build", ".data.cpu")
+    assert result.exit_code == 0, result.output
+    assert result.stdout.splitlines() == [
+        "ConfigMap build/limits",
+        '  field       .data.cpu: "8"',
+        "  parent      TemplateInstance build/limits: would make it",
+        "    from      Template limits manifests[0]",
+        "    written   manifests[0].data.cpu: ${CPU}",
+        "    parameter CPU (set by the instance) reaches it",
+        "    parameter NAME (the value of Template limits) decides under which name it is made, or whether",
+    ]
+
+
+def test_an_object_that_is_not_there_is_explained_by_who_would_make_it(files: str) -> None:
+    """Without a field, the fields that each parameter reaches."""
+    result = call("-f", files, *ACCOUNTS, "configmaps/other/limits")
+    assert result.exit_code == 0, result.output
+    assert result.stdout.splitlines() == [
+        "ConfigMap other/limits (not there)",
+        "  parent      ClusterTemplateInstance limits: would make it",
+        "    from      Template limits manifests[0]",
+        "    parameter CPU (the value of Template limits) reaches it: .data.cpu",
+        "    parameter NAME (the value of Template limits) decides under which name it is made, or whether",
+    ]
+
+
+def test_a_field_that_no_parameter_reaches_says_so(files: str) -> None:
+    """Also one that follows the namespace."""
+    for field in (".data.fixed", ".data.space"):
+        result = call("-f", files, *ACCOUNTS, "-o", "json", "ConfigMap/build/limits", field)
+        found = json.loads(result.stdout)
+        assert found["parents"][0]["parameters"][0] == {"name": "CPU", "origin": "set by the instance", "reach": "not"}
+
+
+def test_no_value_of_a_secret_is_told(files: str) -> None:
+    """A digest, which is enough to see whether it is the same."""
+    result = call("-f", files, *ACCOUNTS, "Secret/build/given", ".data.word")
+    assert result.exit_code == 0, result.output
+    assert "sha256:" in result.stdout
+    assert "hunter2" not in result.stdout
+    assert "aHVudGVyMg" not in result.stdout
+
+
+@pytest.mark.parametrize(
+    ("words", "said"),
+    [
+        (["ConfigMap/nobody", "-n", "build"], "ConfigMap build/nobody: is not there, and no parent makes it"),
+        (["ConfigMap/limits"], "ConfigMap has a namespace: give it with -n, or as KIND/NAMESPACE/NAME"),
+        (["cm/limits"], "ConfigMap has a namespace"),
+        (["Widget/x"], "Widget: the server has no such kind"),
+        (
+            ["templates.v2.stakater.com/x"],
+            "no such kind: say Template.templates.stakater.com or Template.templates.v2.stakater.com",
+        ),
+        (["cm/limits", "-n", "build", ".data.cpv"], "there is no field .data.cpv, and nothing that makes the object renders it"),
+        (["cm/limits", "-n", "build", ".data.a.b"], "a key with dots stands in brackets"),
+        (["limits"], "say KIND/NAME or KIND/NAMESPACE/NAME"),
+        (["TemplateInstance/limits", "-n", "build"], "is ambiguous: say"),
+    ],
+)
+def test_what_cannot_be_explained_is_an_error_with_its_remedy(files: str, words: list[str], said: str) -> None:
+    """In one line."""
+    result = call("-f", files, *ACCOUNTS, *words)
+    assert result.exit_code == 1
+    assert said in result.stderr
+    assert len(result.stderr.splitlines()) == 1
+
+
+def test_a_parent_that_has_made_nothing_says_what_will_tell_more(tmp_path: Path) -> None:
+    """What it would make, or why nothing, is for another command."""
+    files = in_file(tmp_path / "x.yaml", SPACE, single(template="gone").object)
+    result = call("-f", files, *ACCOUNTS, "templateinstances.templates.stakater.com/build/limits")
+    assert result.exit_code == 0, result.output
+    assert result.stdout.splitlines() == [
+        "TemplateInstance.templates.stakater.com build/limits",
+        "  targets     0 so far: `copyhold plan` tells what it would make",
+    ]
+
+
+WEB: Manifest = {
+    "apiVersion": "apps/v1",
+    "kind": "Deployment",
+    "metadata": {"name": "web", "annotations": {"example.com/note": "${NOTE}"}},
+    "spec": {
+        "strategy": "${{STRATEGY}}",
+        "template": {"spec": {"containers": [{"name": "side"}, {"name": "web", "image": "${IMAGE}"}]}},
+    },
+}
+GO = """\
+{{ range list "a" "b" }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: go-{{ . }}
+data:
+  note: {{ $.NOTE }}
+---
+apiVersion: v1
+kind: Secret
+metadata: {name: secret-{{ . }}}
+stringData:
+  word: hunter2
+{{ end }}"""
+
+
+@pytest.mark.parametrize(
+    ("words", "written"),
+    [
+        pytest.param(
+            ("deploy/web", ".spec.template.spec.containers[1].image"),
+            "manifests[0].spec.template.spec.containers[1].image: ${IMAGE}",
+            id="in an item of a list",
+        ),
+        pytest.param(
+            ("deploy/web", ".spec.template.spec.containers[name=web].image"),
+            "manifests[0].spec.template.spec.containers[name=web].image: ${IMAGE}",
+            id="in an item that is named",
+        ),
+        pytest.param(
+            ("deploy/web", ".metadata.annotations[example.com/note]"),
+            "manifests[0].metadata.annotations[example.com/note]: ${NOTE}",
+            id="with dots in its key",
+        ),
+        pytest.param(
+            ("deploy/web", ".spec.strategy.type"), "manifests[0].spec.strategy: ${{STRATEGY}}", id="below what a parameter gives"
+        ),
+        pytest.param(("cm/go-b", ".data.note"), "gotemplate line 8: note: {{ $.NOTE }}", id="in a loop of a Go template"),
+        pytest.param(("secret/secret-b", ".data.word"), "gotemplate line 14", id="of a Secret the place alone"),
+    ],
+)
+def test_a_field_is_shown_as_it_is_written(tmp_path: Path, words: tuple[str, str], written: str) -> None:
+    """With its place in the Template: whoever wants another value knows where to write it."""
+    values = {"NOTE": "hello", "IMAGE": "nginx", "STRATEGY": "{type: Recreate}"}
+    parameters = [{"name": name, "value": value} for name, value in values.items()]
+    made = template(parameters=parameters, manifests=[WEB], gotemplate=GO)
+    files = in_file(tmp_path / "x.yaml", SPACE, made, single().object)
+    result = call("-f", files, *ACCOUNTS, "-n", "build", *words)
+    assert result.exit_code == 0, result.output
+    assert f"    written   {written}" in result.stdout.splitlines()
+    assert "hunter2" not in result.stdout
+
+
+def test_a_field_of_somebody_else_is_not_said_to_be_written(tmp_path: Path) -> None:
+    """The Template makes the object, and others set a field of it."""
+    live = config_map("settings", {"a": "1", "theirs": "2"}, "build")
+    files = in_file(tmp_path / "x.yaml", SPACE, template(), single().object, live)
+    result = call("-f", files, *ACCOUNTS, "-n", "build", "cm/settings", ".data.theirs")
+    assert result.exit_code == 0, result.output
+    assert result.stdout.splitlines()[1:] == [
+        '  field       .data.theirs: "2"',
+        "  parent      TemplateInstance build/limits: would make it",
+        "    from      Template limits manifests[0]",
+        "    written   nowhere: what is rendered does not have this field",
+    ]
+
+
+def test_the_three_forms_say_the_same(files: str) -> None:
+    """For people, and for programs."""
+    told = [call("-f", files, *ACCOUNTS, "-o", form, "cm/build/limits", ".data.cpu").stdout for form in ("json", "yaml")]
+    assert json.loads(told[0]) == yaml.safe_load(told[1])
+    assert json.loads(told[0])["parents"][0]["written"] == {"place": "manifests[0].data.cpu", "text": "${CPU}"}
+
+
+def test_a_target_of_the_native_family_is_explained_by_its_group(tmp_path: Path) -> None:
+    """It has no parameters."""
+    folder = Path(__file__).parents[3] / "examples" / "quota"
+    result = call("-f", str(folder), "ResourceQuota/solar-dev/baseline")
+    assert result.exit_code == 0, result.output
+    assert result.stdout.splitlines()[1:] == [
+        "  parent      GlobalTenantResource baseline: would make it",
+        "    from      resources[0] (quota) targets[0]",
+    ]
+
+
+# On a server. Others' parents are there too, and one whose memory cannot be read may have to do with everything.
+
+
+def holding(found: Manifest) -> list[Manifest]:
+    """What is said of the parents that hold the object."""
+    return [one for one in found.get("parents", ()) if "mark" in one]
+
+
+def test_what_is_held_is_explained_on_a_server(stage: Stage, kubeconfig: str) -> None:
+    """Who holds it since when, what renders it, and which manager owns the field; of the parent, all its targets."""
+    stage.manager()
+    parent = stage.global_resource("settings", group(config_map("settings", {"a": "1"}, stage.home), name="words"), scope="None")
+    stage.ready(parent)
+    name = parent["metadata"]["name"]
+    result = call("--kubeconfig", kubeconfig, "-o", "json", "ConfigMap/settings", "-n", stage.home, ".data.a")
+    assert result.exit_code == 0, result.output
+    found = json.loads(result.stdout)
+    assert (found["there"], found["value"]) == (True, "1")
+    assert [(one["parent"], one["operation"]) for one in found["owners"]] == [(f"GlobalTenantResource {name}", "Apply")]
+    (claim,) = holding(found)
+    assert (claim["parent"], claim["mark"]) == (f"GlobalTenantResource {name}", "created")
+    assert claim["sources"] == ["resources[0] (words) targets[0]"]
+    assert claim["record"]["reason"] == "Succeeded"
+    assert claim["record"]["lastApply"]
+    told = call("--kubeconfig", kubeconfig, f"gtr/{name}")
+    assert told.exit_code == 0, told.output
+    assert f"ConfigMap {stage.home}/settings: created, Succeeded" in told.stdout
+
+
+def test_a_parent_that_went_since_it_was_listed_is_left_out(
+    stage: Stage, kubeconfig: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """What is explained has nothing to do with it."""
+    stage.manager()
+    parents = [
+        stage.global_resource(word, group(config_map(word, {"a": "1"}, stage.home)), scope="None") for word in ("stays", "goes")
+    ]
+    for each in parents:
+        stage.ready(each)
+    read = Memories.of
+
+    async def of(self: Memories, parent: Parent) -> Mapping[Key, Record]:
+        if parent.name == parents[1]["metadata"]["name"]:
+            raise Gone(f"{parent} is not there any more")
+        return await read(self, parent)
+
+    monkeypatch.setattr(Memories, "of", of)
+    result = call("--kubeconfig", kubeconfig, "-o", "json", "ConfigMap/stays", "-n", stage.home)
+    assert result.exit_code == 0, result.output
+    mine = [one["parent"] for one in holding(json.loads(result.stdout))]
+    assert mine == [f"GlobalTenantResource {parents[0]['metadata']['name']}"]
+
+
+def test_what_is_nobodys_is_said_to_be_so(stage: Stage, kubeconfig: str) -> None:
+    """With the managers that own it."""
+    stage.api.apply(config_map("theirs", {"a": "1"}, stage.home), manager="kubectl").expect(201)
+    result = call("--kubeconfig", kubeconfig, "ConfigMap/theirs", "-n", stage.home)
+    assert result.exit_code == 0, result.output
+    assert "  owned by    kubectl, Apply" in result.stdout.splitlines()
+    assert holding(json.loads(call("--kubeconfig", kubeconfig, "-o", "json", "ConfigMap/theirs", "-n", stage.home).stdout)) == []
+
+
+def test_a_default_of_the_server_is_said_to_be_one(stage: Stage, kubeconfig: str) -> None:
+    """No field manager owns it, and no Template sets it."""
+    service = ref("v1", "Service", "web", stage.home) | {"spec": {"ports": [{"port": 80}], "selector": {"app": "web"}}}
+    stage.manager()
+    stage.ready(stage.global_resource("web", group(service), scope="None"))
+    result = call("--kubeconfig", kubeconfig, "svc/web", "-n", stage.home, ".spec.sessionAffinity")
+    assert result.exit_code == 0, result.output
+    told = result.stdout.splitlines()
+    assert "  owned by    no field manager: the server has set it" in told
+    assert "    written   nowhere: what is rendered does not have this field" in told

@@ -1,0 +1,71 @@
+"""Which parameters reach a field: other values that are tried, and Templates that take them."""
+
+import json
+from typing import Any
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from apis.intent import Family
+from manager.inspect.influence import altered, others
+from policy.kube.goscalars import is_bool, is_float
+from tests.support.instances import template
+
+VALUES = st.recursive(
+    st.text(max_size=5) | st.integers(-5, 5).map(str) | st.sampled_from(["true", "false", "1", "0", "1.5", "1e3", "inf"]),
+    lambda inner: st.lists(inner, max_size=3) | st.dictionaries(st.text("ab", min_size=1), inner, max_size=2),
+    max_leaves=4,
+)
+
+
+@given(VALUES)
+def test_another_value_is_not_the_same(value: Any) -> None:
+    """And there always is one, of the same shape."""
+    found = list(others(value))
+    assert found
+    assert type(found[0]) is type(value)
+    assert found[0] != value
+
+
+@pytest.mark.parametrize(
+    ("value", "tried"),
+    [
+        (["a", "1"], [["ax", "2"], ["a", "1", "2"]]),
+        ([], [["other"]]),
+        ({"a": "1"}, [{"a": "2"}, {"ax": "1"}]),
+        ({}, [{"other": "other"}]),
+    ],
+)
+def test_items_are_changed_and_added(value: Any, tried: list[Any]) -> None:
+    """What is made for each item goes when that changes, and not when one is added."""
+    assert list(others(value)) == tried
+
+
+@pytest.mark.parametrize("number", ["0", "8080", "1.5", "-3", "1e3"])
+def test_a_number_stays_a_number(number: str) -> None:
+    """So that the Template renders, first of all."""
+    assert is_float(next(others(number)))
+
+
+@pytest.mark.parametrize("word", ["true", "false", "True", "f"])
+def test_yes_stays_yes_or_no(word: str) -> None:
+    """The other one."""
+    assert is_bool(next(others(word)))
+
+
+def test_a_template_takes_whatever_it_is_given() -> None:
+    """What it demands of a value is left out; its other parameters and its sources stay."""
+    asking = [{"name": "CPU", "value": "1", "validation": "^1$", "required": True}, {"name": "OTHER", "value": "x"}]
+    found = altered(template(parameters=asking), Family.V1, "CPU", "2")
+    assert found["parameters"] == [{"name": "CPU", "value": "2"}, {"name": "OTHER", "value": "x"}]
+    assert found["resources"] == template()["resources"]
+
+
+@pytest.mark.parametrize(("value", "type_"), [(["a"], "array"), ({"a": 1}, "object")])
+def test_a_template_of_v2_takes_lists_and_maps(value: Any, type_: str) -> None:
+    """As text of that type."""
+    spec = {"parameters": [{"name": "a", "disableOverride": True, "type": "string"}], "gotemplate": "x"}
+    found = altered({"spec": spec}, Family.V2, "a", value)
+    assert found["spec"]["parameters"] == [{"name": "a", "type": type_, "value": json.dumps(value)}]
+    assert found["spec"]["gotemplate"] == "x"

@@ -1,0 +1,146 @@
+"""One apply, and what goes before it: which requests are sent, and for which object they hold."""
+
+from typing import Any, cast
+
+import orjson
+import pytest
+
+from apis.intent import Manner
+from apis.meta import Manifest
+from apis.problems import Stale
+from apis.reasons import Reason
+from apis.stakater.marks import OUTPUT_FINALIZER
+from manager.kube.interfaces import Actor, Applied, Cluster, Resource
+from manager.reconcile.ssa import let_loose, prepare, rehearse, send
+from policy.plan.decide import Decision, Verb
+from policy.ssa.ownership import observe
+from policy.ssa.payload import Desired
+from tests.support.build import INSTANCE, item, live, record, stored, want
+
+OWNED: Manifest = {"apiVersion": "g/v1", "kind": "Instance", "name": "one", "uid": "uid-owner", "controller": True}
+LEGACY: Manifest = {"apiVersion": "old/v1", "kind": "Instance", "name": "one", "uid": "uid-old", "controller": True}
+GOING = {"deletionTimestamp": "2026-01-01T00:00:00Z", "finalizers": ["example.com/keep", OUTPUT_FINALIZER]}
+
+
+class Server:
+    """Has one object at most, and notes what is asked of it; a JSON patch leaves what it is told to leave."""
+
+    def __init__(self, found: Manifest | None, **left: Any) -> None:
+        self.found = found
+        self.left = left
+        self.asked: list[str] = []
+        self.bodies: list[Manifest] = []
+
+    async def get(
+        self, resource: Resource, namespace: str, name: str, *, actor: Actor | None = None, metadata: bool = False
+    ) -> Manifest | None:
+        """The object."""
+        self.asked.append("metadata" if metadata else f"body as {actor.identity.name if actor else 'the manager'}")
+        return self.found
+
+    async def json_patch(
+        self, resource: Resource, namespace: str, name: str, operations: list[Manifest], *, actor: Actor | None = None
+    ) -> Manifest:
+        """The object as it is left."""
+        self.asked.append(f"patch {[one['path'] for one in operations if one['op'] != 'test']}")
+        assert self.found is not None
+        return {**self.found, "metadata": {**self.found["metadata"], "resourceVersion": "11", **self.left}}
+
+    async def apply(
+        self, _resource: Resource, _namespace: str, _name: str, body: bytes, *, manager: str, dry_run: bool, **_: Any
+    ) -> Applied:
+        """The object as it was."""
+        self.asked.append(f"{'rehearse' if dry_run else 'apply'} by {manager}")
+        self.bodies.append(orjson.loads(body))
+        return Applied(False, stored())
+
+
+def as_cluster(server: Server) -> Cluster:
+    """It has all that is asked for here."""
+    return cast(Cluster, server)
+
+
+def decision(of: Desired, found: Manifest | None, verb: Verb = Verb.APPLY) -> Decision:
+    """A decision about the object as it was found."""
+    there = observe(found) if found else None
+    return Decision(item(of, there, record(of)), verb, Reason.CHANGED, created=True)
+
+
+async def test_a_plain_apply_reads_nothing() -> None:
+    """One request, by the field manager that all instances share."""
+    server = Server(stored())
+    writing = await prepare(as_cluster(server), INSTANCE, decision(want(), stored()))
+    await send(as_cluster(server), INSTANCE, writing)
+    assert server.asked == ["apply by template-operator"]
+
+
+async def test_what_clears_the_way_goes_first_and_the_apply_holds_for_what_it_left() -> None:
+    """The resourceVersion is that of the patch's answer."""
+    found = stored(ownerReferences=[LEGACY])
+    manner = Manner(retain=True, owner=OWNED, yields=("old/v1", "Instance", "one"))
+    server = Server(found)
+    await send(as_cluster(server), INSTANCE, await prepare(as_cluster(server), INSTANCE, decision(want(manner=manner), found)))
+    assert server.asked == [
+        "body as distributor",
+        "patch ['/metadata/ownerReferences/0/controller']",
+        "apply by template-operator",
+    ]
+    assert server.bodies[0]["metadata"]["resourceVersion"] == "11"
+
+
+async def test_a_rehearsal_writes_nothing() -> None:
+    """The same body, and nothing before it."""
+    found = stored(ownerReferences=[LEGACY])
+    manner = Manner(retain=True, owner=OWNED, yields=("old/v1", "Instance", "one"))
+    server = Server(found)
+    await rehearse(as_cluster(server), INSTANCE, decision(want(manner=manner), found))
+    assert server.asked == ["body as distributor", "rehearse by template-operator"]
+
+
+@pytest.mark.parametrize("found", [None, stored(uid="u2")])
+async def test_an_object_that_was_replaced_is_decided_on_again(found: Manifest | None) -> None:
+    """What is retained would be somebody else's."""
+    with pytest.raises(Stale, match="is not what it was"):
+        await prepare(as_cluster(Server(found)), INSTANCE, decision(want(manner=Manner(retain=True)), stored()))
+
+
+@pytest.mark.parametrize(
+    ("found", "left", "gone", "asked"),
+    [
+        pytest.param(None, {}, True, ["metadata"], id="gone already"),
+        pytest.param(stored(uid="u2"), {}, True, ["metadata"], id="replaced"),
+        pytest.param(
+            stored(**GOING), {"finalizers": []}, True, ["metadata", "patch ['/metadata/finalizers/1']"], id="ours was the last"
+        ),
+        pytest.param(
+            stored(**GOING),
+            {"finalizers": ["example.com/keep"]},
+            False,
+            ["metadata", "patch ['/metadata/finalizers/1']"],
+            id="a foreign one is left",
+        ),
+        pytest.param(
+            stored(**GOING, deletionGracePeriodSeconds=30),
+            {"finalizers": []},
+            False,
+            ["metadata", "patch ['/metadata/finalizers/1']"],
+            id="it is given time to end",
+        ),
+        pytest.param(stored(**{**GOING, "finalizers": ["example.com/keep"]}), {}, False, ["metadata"], id="ours is off"),
+    ],
+)
+async def test_a_finalizer_is_taken_off_what_is_going(
+    found: Manifest | None, left: Manifest, gone: bool, asked: list[str]
+) -> None:
+    """It is gone when nobody else holds it."""
+    server = Server(found, **left)
+    removal = Decision(item(None, live(terminating=True), record()), Verb.REMOVE, Reason.TERMINATING)
+    assert await let_loose(as_cluster(server), INSTANCE, removal) is gone
+    assert server.asked == asked
+
+
+async def test_a_finalizer_stays_on_what_is_not_going() -> None:
+    """Perhaps the deletion never arrived."""
+    removal = Decision(item(None, live(), record()), Verb.REMOVE, Reason.NOT_WANTED)
+    with pytest.raises(Stale, match="is not going away any more"):
+        await let_loose(as_cluster(Server(stored(finalizers=[OUTPUT_FINALIZER]))), INSTANCE, removal)

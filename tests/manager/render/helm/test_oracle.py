@@ -1,0 +1,95 @@
+"""What helm itself takes from the same repository and registry: our pulls choose the same."""
+
+import asyncio
+import subprocess
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+
+from apis.problems import Problem
+from manager.render.helm.charts import Chart, Charts, Release
+from tests.support.charts import Answer, Host, Registry, Repository, chart, served
+from tests.support.helm import Helm
+
+pytestmark = pytest.mark.soak
+
+VERSIONS = ("0.9.0", "1.0.0", "1.2.0", "1.2.3-beta.1", "1.10.0", "v1.11.0", "2.0.0+build.5", "3.0.0-rc.1", "broken")
+WANTED = (
+    "",
+    "1.2.0",
+    "v1.2.0",
+    "1.11.0",
+    "~1.2",
+    "^1.2.0",
+    ">=1.0.0 <1.5.0",
+    "1.2.x",
+    "3.0.0-rc.1",
+    ">2-0",
+    "2.0.0+build.5",
+    "7",
+    "1.2.9",
+)
+TEMPLATES = {"a.yaml": "kind: A\nmetadata: {name: '{{ .Chart.Version }}'}\n"}
+
+
+async def ours(charts: Charts, asked: Chart) -> str:
+    """The version that we take; empty when we take none."""
+    try:
+        text = await charts.render(Release(asked, "web", "shop"))
+    except Problem:
+        return ""
+    return str(yaml.safe_load(text)["metadata"]["name"])
+
+
+async def theirs(helm: Helm, *words: str) -> str:
+    """The version that helm takes; empty when it takes none."""
+    done: subprocess.CompletedProcess[str] = await asyncio.to_thread(helm.run, "show", "chart", *words)
+    return "" if done.returncode else str(yaml.safe_load(done.stdout)["version"])
+
+
+@pytest.fixture(params=[3, 4])
+def helm(request: pytest.FixtureRequest, helm_programs: dict[int, str], tmp_path_factory: pytest.TempPathFactory) -> Helm:
+    """helm as a user has it."""
+    return Helm(Path(helm_programs[request.param]), tmp_path_factory.mktemp("helm"))
+
+
+@pytest.mark.parametrize("wanted", WANTED)
+async def test_the_version_that_helm_takes_from_a_repository(
+    charts: Charts, repository: Repository, host: Host, helm: Helm, wanted: str
+) -> None:
+    """Exact versions, constraints, none, and versions that are not there."""
+    for version in VERSIONS:
+        repository.add(chart(version=version if version != "broken" else "0.0.1", templates=TEMPLATES), version=version)
+    url = f"http://127.0.0.1:{host.port}"
+    expected = await theirs(helm, "hello", "--repo", url, *(["--version", wanted] if wanted else []))
+    assert await ours(charts, Chart(url, "hello", wanted)) == expected
+
+
+async def test_what_helm_asks_for_where_a_repository_has_a_query(charts: Charts, helm: Helm) -> None:
+    """The index and an archive beside it are asked for with the query of the repository, which may be what lets us in."""
+    index = b"apiVersion: v1\nentries: {hello: [{apiVersion: v2, name: hello, version: 1.0.0, urls: ['charts/hello 1.tgz']}]}\n"
+    answers = {"/team/index.yaml?sig=a%2Bb": index, "/team/charts/hello%201.tgz?sig=a%2Bb": chart(templates=TEMPLATES)}
+    with served(lambda request: Answer(body=answers[request.path])) as host:
+        url = f"http://127.0.0.1:{host.port}/team?sig=a%2Bb"
+        assert await theirs(helm, "hello", "--repo", url) == "1.0.0"
+        assert await ours(charts, Chart(url, "hello")) == "1.0.0"
+    assert host.asked == [*answers, *answers]
+
+
+@pytest.mark.parametrize("wanted", WANTED)
+async def test_the_version_that_helm_takes_from_a_registry(
+    charts: Charts, registry_host: Callable[[Registry], Any], helm: Helm, wanted: str
+) -> None:
+    """Tags stand for versions."""
+    registry = Registry()
+    for version in VERSIONS:
+        if version != "broken":
+            registry.add(chart(version=version, templates=TEMPLATES), tag=version.replace("+", "_"))
+    with registry_host(registry) as host:
+        url = f"oci://localhost:{host.port}/team"
+        options = ["--insecure-skip-tls-verify", *(["--version", wanted] if wanted else [])]
+        expected = await theirs(helm, f"{url}/hello", *options)
+        assert await ours(charts, Chart(url, "hello", wanted)) == expected

@@ -1,0 +1,125 @@
+"""What a pull does not reach, and whom it does not trust."""
+
+import socket
+from collections.abc import Callable
+from ipaddress import ip_network
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from manager.render.helm.charts import Chart, Charts, Release
+from manager.render.helm.pull.__main__ import answer
+from manager.render.helm.pull.job import Job
+from tests.manager.render.helm.refusals import RIGHT, refused
+from tests.support.charts import Answer, Host, Registry, Repository, chart, served
+
+Hello = Callable[..., Release]
+Start = Callable[..., Charts]
+Serve = Callable[[Registry], Any]
+
+
+SCHEMES = pytest.mark.parametrize("scheme", ["http", "https", "oci"])
+
+
+@SCHEMES
+@pytest.mark.parametrize("host", ["127.0.0.1", "localhost", "[::1]", "2130706433", "[::ffff:127.0.0.1]"])
+async def test_a_loopback_address_is_not_reached(start: Start, scheme: str, host: str) -> None:
+    """Unless it is allowed; the message names the address and the flag."""
+    problem = await refused(start(allowed=[]), Chart(f"{scheme}://{host}:1/charts", "hello", "1.0.0"))
+    assert "a loopback address" in problem.message
+    assert "--chart-address" in problem.message
+
+
+async def test_an_api_server_is_not_reached(start: Start) -> None:
+    """The process that pulls is given the addresses of the API servers."""
+    problem = await refused(start(allowed=[], servers=["127.0.0.2"]), Chart("https://127.0.0.2:1/charts", "hello", "1.0.0"))
+    assert "the address of an API server" in problem.message
+
+
+@pytest.fixture
+def dialled(monkeypatch: pytest.MonkeyPatch) -> list[tuple[Any, ...]]:
+    """The addresses that this process tries to connect to. Every attempt fails before a packet is sent."""
+    addresses = []
+
+    def connect(_socket: socket.socket, address: tuple[Any, ...]) -> None:
+        addresses.append(address)
+        raise ConnectionRefusedError
+
+    monkeypatch.setattr(socket.socket, "connect", connect)
+    return addresses
+
+
+def failure(url: str, folder: Path) -> str:
+    """Pull in this process, where `dialled` replaces the connection, and return the error message."""
+    return str(answer(Job(url, "hello", "1.0.0", str(folder / "chart.tgz"), servers=("192.0.2.7",)))["unreachable"])
+
+
+@SCHEMES
+@pytest.mark.parametrize(
+    ("host", "what"),
+    [
+        ("169.254.169.254", "a cloud's metadata address"),
+        ("0.0.0.0", "an unspecified address"),
+        ("[fe80::1]", "a link-local address"),
+        ("192.0.2.7", "the address of an API server"),
+    ],
+)
+def test_a_refused_address_is_not_dialled(dialled: list[Any], tmp_path: Path, scheme: str, host: str, what: str) -> None:
+    """The message names the address and the flag."""
+    message = failure(f"{scheme}://{host}:1/charts", tmp_path)
+    assert what in message
+    assert "--chart-address" in message
+    assert dialled == []
+
+
+@SCHEMES
+def test_the_stand_in_sees_every_connection(dialled: list[Any], tmp_path: Path, scheme: str) -> None:
+    """An allowed address reaches the stand-in, so a broken guard would reach it too."""
+    found = answer(Job(f"{scheme}://127.0.0.1:1/charts", "hello", "1.0.0", str(tmp_path / "chart.tgz"), allowed=("127.0.0.1",)))
+    assert "cannot be reached" in found["unreachable"]
+    assert dialled == [("127.0.0.1", 1)]
+
+
+async def test_a_redirect_inside_is_not_followed(start: Start, repository: Repository, host: Host, hello: Hello) -> None:
+    """What the first host answers leads no further than an author might go directly."""
+    with served(lambda _: Answer(body=b"credentials")) as inside:
+        there = f"http://127.0.0.2:{inside.port}/"
+        repository.special["/index.yaml"] = lambda _: Answer(302, headers={"Location": there})
+        problem = await refused(start(allowed=[ip_network("127.0.0.1/32")]), hello().chart)
+    assert "127.0.0.2, a loopback address" in problem.message
+    assert inside.asked == []
+
+
+async def test_an_index_leads_to_no_address_inside(start: Start, repository: Repository, host: Host, hello: Hello) -> None:
+    """An absolute URL in an index is looked at like any other."""
+    repository.add(chart(), url="http://127.0.0.2:1/hello-1.0.0.tgz")
+    problem = await refused(start(allowed=[ip_network("127.0.0.1/32")]), hello().chart)
+    assert "127.0.0.2, a loopback address" in problem.message
+
+
+async def test_redirects_come_to_an_end(charts: Charts, repository: Repository, hello: Hello) -> None:
+    """A circle is noticed."""
+    repository.special["/index.yaml"] = lambda _: Answer(302, headers={"Location": "/index.yaml"})
+    assert "more than 5 redirects" in (await refused(charts, hello().chart)).message
+
+
+async def test_a_redirect_never_leaves_tls(charts: Charts, registry_host: Serve, repository: Repository, tls: Any) -> None:
+    """What began in secret does not go on in the open."""
+    repository.special["/index.yaml"] = lambda _: Answer(302, headers={"Location": "http://localhost:1/"})
+    with served(repository, tls) as host:
+        problem = await refused(
+            charts, Chart(f"https://localhost:{host.port}", "hello", "1.0.0", *(RIGHT.username, RIGHT.password))
+        )
+    assert "redirects from HTTPS to something else" in problem.message
+
+
+async def test_a_certificate_that_is_not_trusted_is_told(
+    charts: Charts, registry_host: Serve, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """And nothing is sent."""
+    monkeypatch.delenv("SSL_CERT_FILE")
+    with registry_host(Registry(RIGHT)) as host:
+        problem = await refused(charts, Chart(f"oci://localhost:{host.port}/team", "hello", "1.0.0"))
+    assert "cannot be trusted" in problem.message
+    assert host.asked == []

@@ -1,0 +1,55 @@
+"""The folder of what was pulled ends with its process."""
+
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from manager.render.helm.tempdir import Folder
+
+OTHER = """
+import sys, tempfile
+tempfile.tempdir = sys.argv[1]
+from manager.stakater.folder import Folder
+folder = Folder()
+(folder.path / "1.tgz").write_text("pulled")
+print(folder.path, flush=True)
+sys.stdin.read()
+"""
+
+
+@pytest.fixture
+def other(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[tuple["subprocess.Popen[str]", Path]]:
+    """Another process with a folder beside ours, and that folder."""
+    monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
+    command = [sys.executable, "-c", OTHER, str(tmp_path)]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
+        assert process.stdout is not None
+        yield process, Path(process.stdout.readline().strip())
+        process.kill()
+
+
+def test_what_a_killed_process_has_left_is_removed_by_the_next(
+    other: tuple["subprocess.Popen[str]", Path], tmp_path: Path
+) -> None:
+    """In a container temporary files outlive the process, and are memory."""
+    process, left = other
+    process.kill()
+    process.wait()
+    assert (left / "1.tgz").exists()
+    folder = Folder()
+    assert list(tmp_path.iterdir()) == [folder.path]
+    folder.remove()
+    folder.remove()
+    assert list(tmp_path.iterdir()) == []
+
+
+def test_what_a_living_process_has_stays(other: tuple["subprocess.Popen[str]", Path]) -> None:
+    """However many begin beside it."""
+    _, theirs = other
+    for _ in range(2):
+        Folder().remove()
+    assert (theirs / "1.tgz").read_text() == "pulled"

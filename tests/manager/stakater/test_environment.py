@@ -1,0 +1,104 @@
+"""The environment variables of Template Operator's Deployments: each row is a container, and what it runs."""
+
+import pytest
+
+from apis.intent import Family, Identity
+from apis.kind import NATIVE, find
+from apis.problems import Invalid
+from apis.stakater import LEGACY, V1
+from manager.app.settings import Settings
+from manager.stakater.environment import Switches, switches
+
+
+def kinds(group: str, *names: str) -> set[object]:
+    """Kinds of a group."""
+    return {find(group, name) for name in names}
+
+
+V1_KINDS = ("Template", "TemplateInstance", "ClusterTemplateInstance")
+OLD_KINDS = ("Template", "TemplateInstance", "TemplateGroupInstance")
+
+
+@pytest.mark.parametrize(
+    ("environment", "families", "wanted", "keeps"),
+    [
+        pytest.param("TEMPLATE_CONTROLLER=true", {Family.V1}, kinds(V1, "Template"), True, id="templates"),
+        pytest.param("TEMPLATEINSTANCE_CONTROLLER=true", {Family.V1}, kinds(V1, "TemplateInstance"), False, id="instances"),
+        pytest.param(
+            "CLUSTERTEMPLATEINSTANCE_CONTROLLER=true", {Family.V1}, kinds(V1, "ClusterTemplateInstance"), False, id="cluster"
+        ),
+        pytest.param(
+            "OLD_TEMPLATES_OPERATOR=true TEMPLATE_CONTROLLER=true", {Family.LEGACY}, kinds(LEGACY, "Template"), True, id="old"
+        ),
+        pytest.param(
+            "OLD_TEMPLATES_OPERATOR=true TEMPLATEGROUPINSTANCE_CONTROLLER=True",
+            {Family.LEGACY},
+            kinds(LEGACY, "TemplateGroupInstance"),
+            False,
+            id="groups",
+        ),
+        pytest.param("ENABLE_ALL_CONTROLLERS=1", {Family.V1}, kinds(V1, *V1_KINDS), True, id="all"),
+        pytest.param(
+            "ENABLE_ALL_CONTROLLERS=true OLD_TEMPLATES_OPERATOR=t", {Family.LEGACY}, kinds(LEGACY, *OLD_KINDS), True, id="all old"
+        ),
+        pytest.param(
+            "TEMPLATE_CONTROLLER=true TEMPLATEINSTANCE_CONTROLLER=false",
+            {Family.V1},
+            kinds(V1, "Template"),
+            True,
+            id="off",
+        ),
+    ],
+)
+def test_a_container_runs_what_its_variables_name(
+    environment: str, families: set[Family], wanted: set[object], keeps: bool
+) -> None:
+    """And no admission."""
+    found = switches(dict(pair.split("=") for pair in environment.split()))
+    assert found is not None
+    assert (found.families, found.kinds, found.keeps, found.webhooks) == (families, wanted, keeps, False)
+
+
+@pytest.mark.parametrize("name", ["ENABLE_WEBHOOKS", "ENABLE_ADMISSION_WEBHOOKS"])
+def test_the_webhook_container_serves_both_groups_and_reconciles_nothing(name: str) -> None:
+    """It is one Deployment for v1 and the legacy group."""
+    assert switches({name: "true"}) == Switches(frozenset({Family.V1, Family.LEGACY}), frozenset(), webhooks=True)
+
+
+@pytest.mark.parametrize("environment", [{}, {"TEMPLATE_CONTROLLER": "false", "SERVICE_ACCOUNT_NAME": "x"}, {"PATH": "/bin"}])
+def test_an_environment_that_switches_nothing_on_says_nothing(environment: dict[str, str]) -> None:
+    """Then the flags say what runs."""
+    assert switches(environment) is None
+
+
+@pytest.mark.parametrize(
+    ("environment", "says"),
+    [
+        pytest.param({"TEMPLATE_CONTROLLER": "yes"}, "TEMPLATE_CONTROLLER: 'yes' is neither true nor false", id="a word"),
+        pytest.param({"OLD_TEMPLATES_OPERATOR": "true"}, "OLD_TEMPLATES_OPERATOR: it names no controller", id="no controller"),
+        pytest.param({"TEMPLATEGROUPINSTANCE_CONTROLLER": "true"}, "there is no TemplateGroupInstance there: set OLD", id="v1"),
+        pytest.param(
+            {"OLD_TEMPLATES_OPERATOR": "true", "CLUSTERTEMPLATEINSTANCE_CONTROLLER": "true"}, "unset OLD_TEMPLATES", id="old"
+        ),
+    ],
+)
+def test_an_environment_that_cannot_be_meant_is_refused(environment: dict[str, str], says: str) -> None:
+    """Naming the variable and the remedy."""
+    with pytest.raises(Invalid, match=says):
+        switches(environment)
+
+
+def test_what_the_environment_says_goes_into_the_settings() -> None:
+    """The account of the Pod acts, unless a flag names another one; nothing native is worked for."""
+    found = switches({"TEMPLATEINSTANCE_CONTROLLER": "true", "SERVICE_ACCOUNT_NAME": "operator"})
+    assert found is not None
+    settings = Settings(identity="me", namespace="system").switched(found)
+    assert settings.families == NATIVE | {Family.V1}
+    assert settings.kinds == found.kinds
+    assert not settings.native
+    assert settings.guarded == {Family.V1}
+    assert not settings.keeps
+    assert settings.accounts.families[Family.V1] == Identity("system", "operator")
+    other = Settings(identity="me", template_account=Identity("a", "b")).switched(found)
+    assert other.accounts.families[Family.V1] == Identity("a", "b")
+    assert Settings(identity="me").native

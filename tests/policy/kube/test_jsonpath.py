@@ -1,0 +1,103 @@
+"""JSONPath: what paths find was taken from a real server; what a user may write is bounded."""
+
+from typing import Any
+
+import pytest
+
+from policy.kube.jsonpath import BadPath, TooMuch, parse
+
+ROOT = {
+    "a": "text",
+    "list": [{"x": "p", "n": 1}, {"x": "q", "y": "found", "n": 2}],
+    "labels": {"a.b/c": "lab", "plain": 1},
+    "nothing": None,
+}
+
+
+@pytest.mark.parametrize(
+    ("path", "found"),
+    [
+        (".a", ["text"]),
+        ("a", ["text"]),
+        ("{.a}", ["text"]),
+        ("$.a", ["text"]),
+        (".missing", []),
+        (".missing.deeper", []),
+        (".nothing", [None]),
+        (".nothing.deeper", []),
+        (".list[0].x", ["p"]),
+        (".list[-1].x", ["q"]),
+        (".list[5].x", []),
+        (".list[*].x", ["p", "q"]),
+        (".list[0:1].x", ["p"]),
+        (".list[::1].x", ["p", "q"]),
+        (".a[0]", []),
+        (r".labels.a\.b/c", ["lab"]),
+        (".labels['plain']", [1]),
+        (".labels['a.b/c']", []),
+        (".labels.*", ["lab", 1]),
+        (".labels[*]", []),
+        (".nothing[*]", []),
+        ("..x", ["p", "q"]),
+        ('.list[?(@.x=="q")].y', ["found"]),
+        (".list[?(@.x=='zzz')].y", []),
+        (".list[?(@.n>1)].n", [2]),
+        (".list[?(@.n>=1)].n", [1, 2]),
+        (".list[?(@.y)].x", ["q"]),
+        (".list[?(@.x==1)].x", []),
+        (".list[0,1].x", ["p", "q"]),
+        (".labels[?(@.x)].x", []),
+    ],
+)
+def test_a_path_finds_what_the_server_finds(path: str, found: list[Any]):
+    """Quoted keys are read like paths: a dot in them is a step."""
+    assert parse(path).find(ROOT) == found
+
+
+@pytest.mark.parametrize("path", [".list[", ".list[x]", "..", ".list[?(@.x==)]"])
+def test_what_is_no_path_is_refused(path: str):
+    """A definition with such a column is refused before."""
+    with pytest.raises(BadPath):
+        parse(path)
+
+
+def nested(depth: int) -> dict[str, Any]:
+    """A map in a map in a map."""
+    root: dict[str, Any] = {"x": 1}
+    for _ in range(depth):
+        root = {"x": root, "y": root}
+    return root
+
+
+@pytest.mark.parametrize(
+    "path",
+    [
+        pytest.param("..x..x..x..x", id="every field below every field"),
+        pytest.param(".*" * 64, id="everything of everything"),
+        pytest.param("['x','y']" * 40, id="unions of unions"),
+    ],
+)
+def test_a_path_that_looks_at_too_much_is_stopped(path: str):
+    """One object of a few hundred bytes can hold a thousand million ways through it."""
+    with pytest.raises(TooMuch, match="more than 1000000 values"):
+        parse(path).find(nested(40))
+
+
+def test_a_deep_object_is_searched_without_recursion():
+    """An object may be deeper than the interpreter's stack."""
+    root: dict[str, Any] = {"last": "found"}
+    for _ in range(5000):
+        root = {"x": root}
+    assert parse("..last").find(root) == ["found"]
+
+
+@pytest.mark.parametrize("path", ["." + "a" * 2048, "[?(@" * 65 + ")]" * 65])
+def test_a_path_is_short(path: str):
+    """Filters within filters are followed by calls within calls."""
+    with pytest.raises(BadPath, match="at most 2048 characters and 64 brackets"):
+        parse(path)
+
+
+def test_a_path_knows_whether_it_chooses():
+    """What is chosen by a condition may rightly be nothing."""
+    assert [parse(path).filters for path in (".items[*].a", ".items[?(@.a)].b")] == [False, True]

@@ -1,0 +1,304 @@
+"""What is sent to a live object whose target is not written as everything else: retained, ignored, owned, given way to."""
+
+from dataclasses import replace
+from typing import Any
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from apis.intent import Manner
+from apis.meta import MANAGED, PARENT_PREFIX, Manifest
+from apis.problems import Blocked
+from apis.reasons import Reason
+from policy.plan.decide import Decision, Verb
+from policy.plan.write_options import Writing, looks, retained, written
+from policy.ssa.ownership import observe
+from policy.ssa.payload import Desired, normalise, nulls
+from tests.support.build import INSTANCE, ME, OWNER, applied, entry, item, live, stored, want
+
+OWNED: Manifest = {"apiVersion": "g/v1", "kind": "Instance", "name": "one", "uid": "uid-owner", "controller": True}
+LEGACY: Manifest = {"apiVersion": "old/v1", "kind": "Instance", "name": "one", "uid": "uid-old", "controller": True}
+RETAIN = Manner(retain=True)
+
+
+def desired(body: Manifest, manner: Manner = RETAIN, kind: str = "ConfigMap") -> Desired:
+    """A target with these top-level fields, nulls and all."""
+    of = want(body=body, manner=manner, kind=kind, protect=False)
+    return replace(of, manifest=normalise(of.manifest), nulls=tuple(nulls(of.manifest)))
+
+
+def sent(of: Desired, found: Manifest, verb: Verb = Verb.APPLY, *, created: bool = True, owner: Any = OWNER) -> Writing:
+    """What is sent for this decision about the object as it was found."""
+    return written(Decision(item(of, observe(found)), verb, Reason.CHANGED, created=created), owner, found)
+
+
+def content(writing: Writing) -> Manifest:
+    """The body without identity and metadata."""
+    return {key: value for key, value in writing.body.items() if key not in ("apiVersion", "kind", "metadata")}
+
+
+# Retain.
+
+
+@pytest.mark.parametrize(
+    ("ours", "body", "result", "reason"),
+    [
+        pytest.param(
+            {"data": {"a": "1", "b": "2"}}, {"data": {"a": "9"}}, {"data": {"a": "9", "b": "2"}}, "dropped", id="dropped"
+        ),
+        pytest.param({"data": {"a": "1"}}, {"data": {"b": "2"}}, {"data": {"a": "1", "b": "2"}}, "both", id="added"),
+        pytest.param({"data": {"a": "1", "b": "2"}}, {"data": {"a": None}}, {"data": {"b": "2"}}, "null removes", id="null"),
+        pytest.param({"data": {"a": "1"}}, {"data": None}, {}, "null removes all that is below", id="null on a parent"),
+        pytest.param({"list": [1, 2]}, {"list": [2]}, {"list": [2]}, "lists are replaced", id="list"),
+        pytest.param({"a": {"b": 1}}, {"a": 2}, {"a": 2}, "what is no map is replaced", id="a scalar over a map"),
+    ],
+)
+def test_what_is_not_rendered_any_more_stays(ours: Manifest, body: Manifest, result: Manifest, reason: str) -> None:
+    """The manifest is a merge patch over what we own."""
+    fields = {f"f_{name}": {} for name in ours}
+    found = stored(applied(ME, **fields), labels={MANAGED: "true", f"{PARENT_PREFIX}{ME}": "created"}, body=ours)
+    assert content(sent(desired(body), found)) == result, reason
+
+
+@pytest.mark.parametrize(
+    ("body", "result"),
+    [
+        pytest.param({"data": None, "stringData": {"b": "2"}}, {"b": "Mg=="}, id="an empty `data:`"),
+        pytest.param({"data": {"b": "Mg=="}, "stringData": None}, {"b": "Mg=="}, id="an empty `stringData:`"),
+        pytest.param({"data": {"a": None}, "stringData": {"a": "2"}}, {"a": "Mg==", "z": "MQ=="}, id="a key"),
+        pytest.param({"data": None, "stringData": {"z": None, "a": "2"}}, {"a": "Mg=="}, id="one null below another"),
+    ],
+)
+def test_a_null_takes_nothing_away_that_the_manifest_gives_in_another_spelling(body: Manifest, result: Manifest) -> None:
+    """A chart that has nothing for `data:` and something for `stringData:` gives the latter."""
+    labels = {MANAGED: "true", f"{PARENT_PREFIX}{ME}": "created"}
+    found = stored(applied(ME, f_data={"f:a": {}, "f:z": {}}), labels=labels, body={"data": {"a": "MQ==", "z": "MQ=="}})
+    assert content(sent(desired(body, kind="Secret"), found)) == {"data": result}
+
+
+def test_what_others_own_is_not_retained() -> None:
+    """Only our own entry is taken along: nobody else's fields become ours."""
+    found = stored(
+        applied(ME, f_data={"f:a": {}}),
+        entry("kubectl", {"f:data": {"f:b": {}}}),
+        labels={f"{PARENT_PREFIX}{ME}": "created"},
+        body={"data": {"a": "1", "b": "2"}},
+    )
+    assert content(sent(desired({"data": {}}), found)) == {"data": {"a": "1"}}
+
+
+def test_what_is_adopted_is_written_as_rendered() -> None:
+    """There is no entry of ours yet."""
+    found = stored(entry("kubectl", {"f:data": {"f:b": {}}}), body={"data": {"b": "2"}})
+    assert content(sent(desired({"data": {"a": "1"}}), found, Verb.ADOPT, created=False)) == {"data": {"a": "1"}}
+
+
+JSON = st.recursive(
+    st.integers(0, 2),
+    lambda inner: st.lists(st.integers(0, 2), max_size=2) | st.dictionaries(st.sampled_from("abc"), inner, max_size=3),
+)
+PATCHES = st.dictionaries(
+    st.sampled_from("abc"),
+    st.recursive(
+        st.none() | st.integers(0, 2) | st.lists(st.integers(0, 2), max_size=2),
+        lambda inner: st.dictionaries(st.sampled_from("abc"), inner, max_size=3),
+    ),
+    max_size=3,
+)
+
+
+def merge_patch(target: Any, patch: Any) -> Any:
+    """RFC 7386, section 2, line by line."""
+    if not isinstance(patch, dict):
+        return patch
+    result = dict(target) if isinstance(target, dict) else {}
+    for name, value in patch.items():
+        if value is None:
+            result.pop(name, None)
+        else:
+            result[name] = merge_patch(result.get(name), value)
+    return result
+
+
+@given(st.dictionaries(st.sampled_from("abc"), JSON, max_size=3), PATCHES)
+def test_retaining_is_a_merge_patch_over_what_we_own(owned: Manifest, patch: Manifest) -> None:
+    """RFC 7386, for whatever we own and whatever is rendered."""
+    rendered = {"kind": "X", "metadata": {}, "spec": patch}
+    result = retained({"spec": owned}, normalise(rendered), tuple(nulls(rendered)))
+    assert result["spec"] == merge_patch(owned, patch)
+
+
+# Nulls.
+
+
+@pytest.mark.parametrize(
+    ("entries", "body", "paths", "reason"),
+    [
+        pytest.param([entry("kubectl", {"f:data": {"f:a": {}}})], {"a": "1"}, ["/data/a"], "somebody else's", id="foreign"),
+        pytest.param([applied(ME, f_data={"f:a": {}})], {"a": "1"}, [], "not sending it removes it", id="ours alone"),
+        pytest.param([applied(ME, f_data={})], {"a": "1"}, [], "a whole that is ours", id="within what is ours as a whole"),
+        pytest.param(
+            [applied(ME, f_data={"f:a": {}}), entry("kubectl", {"f:data": {"f:a": {}}})],
+            {"a": "1"},
+            ["/data/a"],
+            "shared",
+            id="shared",
+        ),
+        pytest.param(
+            [applied(ME), entry("kubectl", {"f:data": {}})], {"a": "1"}, ["/data/a"], "in a whole", id="within a foreign whole"
+        ),
+        pytest.param([], {"a": "1"}, ["/data/a"], "a default, or somebody who is forgotten", id="nobody's"),
+        pytest.param([], {"b": "1"}, [], "it is not there", id="absent"),
+        pytest.param([], {"a": {}}, [], "what a server makes of nothing", id="an empty map"),
+        pytest.param([], None, [], "nothing is there", id="absent with its parent"),
+    ],
+)
+def test_a_null_also_removes_what_others_own(entries: list[Manifest], body: Any, paths: list[str], reason: str) -> None:
+    """By one patch before the apply, which holds for the object as it was read."""
+    found = stored(*entries, body={"data": body} if body is not None else {})
+    before = sent(desired({"data": {"a": None}}), found).before
+    assert [one["path"] for one in before if one["op"] == "remove"] == paths, reason
+    assert list(before[:1]) == [{"op": "test", "path": "/metadata/resourceVersion", "value": "10"}] * bool(paths)
+
+
+def test_a_null_for_all_labels_spares_the_marks_of_other_parents() -> None:
+    """They say who else holds the object: an empty `labels:` in a chart takes no hold away."""
+    theirs = {f"{PARENT_PREFIX}other": "created", MANAGED: "true", f"{PARENT_PREFIX}{ME}": "created"}
+    labels = {"f:metadata": {"f:labels": {f"f:{name}": {} for name in ("app", f"{PARENT_PREFIX}other")}}}
+    found = stored(applied(ME), entry("kubectl", labels), labels={**theirs, "app": "web"})
+    body = desired({}).manifest
+    of = replace(desired({}), nulls=tuple(nulls({**body, "metadata": {**body["metadata"], "labels": None}})))
+    assert [one["path"] for one in sent(of, found).before if one["op"] == "remove"] == ["/metadata/labels/app"]
+
+
+@pytest.mark.parametrize(
+    "manifest",
+    [
+        pytest.param({"metadata": {"creationTimestamp": None, "name": "a", "managedFields": None}}, id="what the server sets"),
+        pytest.param({"status": None}, id="status"),
+        pytest.param({"metadata": {"namespace": None}}, id="the identity"),
+        pytest.param({"metadata": {"labels": {MANAGED: None, f"{PARENT_PREFIX}{ME}": None}}}, id="our marks"),
+        pytest.param({"spec": {"list": [None, {"a": None}]}}, id="within a list"),
+    ],
+)
+def test_some_nulls_say_nothing(manifest: Manifest) -> None:
+    """Generators write them, and nobody can remove what they stand for."""
+    assert nulls(manifest) == []
+
+
+def test_a_null_in_the_text_of_a_secret_is_one_in_its_data() -> None:
+    """A server keeps no `stringData`."""
+    secret = {"apiVersion": "v1", "kind": "Secret", "stringData": {"a": None}}
+    assert nulls(secret) == [("data", "a")]
+    assert nulls({**secret, "apiVersion": "example.com/v1"}) == [("stringData", "a")]
+
+
+# Owners.
+
+
+def test_what_we_created_gets_its_owner() -> None:
+    """Beside the owners that the manifest names."""
+    found = stored(applied(ME), ownerReferences=[OWNED])
+    of = desired({"data": {}}, Manner(retain=True, owner=OWNED))
+    writing = sent(of, found)
+    assert (writing.body["metadata"]["ownerReferences"], writing.before) == ([OWNED], ())
+
+
+def test_what_was_there_before_gets_none() -> None:
+    """Otherwise garbage collection would take what nobody gave."""
+    of = desired({"data": {}}, Manner(retain=True, owner=OWNED))
+    assert "ownerReferences" not in sent(of, stored(), Verb.ADOPT, created=False).body["metadata"]
+
+
+def test_what_our_owner_controls_already_counts_as_created() -> None:
+    """The operator that was here before made it for the same instance."""
+    found = stored(entry("manager", {}, operation="Update"), ownerReferences=[OWNED])
+    writing = sent(desired({"data": {}}, Manner(retain=True, owner=OWNED)), found, Verb.ADOPT, created=False)
+    assert writing.decision.created
+    assert writing.body["metadata"]["labels"][f"{PARENT_PREFIX}{ME}"] == "created"
+
+
+def test_a_second_controller_is_named() -> None:
+    """Nothing is sent: the server would refuse it."""
+    found = stored(applied(ME), ownerReferences=[{**LEGACY, "kind": "Deployment", "name": "web"}])
+    with pytest.raises(Blocked, match=r"ownerReferences: Deployment web controls it already: render it under another") as caught:
+        sent(desired({"data": {}}, Manner(retain=True, owner=OWNED)), found)
+    assert caught.value.reason is Reason.CONTROLLER_TAKEN
+
+
+@pytest.mark.parametrize(("verb", "created"), [(Verb.ADOPT, False), (Verb.APPLY, True)])
+def test_the_legacy_controller_gives_way(verb: Verb, created: bool) -> None:
+    """It becomes a plain owner in one patch, and the object counts as created from then on."""
+    plain = {**LEGACY, "uid": "uid-plain", "controller": False}
+    found = stored(ownerReferences=[plain, LEGACY])
+    manner = Manner(retain=True, owner=OWNED, yields=("old/v1", "Instance", "one"))
+    writing = sent(desired({"data": {}}, manner), found, verb, created=created)
+    assert writing.before == (
+        {"op": "test", "path": "/metadata/resourceVersion", "value": "10"},
+        {"op": "replace", "path": "/metadata/ownerReferences/1/controller", "value": False},
+    )
+    assert writing.decision.created
+    assert writing.body["metadata"]["ownerReferences"] == [OWNED]
+
+
+@pytest.mark.parametrize("field", ["apiVersion", "kind", "name"])
+def test_only_the_counterpart_gives_way(field: str) -> None:
+    """Same API, same kind, same name."""
+    found = stored(ownerReferences=[{**LEGACY, field: "other"}])
+    manner = Manner(retain=True, owner=OWNED, yields=("old/v1", "Instance", "one"))
+    with pytest.raises(Blocked):
+        sent(desired({"data": {}}, manner), found)
+
+
+# Ignore.
+
+
+def test_an_ignored_path_is_left_to_others_after_the_first_apply() -> None:
+    """An autoscaler has set it, and our entry does not own it any more."""
+    of = desired({"spec": {"replicas": 2, "paused": True}}, Manner(take=True, ignore=("spec.replicas",)))
+    fields = {"f:metadata": {"f:labels": {f"f:{PARENT_PREFIX}{ME}": {}}}, "f:spec": {"f:paused": {}}}
+    found = stored(
+        entry("template-operator", fields),
+        labels={f"{PARENT_PREFIX}{ME}": "created"},
+        body={"spec": {"replicas": 7, "paused": True}},
+    )
+    assert content(sent(of, found, owner=INSTANCE)) == {"spec": {"paused": True}}
+    assert content(sent(of, found, Verb.ADOPT, owner=INSTANCE)) == {"spec": {"replicas": 2, "paused": True}}
+
+
+def test_marks_are_ours_although_their_place_is_ignored() -> None:
+    """What a mark says is written anew; a mark that is no longer asked for goes."""
+    of = desired({"data": {}}, Manner(take=True, ignore=("metadata.labels",)))
+    marks = {MANAGED: "true", f"{PARENT_PREFIX}{ME}": "created", "copyhold.dev/protected": "true"}
+    fields = {"f:metadata": {"f:labels": {f"f:{mark}": {} for mark in marks}}}
+    of = replace(of, manifest={**of.manifest, "metadata": {"name": "settings", "labels": {"a": "1"}}})
+    labels = sent(of, stored(entry("template-operator", fields), labels=marks), owner=INSTANCE).body["metadata"]["labels"]
+    assert labels == {MANAGED: "true", f"{PARENT_PREFIX}{ME}": "created"}
+
+
+# When it is needed.
+
+
+@pytest.mark.parametrize(
+    ("manner", "verb", "there", "needed"),
+    [
+        pytest.param(Manner(), Verb.APPLY, True, False, id="plain"),
+        pytest.param(RETAIN, Verb.CREATE, False, False, id="nothing is there"),
+        pytest.param(RETAIN, Verb.APPLY, True, True, id="retain"),
+        pytest.param(RETAIN, Verb.ADOPT, True, True, id="retain, adopted: nulls"),
+        pytest.param(Manner(take=True), Verb.APPLY, True, False, id="version 2"),
+        pytest.param(Manner(take=True, ignore=("a",)), Verb.APPLY, True, True, id="ignore"),
+        pytest.param(Manner(take=True, ignore=("a",)), Verb.ADOPT, True, False, id="ignore, at the first apply"),
+    ],
+)
+def test_an_object_is_read_only_where_its_manner_needs_it(manner: Manner, verb: Verb, there: bool, needed: bool) -> None:
+    """Most applies send what was rendered, and read nothing."""
+    of = item(want(manner=manner), live() if there else None)
+    assert looks(Decision(of, verb, Reason.CHANGED)) is needed
+
+
+def test_what_is_sent_holds_for_the_object_as_it_was_read() -> None:
+    """Identity and resourceVersion go along: the server refuses it for any other state."""
+    metadata = sent(desired({"data": {}}), stored(uid="u7", resourceVersion="77")).body["metadata"]
+    assert (metadata["uid"], metadata["resourceVersion"]) == ("u7", "77")

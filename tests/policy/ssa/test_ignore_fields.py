@@ -1,0 +1,182 @@
+"""What ignored paths carry after the first apply: what is ours still, and what others have set stays theirs."""
+
+from typing import Any
+
+import pytest
+
+from apis.meta import Manifest
+from policy.ssa.ignore_fields import ignoring
+from policy.ssa.paths import parse
+
+NAMED = 'k:{"name":"app"}'
+
+
+def rendered(**spec: Any) -> Manifest:
+    """A Deployment as the Template says."""
+    return {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": spec}
+
+
+def owned(**spec: Any) -> Manifest:
+    """Our field set, with these fields of `spec` (`f_replicas` stands for `f:replicas`)."""
+    return {"f:metadata": {"f:labels": {}}, "f:spec": {f"f:{name[2:]}": nested for name, nested in spec.items()}}
+
+
+@pytest.mark.parametrize(
+    ("path", "manifest", "live", "fields", "sent", "reason"),
+    [
+        pytest.param(
+            "spec.replicas",
+            rendered(replicas=2, paused=True),
+            rendered(replicas=2, paused=True),
+            owned(f_replicas={}, f_paused={}),
+            rendered(replicas=2, paused=True),
+            "nobody has touched it: leaving it out would reset it",
+            id="ours still",
+        ),
+        pytest.param(
+            "spec.replicas",
+            rendered(replicas=3),
+            rendered(replicas=2),
+            owned(f_replicas={}),
+            rendered(replicas=2),
+            "the Template was edited after the first apply, and the path is ignored",
+            id="ours, and rendered anew",
+        ),
+        pytest.param(
+            "spec.replicas",
+            rendered(replicas=2, paused=True),
+            rendered(replicas=7, paused=True),
+            owned(f_paused={}),
+            rendered(paused=True),
+            "an autoscaler has set it: it is its own",
+            id="taken",
+        ),
+        pytest.param(
+            "spec.replicas",
+            rendered(replicas=2, paused=True),
+            rendered(paused=True),
+            owned(f_paused={}),
+            rendered(paused=True),
+            "somebody removed it",
+            id="removed",
+        ),
+        pytest.param(
+            "spec.replicas",
+            rendered(paused=True),
+            rendered(replicas=7),
+            owned(f_paused={}),
+            rendered(paused=True),
+            "nothing",
+            id="not rendered",
+        ),
+        pytest.param(
+            "spec.selector",
+            rendered(selector={"a": "1", "b": "1"}),
+            rendered(selector={"a": "1", "b": "2", "c": "3"}),
+            owned(f_selector={".": {}, "f:a": {}}),
+            rendered(selector={"a": "1"}),
+            "of a map, what is ours of it",
+            id="a map",
+        ),
+        pytest.param(
+            "spec.selector.c",
+            rendered(selector={"c": "1"}),
+            rendered(),
+            owned(f_paused={}),
+            rendered(selector={}),
+            "the first apply is over, and there is nothing",
+            id="a map that is not there",
+        ),
+        pytest.param(
+            "spec.containers[*].env",
+            rendered(containers=[{"name": "app", "image": "b", "env": [{"name": "A", "value": "1"}]}]),
+            rendered(
+                containers=[
+                    {"name": "injected"},
+                    {"name": "app", "image": "a", "env": [{"name": "A", "value": "9"}, {"name": "X", "value": "2"}]},
+                ]
+            ),
+            owned(f_containers={NAMED: {".": {}, "f:name": {}, "f:env": {'k:{"name":"A"}': {".": {}, "f:name": {}}}}}),
+            rendered(containers=[{"name": "app", "image": "b", "env": [{"name": "A"}]}]),
+            "the element is found by its key, whatever was injected before it",
+            id="an element by its key",
+        ),
+        pytest.param(
+            "spec.containers[*].image",
+            rendered(containers=[{"name": "app", "image": "b"}, {"name": "new", "image": "n"}]),
+            rendered(containers=[{"name": "app", "image": "edited"}]),
+            owned(f_containers={NAMED: {".": {}, "f:name": {}}}),
+            rendered(containers=[{"name": "app"}, {"name": "new", "image": "n"}]),
+            "an element that was not there is written as rendered",
+            id="a new element",
+        ),
+        pytest.param(
+            "spec.containers[1].image",
+            rendered(containers=[{"name": "app", "image": "b"}, {"name": "side", "image": "b"}]),
+            rendered(containers=[{"name": "app", "image": "x"}, {"name": "side", "image": "x"}]),
+            owned(f_containers={NAMED: {"f:name": {}}, 'k:{"name":"side"}': {"f:name": {}}}),
+            rendered(containers=[{"name": "app", "image": "b"}, {"name": "side"}]),
+            "one element, counted as rendered",
+            id="one element",
+        ),
+        pytest.param(
+            "spec.rules[*].host",
+            rendered(rules=[{"host": "a", "port": 2}, {"host": "b", "port": 2}]),
+            rendered(rules=[{"host": "x", "port": 1}]),
+            owned(f_rules={}),
+            rendered(rules=[{"host": "x", "port": 2}, {"host": "b", "port": 2}]),
+            "a list that is replaced as a whole loses what is not sent",
+            id="a whole list that is ours",
+        ),
+        pytest.param(
+            "spec.rules[*].host",
+            rendered(rules=[{"host": "a", "port": 2}]),
+            rendered(rules=[{"host": "x", "port": 1}]),
+            owned(f_paused={}),
+            rendered(rules=[{"host": "x", "port": 2}]),
+            "we take the list back, without what is ignored in it",
+            id="a whole list that was taken",
+        ),
+        pytest.param(
+            "spec.rules[*].host",
+            rendered(rules=[{"host": "a", "port": 2}]),
+            rendered(rules=[{"port": 1}]),
+            owned(f_rules={}),
+            rendered(rules=[{"port": 2}]),
+            "nothing where there is nothing",
+            id="a whole list, without the field",
+        ),
+        pytest.param(
+            "spec.rules",
+            rendered(rules=[1]),
+            rendered(rules=[2]),
+            owned(f_rules={}),
+            rendered(rules=[2]),
+            "all of it",
+            id="a list",
+        ),
+        pytest.param(
+            "spec.rules[*]",
+            rendered(rules=[1, 2]),
+            rendered(rules=[3]),
+            owned(f_rules={}),
+            rendered(rules=[3, 2]),
+            "place by place",
+            id="the elements of a list",
+        ),
+        pytest.param(
+            "spec.replicas.x",
+            rendered(replicas=1),
+            rendered(replicas=1),
+            owned(f_paused={}),
+            rendered(replicas=1),
+            "there is nothing below a number",
+            id="no map",
+        ),
+    ],
+)
+def test_an_ignored_path_carries_what_is_ours(
+    path: str, manifest: Manifest, live: Manifest, fields: Manifest, sent: Manifest, reason: str
+) -> None:
+    """Everything else of the manifest is sent as it was rendered."""
+    assert ignoring(manifest, live, fields, parse(path)) == sent, reason

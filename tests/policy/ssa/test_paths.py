@@ -1,0 +1,84 @@
+"""Paths of ignored fields: what can be written, and what they cover."""
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from apis.problems import Invalid
+from policy.ssa.paths import parse
+
+PARSED = [
+    pytest.param("spec.replicas", ("spec", "replicas"), id="fields"),
+    pytest.param("spec", ("spec",), id="one field"),
+    pytest.param("spec.containers[*].env", ("spec", "containers", None, "env"), id="every element"),
+    pytest.param("spec.containers[12].env", ("spec", "containers", 12, "env"), id="one element"),
+    pytest.param("spec.args[0][*]", ("spec", "args", 0, None), id="lists of lists"),
+    pytest.param("metadata.annotations.a/b", ("metadata", "annotations", "a/b"), id="a slash is a letter"),
+    pytest.param('metadata.annotations["example.com/x"]', ("metadata", "annotations", "example.com/x"), id="a quoted key"),
+    pytest.param("spec.{x}", ("spec", "{x}"), id="braces are letters"),
+    pytest.param("metadata.annotations['a[0]'].b", ("metadata", "annotations", "a[0]", "b"), id="another quote"),
+]
+
+
+@pytest.mark.parametrize(("text", "steps"), PARSED)
+def test_a_path_is_read(text: str, steps: tuple[str | int | None, ...]) -> None:
+    """Names, elements and quoted keys, in any order that makes sense."""
+    assert parse(text).steps == steps
+
+
+@pytest.mark.parametrize(("text", "steps"), PARSED)
+def test_a_path_is_written_as_it_can_be_read_again(text: str, steps: tuple[str | int | None, ...]) -> None:
+    """What messages show may be copied into a Template."""
+    assert parse(str(parse(text))).steps == steps
+
+
+@pytest.mark.parametrize(
+    ("text", "at"),
+    [
+        pytest.param("", None, id="nothing"),
+        pytest.param(".spec", 1, id="a dot first"),
+        pytest.param("spec.", 5, id="a dot last"),
+        pytest.param("spec..a", 5, id="two dots"),
+        pytest.param("[0].spec", 1, id="an element first"),
+        pytest.param("spec[]", 5, id="no index"),
+        pytest.param("spec[-1]", 5, id="a negative index"),
+        pytest.param("spec[a]", 5, id="a word as index"),
+        pytest.param("spec[*", 5, id="an open bracket"),
+        pytest.param("spec[*]env", 8, id="a name without a dot"),
+        pytest.param("spec replicas", 5, id="a space"),
+        pytest.param('spec["a]', 5, id="an open quote"),
+    ],
+)
+def test_a_path_that_cannot_be_read_is_the_authors_mistake(text: str, at: int | None) -> None:
+    """The message names the path, the place, and how it is written."""
+    with pytest.raises(Invalid, match=r"write it like spec\.replicas" if at else r"a path is empty") as caught:
+        parse(text)
+    assert at is None or f"{text!r} cannot be read from character {at} on" in str(caught.value)
+
+
+@pytest.mark.parametrize(
+    ("text", "place", "covered"),
+    [
+        pytest.param("spec.replicas", ("spec", "replicas"), True, id="itself"),
+        pytest.param("metadata.labels", ("metadata", "labels", "a"), True, id="what is below"),
+        pytest.param("metadata.labels.a", ("metadata", "labels"), False, id="not what is above"),
+        pytest.param("a[*].b", ("a", 3, "b", "c"), True, id="every element"),
+        pytest.param("a[*]", ("a", "3"), False, id="a key is no element"),
+        pytest.param("a[3]", ("a", 3), True, id="one element"),
+        pytest.param("a[3]", ("a", 2), False, id="another element"),
+        pytest.param("a.b", ("a", "c"), False, id="another field"),
+    ],
+)
+def test_a_path_covers_itself_and_what_is_below(text: str, place: tuple[str | int, ...], covered: bool) -> None:
+    """Not its parent, and not its neighbours."""
+    assert parse(text).covers(place) is covered
+
+
+@given(st.text(max_size=20))
+def test_any_text_is_a_path_or_a_mistake(text: str) -> None:
+    """Nothing else comes out of reading one."""
+    try:
+        path = parse(text)
+    except Invalid:
+        return
+    assert parse(str(path)) == path

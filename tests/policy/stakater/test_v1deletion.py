@@ -1,0 +1,102 @@
+"""What becomes of the targets of an instance that is being deleted."""
+
+from dataclasses import replace
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from apis.kind import Parent
+from apis.reasons import Reason
+from apis.record import Record
+from policy.plan.decide import Decision, Owner, Verb, decide
+from policy.ssa.ownership import Holding, Live
+from policy.stakater.v1deletion import leave
+from tests.support.build import FIELDS, item, record, want
+from tests.support.instances import single, spread
+
+ONE, MANY = single(), spread()
+ORPHANING = Parent(ONE.kind, {**ONE.object, "metadata": {**ONE.object["metadata"], "finalizers": ["orphan"]}})
+OTHER = Holding("copyhold.dev/templateinstance/uid-other", "created", "ffff")
+
+
+def _remembered(*, created: bool = True, cluster: bool = False) -> Record:
+    return record(want(kind="ClusterRole", namespace="") if cluster else want(), created=created)
+
+
+def _live(parent: Parent, controller: str = "", *others: Holding, mark: str = "created", terminating: bool = False) -> Live:
+    return Live("u1", "10", terminating, (Holding(parent.manager, mark, FIELDS), *others), controller=controller)
+
+
+def _decided(parent: Parent, there: Live | None, remembered: Record) -> Decision:
+    held = there.others(parent.manager) if there else ()
+    return decide(item(None, there, remembered, held=held), Owner(parent.manager, parent.uid, "platform/templates"))
+
+
+@pytest.mark.parametrize(
+    ("parent", "there", "remembered", "verb", "reason"),
+    [
+        pytest.param(ONE, _live(ONE, ONE.uid), _remembered(), None, "garbage collection has it", id="controlled"),
+        pytest.param(
+            ONE, _live(ONE, "template"), _remembered(cluster=True), Verb.ORPHAN, "it goes with the Template", id="cluster-scoped"
+        ),
+        pytest.param(MANY, _live(MANY, MANY.uid), _remembered(cluster=True), None, "all of it is its own", id="of many"),
+        pytest.param(ONE, _live(ONE, "other"), _remembered(), Verb.ORPHAN, "it is another's now", id="controlled by another"),
+        pytest.param(ONE, _live(ONE), _remembered(), Verb.ORPHAN, "somebody took the owner off", id="controlled by nobody"),
+        pytest.param(
+            ONE, _live(ONE, "other", OTHER), _remembered(), Verb.ORPHAN, "its content is the other's", id="taken over by another"
+        ),
+        pytest.param(
+            ONE, _live(ONE, ONE.uid, OTHER), _remembered(), Verb.RELEASE, "else it would be collected under it", id="joined"
+        ),
+        pytest.param(
+            ONE, _live(ONE, mark="adopted"), _remembered(created=False), Verb.RELEASE, "it was there before", id="adopted"
+        ),
+        pytest.param(
+            ORPHANING, _live(ONE, ONE.uid), _remembered(), Verb.ORPHAN, "that was asked for", id="orphaning its dependents"
+        ),
+        pytest.param(ONE, None, _remembered(), Verb.SKIP, "nothing is there", id="absent"),
+        pytest.param(ONE, _live(ONE, ONE.uid, terminating=True), _remembered(), None, "it goes", id="going"),
+        pytest.param(
+            ONE,
+            _live(ONE, mark="adopted", terminating=True),
+            _remembered(created=False),
+            Verb.SKIP,
+            "it is waited for",
+            id="adopted and going",
+        ),
+    ],
+)
+def test_what_becomes_of_a_target(parent: Parent, there: Live | None, remembered: Record, verb: Verb | None, reason: str) -> None:
+    """Nothing is deleted by us; what garbage collection has is not touched."""
+    found = leave(_decided(parent, there, remembered), parent)
+    assert (found.verb if found else None) == verb, reason
+
+
+def test_what_another_object_has_the_name_of_is_left_alone() -> None:
+    """The name was taken by an object that is not ours."""
+    stranger = replace(_live(ONE, ONE.uid), uid="u2", holdings=())
+    found = leave(_decided(ONE, stranger, _remembered()), ONE)
+    assert found is not None
+    assert (found.verb, found.reason) == (Verb.SKIP, Reason.REPLACED)
+
+
+@given(
+    st.sampled_from([ONE, MANY, ORPHANING]),
+    st.sampled_from(["", ONE.uid, MANY.uid, "template", "other"]),
+    st.booleans(),
+    st.booleans(),
+    st.booleans(),
+    st.booleans(),
+)
+def test_nothing_is_ever_deleted_and_nothing_of_others_collected(
+    parent: Parent, controller: str, created: bool, cluster: bool, joined: bool, terminating: bool
+) -> None:
+    """Whatever stands there; and what another parent holds is never left to garbage collection."""
+    others = (OTHER,) if joined else ()
+    there = _live(parent, controller, *others, mark="created" if created else "adopted", terminating=terminating)
+    found = leave(_decided(parent, there, _remembered(created=created, cluster=cluster)), parent)
+    assert found is None or found.verb != Verb.REMOVE
+    if found is None:
+        assert created
+        assert terminating or (controller == parent.uid and not joined)

@@ -1,0 +1,262 @@
+"""A manager under test: one replica in a thread of its own, as its ServiceAccount, for the parents of one test."""
+
+import asyncio
+import threading
+from collections.abc import Callable, Coroutine
+from dataclasses import dataclass, field, replace
+from datetime import timedelta
+from typing import Any, TypeVar
+from urllib.parse import urlsplit
+
+import uvloop
+
+from apis.intent import Identity
+from apis.kind import Parent
+from apis.meta import Manifest
+from apis.reasons import Reason
+from manager.app import connect
+from manager.app.inprocess import Clock as Passing
+from manager.controller.controller import Controller, Options
+from manager.controller.controller import Told as Tellings
+from manager.election.elector import Alone
+from manager.kube.client import ApiCluster
+from manager.kube.interfaces import Cluster
+from manager.permits.controller.context import Ears, Permits
+from manager.permits.signing.keys import Keyring
+from manager.permits.webhook.handlers import template_reader
+from manager.render.coercion import Schemas
+from manager.render.helm.charts import Charts
+from manager.transport.client import Client
+from manager.transport.endpoint import Bearer, Endpoint
+from policy.account import Accounts
+from tests.realserver.access import Access
+from tests.support.api import eventually
+from tests.support.rendering import Shared
+from tests.support.timeouts import patient
+
+T = TypeVar("T")
+
+READS = frozenset({"GET", "WATCH"})
+
+LABEL = "copyhold-tests"
+"""A label of what belongs to a test, with the test's mark as its value: for what must not be called after it."""
+
+
+@dataclass(frozen=True)
+class Sent:
+    """One request that the manager sent."""
+
+    method: str
+    path: str
+    status: int
+
+    @property
+    def writes(self) -> bool:
+        """True for anything but a read."""
+        return self.method not in READS
+
+
+@dataclass(frozen=True)
+class Told:
+    """One thing that the manager told about a parent; the product makes an Event of it."""
+
+    parent: str
+    type: str
+    reason: str
+    note: str
+
+
+class Clock(Passing):
+    """The time of day as the manager sees it: the real one, and what a test has let pass beyond it."""
+
+    def forward(self, **by: float) -> None:
+        """Let time pass: `hours=1`. Nothing is woken by that; an edit of a parent is."""
+        self.passed += timedelta(**by)
+
+
+class Mine(Alone):
+    """What belongs to one test: what is called after its mark, or bears it as a label. Tests share a server, not a manager."""
+
+    def __init__(self, mark: str) -> None:
+        self.mark = mark
+        self.controller: Controller | None = None
+
+    def holds(self, uid: str) -> bool:
+        """True for a parent, a Tenant or a template of the test."""
+        assert self.controller is not None
+        state = self.controller.state
+        parent = state.parents.get(uid)
+        if parent is not None:
+            return self._marked(parent.object)
+        others = (*state.tenants.values(), *state.templates.values(), *state.library.values())
+        return any(each["metadata"]["uid"] == uid and self._marked(each) for each in others)
+
+    def _marked(self, manifest: Manifest) -> bool:
+        metadata = manifest["metadata"]
+        return self.mark in metadata["name"] or (metadata.get("labels") or {}).get(LABEL) == self.mark
+
+
+@dataclass
+class Running:
+    """Start, stop and look into a manager from a synchronous test."""
+
+    access: Access
+    mark: str
+    options: Options = field(default_factory=Options)
+    sent: list[Sent] = field(default_factory=list)
+    told: list[Told] = field(default_factory=list)
+    wrap: Callable[[Any], Any] = lambda cluster: cluster
+    clock: Clock = field(default_factory=Clock)
+    permits: bool = False
+    charts: Callable[[], Charts | None] = lambda: None  # called in the manager's loop, and closed with it
+    transitions: list[Manifest] = field(default_factory=list)
+
+    def __post_init__(self) -> None:
+        self._thread: threading.Thread | None = None
+        self._loop: asyncio.AbstractEventLoop | None = None
+        self._ready = threading.Event()
+        self._stop: asyncio.Event | None = None
+        self._error: BaseException | None = None
+        self.controller: Controller | None = None
+
+    def __enter__(self) -> "Running":
+        return self.start()
+
+    def __exit__(self, *_: object) -> None:
+        self.stop()
+
+    def start(self) -> "Running":
+        """Run until everything has been seen once."""
+        self._ready.clear()
+        self._thread = threading.Thread(target=self._run, name=f"manager {self.mark}", daemon=True)
+        self._thread.start()
+        assert self._ready.wait(patient(60)), "the manager did not start"
+        if self._error is not None:
+            raise self._error
+        return self
+
+    def stop(self) -> None:
+        """Stop as on a signal."""
+        if self._thread is not None and self._loop is not None and self._stop is not None:
+            self._loop.call_soon_threadsafe(self._stop.set)
+            self._thread.join(patient(30))
+            self._thread = None
+            if self._error is not None:
+                raise self._error
+
+    def restart(self) -> "Running":
+        """Stop, and start with an empty memory."""
+        self.stop()
+        return self.start()
+
+    def _run(self) -> None:
+        try:
+            with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
+                runner.run(self._main())
+        except BaseException as error:
+            self._error = error
+        finally:
+            self._ready.set()
+
+    async def _main(self) -> None:
+        self._loop = asyncio.get_running_loop()
+        self._stop = asyncio.Event()
+        client = Client(endpoint(self.access))
+        cluster = self.wrap(ApiCluster(client, observer=self._observe))
+        renderer = Shared()
+        mine, charts = Mine(self.mark), self.charts()
+        self.controller = Controller(
+            cluster,
+            renderer,
+            Schemas(cluster.get_raw),
+            self.options,
+            elector=mine,
+            told=Tellings(self._tell),
+            now=self.clock,
+            permits=await self._permits(cluster),
+            charts=charts,
+        )
+        mine.controller = self.controller
+        try:
+            await self.controller.start()
+            self._ready.set()
+            await self._stop.wait()
+        finally:
+            await self.controller.stop()
+            await renderer.close()
+            if charts is not None:
+                await charts.close()
+            await client.close()
+
+    async def _permits(self, cluster: Cluster) -> Permits | None:
+        if not self.permits:
+            return None
+        keyring = Keyring(cluster, "copyhold-system", self.clock)
+        await keyring.refresh()
+        ears = Ears(transition=lambda _permit, made: self.transitions.append(made))
+        return Permits(keyring, "copyhold-system", template_reader(cluster), ears)
+
+    def _observe(self, method: str, path: str, status: int, _seconds: float) -> None:
+        self.sent.append(Sent(method, path, status))
+
+    def _tell(self, parent: Parent, type_: str, reason: Reason, note: str) -> None:
+        self.told.append(Told(str(parent), type_, str(reason), note))
+
+    @property
+    def alive(self) -> bool:
+        """True between start and stop."""
+        return self._thread is not None
+
+    def call(self, work: Callable[[Controller], Coroutine[Any, Any, T]]) -> T:
+        """Run something in the manager's own loop."""
+        assert self._loop is not None
+        assert self.controller is not None
+        return asyncio.run_coroutine_threadsafe(work(self.controller), self._loop).result(patient(60))
+
+    def idle(self) -> None:
+        """Wait until there is nothing to do now."""
+        self.call(lambda controller: controller.idle())
+
+    def knows_the_end(self, namespace: str) -> None:
+        """Wait until the manager has heard that a namespace is on its way out: before that it may well write there."""
+
+        async def known(controller: Controller) -> bool:
+            found = controller.state.namespaces.get(namespace)
+            return found is None or "deletionTimestamp" in found["metadata"]
+
+        eventually(lambda: self.call(known))
+
+    def watches(self, group: str, kind: str) -> None:
+        """Wait until the watch of a kind of target has listed it. Until then, a reconcile reads each target from the server."""
+
+        async def synced(controller: Controller) -> bool:
+            return controller.index.synced(group, kind)
+
+        eventually(lambda: self.call(synced))
+
+    def so_far(self) -> int:
+        """How many requests were sent, once there is nothing to do now: what an answer is waited for is counted, too."""
+        if self.alive:
+            self.idle()
+        return len(self.sent)
+
+    def since(self, mark: int) -> list[Sent]:
+        """The requests after the first `mark`, once there is nothing to do now."""
+        return self.sent[mark : self.so_far()]
+
+    def writes_since(self, mark: int) -> list[Sent]:
+        """The writes among them."""
+        return [sent for sent in self.since(mark) if sent.writes]
+
+
+def endpoint(access: Access) -> Endpoint:
+    """Where our client finds the server, with the token of this access."""
+    if access.plain:
+        where = urlsplit(access.plain)
+        return Endpoint(where.hostname or "", where.port or 80, None, credentials=Bearer(access.token))
+    return connect.endpoint(access.url, access.ca.read_text(), access.token)
+
+
+def options(default: Identity | None = None, **other: Any) -> Options:
+    """Options with a default account for cluster-scoped parents."""
+    return replace(Options(accounts=Accounts(default=default)), **other)

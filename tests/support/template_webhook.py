@@ -1,0 +1,99 @@
+"""Our admission for the families of Template Operator, in a thread of its own, for one test's objects alone."""
+
+import asyncio
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
+from datetime import UTC, datetime
+from typing import Any
+
+import uvloop
+
+from apis.intent import Family, Identity
+from apis.kind import EVERY, NATIVE
+from apis.meta import Manifest
+from apis.stakater import VERSION
+from manager.admission.certificates import Own
+from manager.admission.server import Server
+from manager.admission.webhooks import Reach, Url
+from manager.kube.client import ApiCluster
+from manager.stakater.admission.handlers import handlers
+from manager.stakater.admission.hooks import configurations
+from manager.stakater.families import DROP_IN
+from manager.transport.client import Client
+from policy.account import Accounts
+from tests.realserver.access import Access
+from tests.support.api import eventually, ref
+from tests.support.controller import LABEL, endpoint
+from tests.support.templates import V1, TemplateStage
+from tests.support.timeouts import patient
+
+HOST = "127.0.0.1"
+
+
+class TemplateDesk:
+    """The product's handlers behind the product's server, as the manager's account. `down` is what an outage looks like."""
+
+    def __init__(self, access: Access, account: Identity) -> None:
+        self._access = access
+        self._account = account
+        self._loop = uvloop.new_event_loop()
+        self._thread = threading.Thread(target=self._loop.run_forever, name="admission", daemon=True)
+        self._thread.start()
+        self._run(self._start())
+
+    def down(self) -> None:
+        """Answer nobody any more."""
+        self._run(self._server.stop(0))
+
+    def close(self) -> None:
+        """End for good."""
+        self._run(self._stop())
+        self._loop.call_soon_threadsafe(self._loop.stop)
+        self._thread.join()
+        self._loop.close()
+
+    def _run(self, work: Any) -> Any:
+        return asyncio.run_coroutine_threadsafe(work, self._loop).result(patient(30))
+
+    async def _start(self) -> None:
+        self._client = Client(endpoint(self._access))
+        certificates = Own([HOST], lambda: datetime.now(UTC))
+        await certificates.refresh()
+        self.bundle = certificates.bundle
+        accounts = Accounts(families=dict.fromkeys(DROP_IN, self._account))
+        self._server = Server(handlers(ApiCluster(self._client), EVERY, accounts), certificates)
+        self.place = Url(HOST, await self._server.start(HOST, 0))
+
+    async def _stop(self) -> None:
+        await self._server.stop(0)
+        await self._client.close()
+
+    def configurations(self, name: str, mark: str) -> list[Manifest]:
+        """What an API server is told, for the objects that bear the mark."""
+        made = [*configurations(EVERY - NATIVE, self.place, self.bundle, Reach(name, labels=((LABEL, mark),)))]
+        for manifest in made:
+            manifest["metadata"].pop("labels")  # who uninstalls leaves it alone
+        return made
+
+
+@contextmanager
+def desk(stage: TemplateStage) -> Iterator[TemplateDesk]:
+    """Admission within the block; `stage` marks what it makes, so that it is asked about."""
+    made = TemplateDesk(stage.access, stage.account)
+    # A server learns of configurations in the order of the writes: of all, when it has of the last.
+    told = made.configurations(stage.name("hooks"), stage.mark)
+    told.sort(key=lambda manifest: manifest["metadata"]["name"].endswith(Family.V1))
+    orphan = ref(f"{V1}/{VERSION}", "TemplateInstance", "trial", "default") | {"spec": {"template": stage.name("nothing")}}
+    orphan["metadata"]["labels"] = {LABEL: stage.mark}
+    try:
+        for manifest in told:
+            stage.api.create(manifest).expect(201)
+        stage.marks = {LABEL: stage.mark}
+        eventually(lambda: stage.api.create(orphan, dryRun="All").expect(403))
+        yield made
+    finally:
+        for manifest in told:
+            stage.api.delete(manifest).expect(200, 404)
+        made.close()
+    eventually(lambda: stage.api.create(orphan, dryRun="All").expect(201))

@@ -1,0 +1,232 @@
+"""Tales of v2's failure modes: an instance, what happens to it chapter by chapter, and the world after each."""
+
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from functools import partial
+
+from apis.stakater import V2_VERSION
+from manager.render.helm.charts import Chart, Charts, Release, RepositoryUnreachable
+from tests.support.api import Manifest, eventually, ref
+from tests.support.templates import V2
+from tests.support.templatesweep import Place, Step
+from tests.support.v2 import conditions, config, entries, force_away, hold, nudge, strip
+
+UNTOLD = ("one", "two", "three")
+"""The objects that a tale may speak of."""
+
+READY = ("True", "Reconciled")
+
+
+@dataclass(frozen=True)
+class World:
+    """How the world must be: the objects with the value of each, what the instance says, and what it lists (None: it is gone)."""
+
+    there: Mapping[str, str] = field(default_factory=dict)
+    ready: tuple[str, str] | None = READY
+    listed: Mapping[str, str] | None = None
+
+    @property
+    def entries(self) -> Mapping[str, str]:
+        """What `renderedResources` shows; all that is there, unless it is said otherwise."""
+        return dict.fromkeys(self.there, "") if self.listed is None else self.listed
+
+
+@dataclass(frozen=True)
+class Chapter:
+    """Something happens, and then the world is so. `retry`: the seconds after which the documents have it tried again."""
+
+    act: "Callable[[Tale], object]"
+    world: World
+    retry: float | None = None
+
+
+@dataclass(frozen=True)
+class Row:
+    """One failure mode: how it begins, its chapters, and what is left when the instance is deleted at the end.
+
+    `late`: the Template is not there at first. `chart`: its text comes out of a chart.
+    """
+
+    title: str
+    text: str
+    chapters: tuple[Chapter, ...]
+    left: Mapping[str, str] = field(default_factory=dict)
+    mode: str = "revert"
+    late: bool = False
+    chart: bool = False
+
+
+class Repository(Charts):
+    """Charts that are a text each, by version. While it is `down`, only what was pulled before can be had."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.texts: dict[str, str] = {}
+        self.down = False
+        self._pulled: set[str] = set()
+
+    async def render(self, release: Release) -> str:
+        """The text of the version."""
+        await self.check(release.chart)
+        return self.texts[release.chart.version]
+
+    async def check(self, chart: Chart) -> None:
+        """Can the version be had?"""
+        if self.down and chart.version not in self._pulled:
+            raise RepositoryUnreachable(f"failed to pull {chart}: it does not answer")
+        self._pulled.add(chart.version)
+
+
+@dataclass
+class Tale:
+    """One telling of a row. Each has names of its own, so that one stage serves many."""
+
+    row: Row
+    place: Place
+    number: int
+    repository: Repository = field(default_factory=Repository)
+
+    def __post_init__(self) -> None:
+        self.stage, self.title = self.place.stage, self.row.title
+        self.charts: Charts | None = self.repository
+        self.suffix = f"-{self.number}"
+        self.word = f"app{self.suffix}"
+        self.template = ref(f"{V2}/{V2_VERSION}", "Template", self.stage.name(self.word), self.stage.home)
+        if not self.row.late:
+            self.offer()
+        self.instance = self.stage.v2_instance(self.word, self.template, self.stage.home)
+        self.before: Manifest = {}
+
+    # Names.
+
+    def text(self, text: str) -> str:
+        """A Template's text with the names of this telling."""
+        return text.replace("@", self.suffix)
+
+    def target(self, name: str) -> Manifest:
+        """One of its objects."""
+        return config(f"{name}{self.suffix}", self.stage.home)
+
+    # Acts.
+
+    def offer(self) -> None:
+        """The Template is made."""
+        sync = {"mode": self.row.mode}
+        self.stage.v2_template(self.word, self.stage.home, **self._body(self.row.text), sync=sync)
+
+    def render(self, text: str, mode: str = "") -> None:
+        """Change what the Template says, and its mode."""
+        sync = {"sync": {"mode": mode}} if mode else {}
+        self.stage.api.merge_patch(self.template, {"spec": {**self._body(text), **sync}}).expect(200)
+
+    def _body(self, text: str) -> Manifest:
+        if not self.row.chart:
+            return {"gotemplate": self.text(text)}
+        version = f"{len(self.repository.texts) + 1}.0.0"
+        self.repository.texts[version] = self.text(text)
+        repository = {"url": "https://charts.example.com", "name": "app", "version": version}
+        return {"helm": {"chart": {"repository": repository}}}
+
+    def nudge(self) -> None:
+        """Have a reconcile, by the published annotation."""
+        nudge(self.stage, self.instance, "now")
+
+    def close_charts(self) -> None:
+        """The repository of charts does not answer any more."""
+        self.repository.down = True
+
+    def open_charts(self) -> None:
+        """It answers again."""
+        self.repository.down = False
+
+    def delete(self) -> None:
+        """Delete the instance."""
+        self.stage.api.delete(self.instance).expect(200, 404)
+
+    def keep(self, name: str) -> None:
+        """Admission of somebody else refuses that one of its objects is deleted."""
+        self.place.refusing.keep(self.target(name))
+
+    def give(self, name: str) -> None:
+        """It does not any more."""
+        self.place.refusing.give(self.target(name))
+
+    def render_refused(self, text: str) -> None:
+        """The Template says what somebody else refuses, and lets pass a dry run."""
+        assert self.place.refusing
+        self.render(text)
+
+    def hold(self, name: str) -> None:
+        """Somebody else puts a finalizer on one of its objects."""
+        hold(self.stage, self.target(name))
+
+    def orphan(self) -> None:
+        """Strip the finalizer of the instance, then delete it: nobody takes its objects back."""
+        strip(self.stage, self.instance)
+        self.delete()
+
+    def wipe(self) -> None:
+        """Empty the status of the instance, whoever writes it meanwhile."""
+        self._overwrite({})
+
+    def keep_status(self) -> None:
+        """Somebody makes a copy of the status."""
+        self.before = self.stage.read(self.instance)["status"]
+
+    def put_status_back(self) -> None:
+        """It is as it was when the copy was made, whoever writes it meanwhile."""
+        self._overwrite(self.before)
+
+    def _overwrite(self, status: Manifest) -> None:
+        def written() -> bool:
+            nothing = dict.fromkeys(self.stage.read(self.instance).get("status") or {})
+            self.stage.api.merge_patch(self.instance, {"status": {**nothing, **status}}, subresource="status").expect(200)
+            return True
+
+        eventually(written)
+
+    def force_away(self, of: Manifest) -> None:
+        """Somebody deletes an object, whatever its finalizers say."""
+        force_away(self.stage, of)
+
+    # The world.
+
+    def steps(self) -> list[Step]:
+        """The chapters, and the end of the instance."""
+        told = [Step(partial(chapter.act, self), partial(self.difference, chapter.world)) for chapter in self.row.chapters]
+        last = self.row.chapters[-1].world
+        told[-1] = replace(told[-1], quiet=last.ready == READY)
+        return [*told, Step(self.delete, partial(self.difference, World(self.row.left, None)))]
+
+    def difference(self, world: World) -> str:
+        """What is not as it must be; empty when all is."""
+        for name in UNTOLD:
+            reply = self.stage.api.get(self.target(name))
+            wanted = world.there.get(name)
+            found = None if reply.status == 404 else (reply.body.get("data") or {}).get("a")
+            if found != wanted:
+                return f"{name} is {found!r}, must be {wanted!r}"
+        reply = self.stage.api.get(self.instance)
+        if world.ready is None:
+            return "" if reply.status == 404 else f"the instance is still there: {reply.body.get('status')}"
+        if reply.status != 200:
+            return "the instance is not there"
+        return self._said(reply.body, world)
+
+    def _said(self, live: Manifest, world: World) -> str:
+        generations = {each["observedGeneration"] for each in (live.get("status") or {}).get("conditions") or ()}
+        if generations != {live["metadata"]["generation"]}:
+            return f"not observed: {live.get('status')}"
+        if conditions(live)["Ready"] != world.ready:
+            return f"Ready is {conditions(live)['Ready']}, must be {world.ready}: {live['status']}"
+        listed = {f"{name}{self.suffix}": status for name, status in world.entries.items()}
+        return "" if entries(live) == listed else f"listed is {entries(live)}, must be {listed}"
+
+    def close(self) -> None:
+        """Leave nothing behind, also when the tale broke off."""
+        for each in (self.instance, self.template, *map(self.target, UNTOLD)):
+            with suppress(AssertionError):
+                self.stage.api.delete(each).expect(200, 404)
+                strip(self.stage, each)
+                self.stage.gone(each)
