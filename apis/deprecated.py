@@ -73,6 +73,8 @@ def _with_parameters(function: Callable[..., Any], names: list[str]) -> Callable
 
 def _alias(cls: Any, old: str, path: str) -> None:
     """Keep the old name of an attribute, and of the constructor's keyword for it. `path` may lead through other attributes."""
+    from inspect import unwrap
+
     *through, new = path.split(".")
     init = cls.__init__
 
@@ -90,7 +92,7 @@ def _alias(cls: Any, old: str, path: str) -> None:
         init(self, *args, **kwargs)
 
     setattr(cls, old, property(lambda self: getattr(owner(self), new), lambda self, value: setattr(owner(self), new, value)))
-    if new in getattr(cls, "__match_args__", ()) and not through:
+    if new in getattr(getattr(unwrap(init), "__code__", None), "co_varnames", ()) and not through:
         cls.__init__ = construct
 
 

@@ -94,7 +94,7 @@ class ObjectRef:
 
 
 @dataclass(frozen=True, slots=True)
-class Parameter:
+class ParameterValue:
     """What an instance gives for one parameter of its template: a value, or where it is read and what stands in for a failure."""
 
     name: str
@@ -112,13 +112,13 @@ class Instance:
     """
 
     template: Ref
-    parameters: tuple[Parameter, ...] = ()
+    parameters: tuple[ParameterValue, ...] = ()
     sync: bool = False
     elsewhere: bool = False
 
 
 @dataclass(frozen=True, slots=True)
-class Manner:
+class WriteOptions:
     """How one target is written where that is not plain server-side apply (design, "Words that the front ends need").
 
     `retain`: a field that is no longer rendered stays, and null removes it. `take`: what is adopted counts as created, and is

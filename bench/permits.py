@@ -16,7 +16,7 @@ from apis.meta import Manifest
 from apis.problems import Problem
 from bench.stand import Process, Stand
 from manager.kube.interfaces import Resource
-from policy.kube.timestamps import moment, stamp
+from policy.kube.timestamps import format_time, parse_time
 
 PERMITS = Resource("copyhold.dev", "v1alpha1", "ResourcePermit", "resourcepermits", namespaced=True)
 TEMPLATES = Resource("copyhold.dev", "v1alpha1", "ResourcePermitTemplate", "resourcepermittemplates", namespaced=True)
@@ -107,7 +107,7 @@ async def _ends(stand: Stand, word: str, victim: Process | None = None) -> list[
 
 
 async def _ask(stand: Stand, name: str, start: datetime) -> None:
-    spec = {"template": {"kind": TEMPLATES.kind, "name": "viewer"}, "startTime": stamp(start)}
+    spec = {"template": {"kind": TEMPLATES.kind, "name": "viewer"}, "startTime": format_time(start)}
     permit = _manifest("copyhold.dev/v1alpha1", PERMITS.kind, name, namespace=NAMESPACE) | {"spec": spec}
     await stand.cluster.create(PERMITS, NAMESPACE, permit)
 
@@ -121,7 +121,7 @@ async def _until(stand: Stand, names: list[str]) -> dict[str, datetime]:
             for item in (await stand.cluster.list(PERMITS, NAMESPACE)).items:
                 status = item.get("status") or {}
                 if item["metadata"]["name"] in names and status.get("phase") in ("Active", "Expired"):
-                    found[item["metadata"]["name"]] = moment(status["active"]["until"])
+                    found[item["metadata"]["name"]] = parse_time(status["active"]["until"])
     return found
 
 

@@ -33,10 +33,10 @@ def account(intent: Intent, namespace: str, accounts: Accounts) -> Identity:
     """
     if intent.family is not Family.NATIVE:
         return of_family(intent.family, accounts)
-    return lent(intent.identity, namespace, accounts)
+    return resolve_account(intent.identity, namespace, accounts)
 
 
-def remembered(accounts: Accounts, family: Family, acted: Collection[str]) -> Accounts:
+def with_recorded(accounts: Accounts, family: Family, acted: Collection[str]) -> Accounts:
     """The same, and where nobody is configured, whoever has acted so far (`NAMESPACE/NAME`, by the records of one parent)."""
     if len(acted) != 1:
         return accounts
@@ -64,7 +64,7 @@ def of_family(family: Family, accounts: Accounts) -> Identity:
     return chosen
 
 
-def lent(named: Identity | None, namespace: str, accounts: Accounts, field: str = "spec.serviceAccount") -> Identity:
+def resolve_account(named: Identity | None, namespace: str, accounts: Accounts, field: str = "spec.serviceAccount") -> Identity:
     """The account that was named in `field`, else the default in `namespace`, else the configured one; Blocked as `account`."""
     chosen = named or (Identity(namespace, "default") if namespace else accounts.default)
     if chosen is None:

@@ -67,10 +67,10 @@ def records_of(items: Iterable[Manifest]) -> dict[Key, Record]:
     try:
         return {record.key: record for record in map(_record_of, items)}
     except (KeyError, TypeError, ValueError, AttributeError) as error:
-        raise unresolved(f"status.processedItems holds an item that cannot be read ({type(error).__name__})") from error
+        raise unreadable(f"status.processedItems holds an item that cannot be read ({type(error).__name__})") from error
 
 
-def unresolved(what: str) -> Blocked:
+def unreadable(what: str) -> Blocked:
     """The problem of a memory that cannot be read: nothing is concluded from it, least of all that it is empty."""
     remedy = "nothing is applied or removed until it is restored from a backup, or given up with `copyhold release`"
     return Blocked(Reason.UNRESOLVED, f"{what}; {remedy}")
@@ -177,7 +177,7 @@ def _message_limit(records: Iterable[Record]) -> int:
 # As shards
 
 
-class By(StrEnum):
+class ShardBy(StrEnum):
     """What decides in which shard a record is. `Namespace` keeps a namespace's work in one shard; `Name` always spreads."""
 
     NAMESPACE = "namespace"
@@ -189,11 +189,11 @@ class Layout:
     """How many shards there are (a power of two, 0 for inline) and what spreads the records over them."""
 
     shards: int = 0
-    by: By = By.NAMESPACE
+    by: ShardBy = ShardBy.NAMESPACE
 
     def number(self, key: Key) -> int:
         """The number of the shard that holds `key`: between `shards` and twice that, so that no two layouts share a number."""
-        text = key.namespace if self.by is By.NAMESPACE else "\n".join(key)
+        text = key.namespace if self.by is ShardBy.NAMESPACE else "\n".join(key)
         return self.shards + stable_hash(text) % self.shards
 
     def numbers(self) -> range:
@@ -202,7 +202,7 @@ class Layout:
 
     def name(self, uid: str, number: int) -> str:
         """The name of the TargetRecord of parent `uid`; layouts never share names either."""
-        return f"{uid}-{number}" if self.by is By.NAMESPACE else f"{uid}-name-{number}"
+        return f"{uid}-{number}" if self.by is ShardBy.NAMESPACE else f"{uid}-name-{number}"
 
     def names(self, uid: str) -> tuple[str, ...]:
         """The names of all shards of parent `uid`: they tell the layout."""
@@ -213,7 +213,7 @@ class Layout:
         parts: dict[int, dict[Key, Record]] = {number: {} for number in self.numbers()}
         known: dict[str, int] = {}
         for key, record in records.items():
-            if self.by is By.NAME:
+            if self.by is ShardBy.NAME:
                 parts[self.number(key)][key] = record
                 continue
             number = known.get(key.namespace)
@@ -235,8 +235,8 @@ def choose(current: Layout, records: Records, *, inline: bool = True) -> Layout:
     kept = needed <= current.shards and 4 * count >= SHARD * current.shards
     shards = current.shards if kept else needed
     # Back to a split by namespace only when it would be even: not to and fro at the border.
-    bound = SHARD if current.by is By.NAME else FULL
-    return Layout(shards, By.NAMESPACE if _largest(shards, records) <= bound else By.NAME)
+    bound = SHARD if current.by is ShardBy.NAME else FULL
+    return Layout(shards, ShardBy.NAMESPACE if _largest(shards, records) <= bound else ShardBy.NAME)
 
 
 def _largest(shards: int, records: Records) -> int:
@@ -285,21 +285,21 @@ def decode(shard: Shard) -> dict[Key, Record]:
         inflate = decompressobj()
         raw = inflate.decompress(b64decode(shard.data, validate=True), INFLATED)
     except (Base64Error, ZlibError, ValueError) as error:
-        raise unresolved(f"TargetRecord {shard.name} is damaged: its data cannot be inflated") from error
+        raise unreadable(f"TargetRecord {shard.name} is damaged: its data cannot be inflated") from error
     if not inflate.eof or _digest(raw) != shard.digest:
-        raise unresolved(f"TargetRecord {shard.name} is damaged: its data does not match its digest")
+        raise unreadable(f"TargetRecord {shard.name} is damaged: its data does not match its digest")
     try:
         body = orjson.loads(raw)
         if body["format"] != FORMAT:
-            raise unresolved(
+            raise unreadable(
                 f"TargetRecord {shard.name} has format {body['format']!r}, which another version of the manager wrote"
             )
         strings = body["strings"]
         records = [_record(row, strings) for row in zip(*body["columns"], strict=True)]
     except (KeyError, TypeError, ValueError, IndexError) as error:
-        raise unresolved(f"TargetRecord {shard.name} holds rows that cannot be read ({type(error).__name__})") from error
+        raise unreadable(f"TargetRecord {shard.name} holds rows that cannot be read ({type(error).__name__})") from error
     if len(records) != shard.count:
-        raise unresolved(f"TargetRecord {shard.name} is damaged: it counts {shard.count} targets and holds {len(records)}")
+        raise unreadable(f"TargetRecord {shard.name} is damaged: it counts {shard.count} targets and holds {len(records)}")
     return {record.key: record for record in records}
 
 
@@ -378,37 +378,37 @@ def _digest(raw: bytes) -> str:
 
 
 @dataclass(frozen=True, slots=True)
-class Index:
+class ShardIndex:
     """What the status says about the shards: their layout and their names, in the order of their numbers."""
 
     layout: Layout
     names: tuple[str, ...] = ()
 
 
-def index_of(uid: str, status: Manifest) -> Index:
+def index_of(uid: str, status: Manifest) -> ShardIndex:
     """The index that the status of parent `uid` holds; without one the records are inline.
 
     Raises Blocked (Unresolved) for an index that `plan_write` cannot have written.
     """
     index = status.get("records")
     if index is None:
-        return Index(Layout())
+        return ShardIndex(Layout())
     try:
         names = tuple(shard["name"] for shard in index["shards"])
     except (KeyError, TypeError) as error:
-        raise unresolved("status.records cannot be read") from error
-    for by in By:
+        raise unreadable("status.records cannot be read") from error
+    for by in ShardBy:
         layout = Layout(len(names), by)
         if names and names == layout.names(uid):
-            return Index(layout, names)
-    raise unresolved("status.records counts shards that are not those of this parent")
+            return ShardIndex(layout, names)
+    raise unreadable("status.records counts shards that are not those of this parent")
 
 
 # The plan of a write
 
 
 @dataclass(frozen=True, slots=True)
-class Part:
+class StoredShard:
     """One shard as we know it to be stored."""
 
     records: Records = field(repr=False)
@@ -416,31 +416,31 @@ class Part:
 
 
 @dataclass(frozen=True, slots=True)
-class Stored:
+class StoredInventory:
     """Memory as it is stored: its layout, and each shard by name."""
 
     layout: Layout = field(default_factory=Layout)
-    parts: Mapping[str, Part] = field(default_factory=dict)
+    parts: Mapping[str, StoredShard] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, slots=True)
-class Plan:
+class WritePlan:
     """The writes of one change of memory, in the order of the fields; `status` holds the fields that memory has in the status."""
 
     puts: tuple[Shard, ...]
     status: Manifest
     drops: tuple[str, ...]
-    stored: Stored = field(repr=False)  # what is true when all is written
+    stored: StoredInventory = field(repr=False)  # what is true when all is written
 
 
-def plan_write(uid: str, before: Stored, after: Records, *, inline: bool = True) -> Plan:
+def plan_write(uid: str, before: StoredInventory, after: Records, *, inline: bool = True) -> WritePlan:
     """What must be written so that parent `uid` remembers `after`: of the shards only those whose records changed."""
     layout = choose(before.layout, after, inline=inline)
     drops = () if layout == before.layout else tuple(sorted(before.parts))
     if not layout.shards:
-        return Plan((), _inline_status(after, inline=inline), drops, Stored())
+        return WritePlan((), _inline_status(after, inline=inline), drops, StoredInventory())
     puts: list[Shard] = []
-    parts: dict[str, Part] = {}
+    parts: dict[str, StoredShard] = {}
     listed: list[Manifest] = []
     for number, records in layout.split(after).items():
         name = layout.name(uid, number)
@@ -449,13 +449,13 @@ def plan_write(uid: str, before: Stored, after: Records, *, inline: bool = True)
             parts[name] = known
         else:
             puts.append(encode(name, number, records))
-            parts[name] = Part(records, puts[-1].digest)
+            parts[name] = StoredShard(records, puts[-1].digest)
         listed.append({"name": name, "count": len(records), "digest": parts[name].digest})
     ready = sum(record.ok for record in after.values())
     status: Manifest = {"size": len(after), "records": {"count": len(after), "ready": ready, "shards": listed}}
     if inline:
         status["processedItems"] = _failed_items(after)
-    return Plan(tuple(puts), status, drops, Stored(layout, parts))
+    return WritePlan(tuple(puts), status, drops, StoredInventory(layout, parts))
 
 
 def _inline_status(records: Records, *, inline: bool) -> Manifest:

@@ -5,7 +5,7 @@ from typing import Annotated, ClassVar
 
 from pydantic import AfterValidator, Field, Strict
 
-from apis.copyhold.duration import PATTERN, checked, seconds
+from apis.copyhold.duration import PATTERN, seconds, validate_duration
 from apis.copyhold.group import ResourceGroup
 from apis.intent import Identity, Intent, Scope
 from apis.kind import AGE, Column, condition_column
@@ -73,7 +73,9 @@ class CommonSpec(Ruled):
         Field(max_length=64, json_schema_extra={"x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["name"]}),
     ] = ()
     """Objects of the same kind (and namespace) that must be Ready before this one is applied."""
-    resync_period: Annotated[str, Field(max_length=32, json_schema_extra={"pattern": PATTERN}), AfterValidator(checked)] = "10m"
+    resync_period: Annotated[
+        str, Field(max_length=32, json_schema_extra={"pattern": PATTERN}), AfterValidator(validate_duration)
+    ] = "10m"
     """How often everything is compared although nothing happened: a Go duration (`10m`, `1h30m`), `0s` for never.
     A safety net; events drive."""
     cordoned: Annotated[bool, Strict()] = False

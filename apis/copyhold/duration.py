@@ -32,22 +32,22 @@ def seconds(text: str) -> float:
     return _length(text, "write 0s for never")
 
 
-def checked(text: str) -> str:
+def validate_duration(text: str) -> str:
     """The text as it is, when it is a Go duration. Raises ValueError as `seconds` does."""
     seconds(text)
     return text
 
 
-def extended(text: str) -> float:
+def extended_seconds(text: str) -> float:
     """The length in seconds of a Go duration that may also have days and weeks (`30d`, `1w12h`). Raises ValueError."""
     if not re.fullmatch(LONG_PATTERN, text):
         raise ValueError("must be a duration such as 30m, 8h, 30d or 2w")
     return _length(text, "omit the field for no end")
 
 
-def long_checked(text: str) -> str:
+def validate_extended(text: str) -> str:
     """The text as it is, when it is such a duration. Raises ValueError as `extended` does."""
-    extended(text)
+    extended_seconds(text)
     return text
 
 

@@ -4,7 +4,7 @@ from typing import ClassVar
 
 from apis.copyhold import VERSION
 from apis.copyhold.common import COLUMNS, KIN, CommonSpec, NamespaceName, ObjectName
-from apis.copyhold.labels import LabelSelector, lowered
+from apis.copyhold.labels import LabelSelector, to_selector
 from apis.copyhold.status import GlobalResourceStatus
 from apis.intent import Identity, Intent, Scope, ScopeKind
 from apis.kind import Kind
@@ -79,7 +79,7 @@ def lower(resource: GlobalTenantResource, _: Manifest) -> Intent:
     spec = resource.spec
     account = spec.service_account
     identity = None if account is None else Identity(account.namespace, account.name)
-    return spec.lowered(Scope(spec.scope, lowered(spec.tenant_selector)), identity)
+    return spec.lowered(Scope(spec.scope, to_selector(spec.tenant_selector)), identity)
 
 
 KIND = Kind(

@@ -6,7 +6,7 @@ from typing import Annotated, Any, ClassVar
 from pydantic import ConfigDict, Field, GetCoreSchemaHandler, GetJsonSchemaHandler
 from pydantic_core import CoreSchema, core_schema
 
-from apis.copyhold.labels import LabelSelector, lowered
+from apis.copyhold.labels import LabelSelector, to_selector
 from apis.copyhold.policy import ResourcePolicy
 from apis.copyhold.query import Context, Reference
 from apis.intent import Group
@@ -105,7 +105,7 @@ class ResourceGroup(Ruled):
         return Group(
             name=self.name or f"resources[{position}]",
             policy=self.policy.lower(),
-            namespace_selector=lowered(self.namespace_selector),
+            namespace_selector=to_selector(self.namespace_selector),
             context=tuple(one.query(one.index) for one in (self.context or Context()).resources),
             targets=self.targets or (),
             template=self.template or "",

@@ -111,6 +111,6 @@ class LabelSelector(TemplateSelector):
     """Further requirements; all of them must hold."""
 
 
-def lowered(selector: TemplateSelector | None) -> Selector | None:
+def to_selector(selector: TemplateSelector | None) -> Selector | None:
     """The selector that matches, or None where none was given."""
     return None if selector is None else selector.lower()

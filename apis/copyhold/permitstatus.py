@@ -27,7 +27,7 @@ class Phase(StrEnum):
     EXPIRED = "Expired"
 
 
-class Stage(StrEnum):
+class FailureStage(StrEnum):
     """What failed: the trial before the review, or the activation."""
 
     PREFLIGHT = "Preflight"
@@ -48,7 +48,7 @@ class _Wide(Ruled):
     model_config = ConfigDict(extra="allow")
 
 
-class Actor(_Wide):
+class PermitActor(_Wide):
     """Who did something, as the API server authenticated them."""
 
     name: str
@@ -181,7 +181,7 @@ class RoleSeen(_Wide):
 class Approval(_Wide):
     """One reviewer's approval."""
 
-    reviewer: Actor
+    reviewer: PermitActor
     """Who approved."""
     time: Time
     """When."""
@@ -196,7 +196,7 @@ class Review(_Wide):
 
     verdict: str
     """`Pending`, `Approved` or `Denied`."""
-    reviewer: Actor | None = None
+    reviewer: PermitActor | None = None
     """Who decided."""
     message: str | None = None
     """What the reviewer said."""
@@ -206,10 +206,10 @@ class Review(_Wide):
     """The approvals so far; with enough of them the permit is Approved."""
 
 
-class Failure(_Wide):
+class PermitFailure(_Wide):
     """What went wrong, and where a retry leads."""
 
-    stage: Stage
+    stage: FailureStage
     """Preflight or Activation."""
     retry_phase: Phase
     """The phase that a successful retry leads to: Requested or Approved."""
@@ -237,7 +237,7 @@ class Transition(_Wide):
     """The phase that the permit has from then on."""
     timestamp: Time
     """When, by the API server's clock."""
-    actor: Actor
+    actor: PermitActor
     """Who."""
     reason: str
     """Why, in one word."""
@@ -274,7 +274,7 @@ class PermitStatus(ResourceStatus):
     """The roles that the grants stand on."""
     review: Review | None = None
     """What reviewers said."""
-    failure: Failure | None = None
+    failure: PermitFailure | None = None
     """What went wrong."""
     active: Active | None = None
     """When the access is given."""

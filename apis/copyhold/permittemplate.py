@@ -5,7 +5,7 @@ from typing import Annotated, Any, ClassVar
 
 from pydantic import AfterValidator, Field, Strict
 
-from apis.copyhold.duration import LONG_PATTERN, extended, long_checked
+from apis.copyhold.duration import LONG_PATTERN, extended_seconds, validate_extended
 from apis.copyhold.group import ResourceGroup
 from apis.copyhold.query import Context
 from apis.copyhold.status import Status
@@ -21,7 +21,7 @@ COLUMNS = (
     AGE,
 )
 
-Length = Annotated[str, Field(max_length=32, json_schema_extra={"pattern": LONG_PATTERN}), AfterValidator(long_checked)]
+Length = Annotated[str, Field(max_length=32, json_schema_extra={"pattern": LONG_PATTERN}), AfterValidator(validate_extended)]
 """A Go duration that also knows days and weeks: `30m`, `8h`, `30d`."""
 
 Expression = Annotated[str, Field(min_length=1, max_length=4096, json_schema_extra={"pattern": r"\S"})]
@@ -85,7 +85,7 @@ def _no_group(spec: "PermitTemplateSpec", field: str) -> bool:
 def _capped(spec: "PermitTemplateSpec") -> bool:
     if spec.default_duration is None or spec.max_duration is None:
         return True
-    return extended(spec.default_duration) <= extended(spec.max_duration)
+    return extended_seconds(spec.default_duration) <= extended_seconds(spec.max_duration)
 
 
 class PermitTemplateSpec(Ruled):

@@ -4,7 +4,7 @@ from typing import Annotated, ClassVar
 
 from pydantic import Field, Strict
 
-from apis.copyhold.labels import TemplateSelector, lowered
+from apis.copyhold.labels import TemplateSelector, to_selector
 from apis.intent import Query
 from apis.rule import Rule, Ruled
 
@@ -46,7 +46,7 @@ class Reference(Ruled):
     def query(self, index: str = "") -> Query:
         """The reference in the words of the reader; `index` is the name under which templates see the result."""
         return Query(
-            index, self.api_version, self.kind, self.namespace or "", self.name or "", lowered(self.selector), self.optional
+            index, self.api_version, self.kind, self.namespace or "", self.name or "", to_selector(self.selector), self.optional
         )
 
 

@@ -7,7 +7,7 @@ from pydantic import ConfigDict, Field, ValidationError
 
 from apis.copyhold import VERSION
 from apis.copyhold.common import ObjectName
-from apis.copyhold.permitstatus import Actor, PermitStatus, RenderedGroup, Time
+from apis.copyhold.permitstatus import PermitActor, PermitStatus, RenderedGroup, Time
 from apis.copyhold.permittemplate import Length
 from apis.intent import Creation, Deletion, Gate, Group, Identity, Intent, Policy, Scope, ScopeKind
 from apis.invalid import explain
@@ -43,7 +43,7 @@ class Seal(Ruled):
     """The Ed25519 signature, in base64."""
 
 
-class Requester(Actor):
+class Requester(PermitActor):
     """Who asked for the permit, as the API server authenticated them."""
 
     model_config = ConfigDict(extra="allow")

@@ -146,7 +146,7 @@ class Records(Ruled):
     """The TargetRecords, each with its digest: one that is missing or differs means that nothing is concluded."""
 
 
-class Pruned(Ruled):
+class PrunedCount(Ruled):
     """Removals that count against the delete budget."""
 
     at: int
@@ -175,7 +175,7 @@ class ResourceStatus(Status):
     """The targets, up to 200; beyond that the failed ones, up to 50, and all of them in `records`."""
     records: Records | None = None
     """Where the targets are recorded when they are too many for this status."""
-    pruned: tuple[Pruned, ...] = ()
+    pruned: tuple[PrunedCount, ...] = ()
     """The removals of the last hour, which count against the delete budget."""
 
 

@@ -17,7 +17,7 @@ NAME_MAX = 63
 """The name is the value of the default label, and a label value has at most 63 characters."""
 
 
-class Owner(Ruled):
+class TenantOwner(Ruled):
     """A subject that owns the tenant."""
 
     kind: SubjectKind
@@ -48,7 +48,7 @@ class TenantSpec(Ruled):
     )
 
     owners: Annotated[
-        tuple[Owner, ...],
+        tuple[TenantOwner, ...],
         Field(
             max_length=256, json_schema_extra={"x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["kind", "name"]}
         ),

@@ -3,7 +3,7 @@
 from collections.abc import Callable
 
 from apis.intent import Creation, Family, Group, Instance, Intent, Policy, Scope
-from apis.intent import Parameter as Given
+from apis.intent import ParameterValue as Given
 from apis.meta import Manifest, Ref, text_at
 from apis.problems import Invalid
 from apis.reasons import Reason

@@ -36,7 +36,7 @@ class Mode(StrEnum):
     STRICT = "strict"
 
 
-class Type(StrEnum):
+class ParameterType(StrEnum):
     """What a parameter must be."""
 
     STRING = "string"
@@ -108,7 +108,7 @@ class Parameter(Published):
     """How templates refer to it: `{{ .parameters.name }}`."""
     value: Scalar | None = None
     """The value where an instance sets none: text, a number, or true or false."""
-    type: Type | None = None
+    type: ParameterType | None = None
     """What the value must be. Omitted: anything."""
     required: Switch = False
     """Whether every instance must set it, although there is a value here."""

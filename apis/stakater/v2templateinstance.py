@@ -5,7 +5,7 @@ from typing import ClassVar
 from pydantic import ConfigDict
 
 from apis.intent import Creation, Family, Group, Instance, Intent, Policy, Scope, ScopeKind
-from apis.intent import Parameter as Given
+from apis.intent import ParameterValue as Given
 from apis.kind import Column, Kind
 from apis.meta import Manifest, Ref, text_at
 from apis.rule import Rule

@@ -28,7 +28,7 @@ from apis.problems import Gone, Invalid, Stale, Unavailable
 from apis.reasons import Reason
 from manager.admission.policies import LABELS
 from manager.kube.interfaces import Cluster
-from manager.transport.pki import BACKDATED, Pair, authority, issued, serving
+from manager.transport.pki import BACKDATED, Pair, authority, issue, serving
 
 NAME = "copyhold-admission"
 """The Secret, in the manager's namespace."""
@@ -44,14 +44,14 @@ RENEWED = timedelta(days=30)
 SETTLED = timedelta(days=1)
 """So long a new CA signs nothing."""
 
-ROUNDS = 5
+MAX_ATTEMPTS = 5
 """How often a race with another replica over the Secret is run again."""
 
 Clock = Callable[[], datetime]
 
 
 @dataclass(frozen=True, slots=True)
-class Held:
+class CertificateData:
     """All that is kept, as PEM. `bundle` holds the CAs to be trusted, the newest first; `ca_key` is that one's."""
 
     bundle: str
@@ -63,16 +63,16 @@ class Held:
 # Pure: what has to be renewed.
 
 
-def renewed(held: Held | None, hosts: Sequence[str], now: datetime) -> Held:
+def renew(held: CertificateData | None, hosts: Sequence[str], now: datetime) -> CertificateData:
     """What should be held from now on: the same value when nothing is due. What cannot be read is made anew."""
     read = _read(held) if held is not None else None
     if held is None or read is None:
         ca = _new_ca(now)
-        return Held(ca.certificate, ca.key, *_issue(ca, hosts, now))
+        return CertificateData(ca.certificate, ca.key, *_issue(ca, hosts, now))
     cas, leaf = read
     living = [each for each in cas if each.not_valid_after_utc > now]
     if living[:1] != cas[:1]:
-        return renewed(None, hosts, now)
+        return renew(None, hosts, now)
     ca, chain, key = Pair("".join(map(_pem, living)), held.ca_key), held.chain, held.key
     young = now - (living[0].not_valid_before_utc + BACKDATED) < SETTLED
     if not _useful(leaf, living, hosts, now) or (leaf.not_valid_after_utc - now <= RENEWED and not young):
@@ -80,7 +80,7 @@ def renewed(held: Held | None, hosts: Sequence[str], now: datetime) -> Held:
     if living[0].not_valid_after_utc - now <= CA_RENEWED:
         new = _new_ca(now)
         ca = Pair(new.certificate + ca.certificate, new.key)
-    wanted = Held(ca.certificate, ca.key, chain, key)
+    wanted = CertificateData(ca.certificate, ca.key, chain, key)
     return held if wanted == held else wanted
 
 
@@ -97,7 +97,7 @@ def _signed(leaf: x509.Certificate, ca: x509.Certificate) -> bool:
     return True
 
 
-def _read(held: Held) -> tuple[list[x509.Certificate], x509.Certificate] | None:
+def _read(held: CertificateData) -> tuple[list[x509.Certificate], x509.Certificate] | None:
     """The CAs and the serving certificate, if all of it can be read and the keys belong to them."""
     try:
         cas = x509.load_pem_x509_certificates(held.bundle.encode())
@@ -139,7 +139,7 @@ def _new_ca(now: datetime) -> Pair:
 
 
 def _issue(ca: Pair, hosts: Sequence[str], now: datetime) -> tuple[str, str]:
-    pair = issued(ca, NAME, hosts, now, LIFETIME)
+    pair = issue(ca, NAME, hosts, now, LIFETIME)
     return pair.certificate, pair.key
 
 
@@ -182,22 +182,22 @@ class Certificates(ABC):
         self.bundle = bundle
 
 
-class Own(Certificates):
+class LocalCertificates(Certificates):
     """Made in this process, and gone with it: for one replica, outside the cluster, whose URL is registered."""
 
     def __init__(self, hosts: Sequence[str], now: Clock) -> None:
         super().__init__()
         self._hosts = tuple(hosts)
         self._now = now
-        self._held: Held | None = None
+        self._held: CertificateData | None = None
 
     async def refresh(self) -> None:
         """Renew what is due."""
-        self._held = renewed(self._held, self._hosts, self._now())
+        self._held = renew(self._held, self._hosts, self._now())
         self._show(self._held.bundle, self._held.chain, self._held.key)
 
 
-class Shared(Certificates):
+class SecretCertificates(Certificates):
     """Kept in a Secret of the manager's namespace, for all replicas. Whoever is first makes it, and renews it."""
 
     def __init__(self, cluster: Cluster, namespace: str, hosts: Sequence[str], now: Clock) -> None:
@@ -206,11 +206,11 @@ class Shared(Certificates):
         self._namespace = namespace
         self._hosts = tuple(hosts)
         self._now = now
-        self._held: Held | None = None
+        self._held: CertificateData | None = None
 
     async def refresh(self) -> None:
         """Read the Secret; write it when it is missing or something is due. A Secret that was deleted is put back as it was."""
-        for _ in range(ROUNDS):
+        for _ in range(MAX_ATTEMPTS):
             try:
                 self._held = await self._settled()
             except Stale as problem:
@@ -222,11 +222,11 @@ class Shared(Certificates):
             return
         raise Unavailable(f"Secret {self._namespace}/{NAME}: others write it all the time: see who does")
 
-    async def _settled(self) -> Held:
+    async def _settled(self) -> CertificateData:
         resource = await self._cluster.resource("v1", "Secret")
         live = await self._cluster.get(resource, self._namespace, NAME)
         held = _held(live) if live is not None else self._held
-        wanted = renewed(held, self._hosts, self._now())
+        wanted = renew(held, self._hosts, self._now())
         if live is None:
             await self._cluster.create(resource, self._namespace, _secret(self._namespace, wanted))
         elif wanted is not held:
@@ -235,7 +235,7 @@ class Shared(Certificates):
         return wanted
 
 
-class Files(Certificates):
+class FileCertificates(Certificates):
     """Given by others, as cert-manager mounts them: a folder with `tls.crt`, `tls.key` and `ca.crt`."""
 
     def __init__(self, folder: Path) -> None:
@@ -257,7 +257,7 @@ class Files(Certificates):
             raise Invalid(Reason.INVALID, f"{self._folder}: the certificate cannot be used: {remedy}") from error
 
 
-def _secret(namespace: str, held: Held) -> Manifest:
+def _secret(namespace: str, held: CertificateData) -> Manifest:
     texts = {"ca.crt": held.bundle, "ca.key": held.ca_key, "tls.crt": held.chain, "tls.key": held.key}
     return {
         "apiVersion": "v1",
@@ -268,10 +268,10 @@ def _secret(namespace: str, held: Held) -> Manifest:
     }
 
 
-def _held(secret: Manifest) -> Held:
+def _held(secret: Manifest) -> CertificateData:
     data = secret.get("data") or {}
     texts = [_text(data.get(name) or "") for name in ("ca.crt", "ca.key", "tls.crt", "tls.key")]
-    return Held(*texts)
+    return CertificateData(*texts)
 
 
 def _text(value: str) -> str:

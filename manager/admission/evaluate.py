@@ -12,11 +12,11 @@ from collections.abc import Sequence
 from apis.meta import Manifest
 from apis.problems import Unavailable
 from manager.admission import policies
-from manager.embedded.meta.attributes import Attributes, Decision, User
+from manager.embedded.meta.attributes import AuthDecision, RequestAttributes, User
 from manager.embedded.policies.matching import labels
 from manager.embedded.policies.policies import CODES, UNPROCESSABLE
 from manager.embedded.policies.policy import Denial, Subject, compile_policy
-from manager.embedded.policies.request import AdmissionRequest, Kind, Operation, Resource
+from manager.embedded.policies.request import AdmissionRequest, Operation, VersionedKind, VersionedResource
 from manager.embedded.policies.variables import questions, values
 from manager.kube.interfaces import Cluster
 from manager.kube.interfaces import Resource as Served
@@ -28,41 +28,41 @@ REVIEWS = Served("authorization.k8s.io", "v1", "SubjectAccessReview", "subjectac
 NAMESPACES = Served("", "v1", "Namespace", "namespaces", namespaced=False)
 
 
-class Unanswered(Exception):
+class NeedsAuthorization(Exception):
     """An evaluation that cannot go on before somebody's right is known."""
 
-    def __init__(self, asked: Attributes) -> None:
+    def __init__(self, asked: RequestAttributes) -> None:
         super().__init__(f"may {asked.user.name} {asked.verb} {asked.resource}?")
         self.asked = asked
 
 
-class Rights:
+class KnownPermissions:
     """What is known of rights by now. An evaluation that asks for more is broken off by Unanswered."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
-        self._known: dict[tuple[str, ...], Decision] = {}
+        self._known: dict[tuple[str, ...], AuthDecision] = {}
 
-    def decide(self, asked: Attributes) -> Decision:
+    def decide(self, asked: RequestAttributes) -> AuthDecision:
         """The answer, when it is known. Raises Unanswered."""
         known = self._known.get(_key(asked))
         if known is None:
-            raise Unanswered(asked)
+            raise NeedsAuthorization(asked)
         return known
 
-    async def ask(self, asked: Attributes) -> None:
+    async def ask(self, asked: RequestAttributes) -> None:
         """Ask the API server. Raises its problems, and Unavailable when too much was asked already."""
         if len(self._known) >= QUESTIONS:
             raise Unavailable(f"the request touches more than {QUESTIONS} rights: change fewer labels at once")
         review = {"apiVersion": REVIEWS.api_version, "kind": REVIEWS.kind, "spec": _spec(asked)}
         status = (await self._cluster.create(REVIEWS, "", review)).get("status") or {}
-        self._known[_key(asked)] = Decision(bool(status.get("allowed")), status.get("reason") or "")
+        self._known[_key(asked)] = AuthDecision(bool(status.get("allowed")), status.get("reason") or "")
 
 
 class Reviewer:
     """Answers reviews by one policy, which is compiled once."""
 
-    def __init__(self, cluster: Cluster, policy: policies.Policy) -> None:
+    def __init__(self, cluster: Cluster, policy: policies.AdmissionPolicy) -> None:
         self._cluster = cluster
         self._policy = compile_policy(policy.manifests()[0])
 
@@ -80,7 +80,7 @@ class Reviewer:
         matched = self._policy.constraints.match(request, lambda _name: labels(namespace or {}))
         if matched is None:
             return None
-        rights = Rights(self._cluster)
+        rights = KnownPermissions(self._cluster)
         for params in await self._params():
             subject = Subject(values(request, matched, params, namespace), questions(request, rights))
             denials = await self._denials(subject, rights)
@@ -88,11 +88,11 @@ class Reviewer:
                 return denials[0]
         return None
 
-    async def _denials(self, subject: Subject, rights: Rights) -> list[Denial]:
+    async def _denials(self, subject: Subject, rights: KnownPermissions) -> list[Denial]:
         while True:
             try:
                 return list(self._policy.denials(subject))
-            except Unanswered as question:
+            except NeedsAuthorization as question:
                 await rights.ask(question.asked)
 
     async def _params(self) -> Sequence[Manifest | None]:
@@ -108,7 +108,7 @@ def admission_request(request: Manifest) -> AdmissionRequest:
     """A review's `request` as policies see it."""
     return AdmissionRequest(
         operation=Operation(request["operation"]),
-        kind=Kind(**request["kind"]),
+        kind=VersionedKind(**request["kind"]),
         resource=_resource(request["resource"]),
         user=_user(request.get("userInfo") or {}),
         object=request.get("object"),
@@ -121,8 +121,8 @@ def admission_request(request: Manifest) -> AdmissionRequest:
     )
 
 
-def _resource(named: Manifest) -> Resource:
-    return Resource(named["group"], named["version"], named["resource"])
+def _resource(named: Manifest) -> VersionedResource:
+    return VersionedResource(named["group"], named["version"], named["resource"])
 
 
 def _user(info: Manifest) -> User:
@@ -130,11 +130,11 @@ def _user(info: Manifest) -> User:
     return User(info.get("username") or "", info.get("uid") or "", tuple(info.get("groups") or ()), extra)
 
 
-def _key(asked: Attributes) -> tuple[str, ...]:
+def _key(asked: RequestAttributes) -> tuple[str, ...]:
     return (asked.user.name, asked.verb, asked.path, asked.group, asked.resource, asked.subresource, asked.namespace, asked.name)
 
 
-def _spec(asked: Attributes) -> Manifest:
+def _spec(asked: RequestAttributes) -> Manifest:
     user = asked.user
     extra = {key: list(values) for key, values in user.extra.items()}
     who = {"user": user.name, "uid": user.uid, "groups": list(user.groups), "extra": extra}

@@ -22,7 +22,7 @@ async def kind_of(cluster: Cluster, kind: str) -> Resource | None:
         return None
 
 
-async def enforced(cluster: Cluster) -> bool:
+async def supports_policies(cluster: Cluster) -> bool:
     """Does the API server judge by policies itself? Raises the problems of the cluster."""
     return await kind_of(cluster, POLICY) is not None
 

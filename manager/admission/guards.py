@@ -19,17 +19,17 @@ from collections.abc import Sequence
 from apis.intent import Family
 from apis.kind import kinds
 from apis.meta import GROUP, TENANT_LABEL
-from manager.admission.policies import NOT_SYSTEM, Policy, Rule, Validation
+from manager.admission.policies import NOT_SYSTEM, AdmissionPolicy, ResourceRule, Validation
 
 API_VERSION = f"{GROUP}/v1alpha1"
 
 
-def accounts(*, manager_namespace: str, allowed: Sequence[str] = ()) -> Policy:
+def accounts(*, manager_namespace: str, allowed: Sequence[str] = ()) -> AdmissionPolicy:
     """Who may name which account. `allowed` lists accounts of reserved namespaces as `namespace/name` that may be named."""
     reserved = ["kube-system", manager_namespace]
-    return Policy(
+    return AdmissionPolicy(
         name="copyhold-accounts",
-        rules=(Rule((GROUP,), tuple(_ACCOUNT_FIELDS), ("CREATE", "UPDATE")),),
+        rules=(ResourceRule((GROUP,), tuple(_ACCOUNT_FIELDS), ("CREATE", "UPDATE")),),
         conditions={"spec-changed": "request.operation == 'CREATE' || object.?spec != oldObject.?spec"},
         variables={
             "field": f"{json.dumps(_ACCOUNT_FIELDS)}[request.resource.resource]",
@@ -80,17 +80,17 @@ _ACCOUNT_FIELDS = {
 """The kinds that act as an account, and the field of their spec that names it."""
 
 
-def tenants() -> Policy:
+def tenants() -> AdmissionPolicy:
     """Who may make a Tenant select a namespace, by whatever labels it selects.
 
     `namespaces/finalize` is left out: while the kind Tenant is not served, every request that this policy sees is refused, and
     that must not keep namespaces from going.
     """
-    return Policy(
+    return AdmissionPolicy(
         name="copyhold-tenants",
         rules=(
-            Rule(("",), ("namespaces",), ("CREATE", "UPDATE")),
-            Rule(("",), ("namespaces/status",), ("UPDATE",)),
+            ResourceRule(("",), ("namespaces",), ("CREATE", "UPDATE")),
+            ResourceRule(("",), ("namespaces/status",), ("UPDATE",)),
         ),
         params=(API_VERSION, "Tenant"),
         # Who may assign to all Tenants is not asked about each.
@@ -116,14 +116,14 @@ def tenants() -> Policy:
     )
 
 
-def tenant_label() -> Policy:
+def tenant_label() -> AdmissionPolicy:
     """Who may set `copyhold.dev/tenant`, which counts for Tenants that come later too."""
-    return Policy(
+    return AdmissionPolicy(
         name="copyhold-tenant-label",
         rules=(
-            Rule(("",), ("namespaces",), ("CREATE", "UPDATE")),
+            ResourceRule(("",), ("namespaces",), ("CREATE", "UPDATE")),
             # Both let a namespace's labels be changed.
-            Rule(("",), ("namespaces/status", "namespaces/finalize"), ("UPDATE",)),
+            ResourceRule(("",), ("namespaces/status", "namespaces/finalize"), ("UPDATE",)),
         ),
         conditions={"labels-changed": _LABELS_CHANGED},
         variables={
@@ -142,29 +142,29 @@ def tenant_label() -> Policy:
     )
 
 
-def records() -> Policy:
+def records() -> AdmissionPolicy:
     """Who may write what we remember: with that, a parent could be made to delete whatever its account may delete."""
-    return Policy(
+    return AdmissionPolicy(
         name="copyhold-records",
         rules=(
-            Rule((GROUP,), tuple(f"{plural}/status" for plural in _REMEMBERING), ("UPDATE",)),
-            Rule((GROUP,), ("targetrecords",), ("CREATE", "UPDATE", "DELETE")),
-            Rule((GROUP,), ("targetrecords/*",), ("UPDATE",)),
+            ResourceRule((GROUP,), tuple(f"{plural}/status" for plural in _REMEMBERING), ("UPDATE",)),
+            ResourceRule((GROUP,), ("targetrecords",), ("CREATE", "UPDATE", "DELETE")),
+            ResourceRule((GROUP,), ("targetrecords/*",), ("UPDATE",)),
         ),
         conditions=_RECORDS_CONDITIONS,
         validations=(_RECORDS,),
     )
 
 
-def statuses(family: Family) -> Policy:
+def statuses(family: Family) -> AdmissionPolicy:
     """The same of the kinds of a family of Template Operator.
 
     One policy for each: where the original serves a family, it must be able to write its status.
     """
     ours = [kind for kind in kinds(frozenset({family})) if kind.status]
-    return Policy(
+    return AdmissionPolicy(
         name=f"copyhold-records-{family}",
-        rules=(Rule((ours[0].group,), tuple(f"{kind.plural}/status" for kind in ours), ("UPDATE",)),),
+        rules=(ResourceRule((ours[0].group,), tuple(f"{kind.plural}/status" for kind in ours), ("UPDATE",)),),
         conditions=_RECORDS_CONDITIONS,
         validations=(_RECORDS,),
     )

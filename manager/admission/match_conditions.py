@@ -22,7 +22,7 @@ import re
 from collections.abc import Mapping
 
 from apis.meta import Manifest
-from manager.admission.policies import Policy
+from manager.admission.policies import AdmissionPolicy
 
 REFUSED = "refused-by-the-policy"
 """The name of the condition that holds when a policy has something against a request."""
@@ -33,7 +33,7 @@ _VARIABLE = re.compile(r"\bvariables\.([A-Za-z_]\w*)")
 _NAMESPACE = re.compile(r"\bnamespaceObject\b")
 
 
-def conditions(policy: Policy) -> list[Manifest]:
+def conditions(policy: AdmissionPolicy) -> list[Manifest]:
     """The `matchConditions` of the webhook that stands for a policy."""
     named = dict(policy.conditions)
     if policy.params is None:
@@ -46,7 +46,7 @@ def conditions(policy: Policy) -> list[Manifest]:
     return [{"name": name, "expression": expression} for name, expression in named.items()]
 
 
-def _texts(policy: Policy) -> list[str]:
+def _texts(policy: AdmissionPolicy) -> list[str]:
     return [*policy.variables.values(), *(each.expression for each in policy.validations)]
 
 

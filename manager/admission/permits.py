@@ -31,7 +31,7 @@ from collections.abc import Sequence
 from apis.copyhold import VERSION
 from apis.copyhold.permitstatus import ActorType, Phase
 from apis.meta import FINALIZER, GROUP, PARENT_EXTRA
-from manager.admission.policies import NOT_SYSTEM, Policy, Rule, Validation
+from manager.admission.policies import NOT_SYSTEM, AdmissionPolicy, ResourceRule, Validation
 
 PLURAL = "resourcepermits"
 
@@ -56,24 +56,24 @@ def is_manager(thing: str) -> str:
     )
 
 
-def changes() -> Policy:
+def changes() -> AdmissionPolicy:
     """What may become of a permit while it lives."""
-    return Policy(
+    return AdmissionPolicy(
         name="copyhold-permits",
         rules=(
-            Rule((GROUP,), (PLURAL,), ("CREATE", "UPDATE")),
-            Rule((GROUP,), (f"{PLURAL}/status",), ("UPDATE",)),
+            ResourceRule((GROUP,), (PLURAL,), ("CREATE", "UPDATE")),
+            ResourceRule((GROUP,), (f"{PLURAL}/status",), ("UPDATE",)),
         ),
         variables=_VARIABLES,
         validations=(_REQUESTER, _SPEC, _FINALIZER, _PHASE, _TRAIL, _KEPT, _RETENTION, _APPROVALS),
     )
 
 
-def deletion() -> Policy:
+def deletion() -> AdmissionPolicy:
     """Who may delete a permit, and when."""
-    return Policy(
+    return AdmissionPolicy(
         name="copyhold-permit-deletion",
-        rules=(Rule((GROUP,), (PLURAL,), ("DELETE",)),),
+        rules=(ResourceRule((GROUP,), (PLURAL,), ("DELETE",)),),
         conditions={"not-the-manager": f"!{is_manager('oldObject')}"},
         variables={
             "phase": "oldObject.?status.?phase.orValue('')",
@@ -105,7 +105,7 @@ def deletion() -> Policy:
     )
 
 
-def accounts() -> tuple[Policy, Policy]:
+def accounts() -> tuple[AdmissionPolicy, AdmissionPolicy]:
     """Who may delete a ServiceAccount that permits act as: the end of what it gave would be left to the manager's own rights.
 
     A policy sees the permits of the account's own namespace, and all global templates, whose permits may be anywhere.
@@ -143,11 +143,11 @@ def accounts() -> tuple[Policy, Policy]:
     )
 
 
-def _account(name: str, kind: str, variables: dict[str, str], message: str, remedy: str) -> Policy:
+def _account(name: str, kind: str, variables: dict[str, str], message: str, remedy: str) -> AdmissionPolicy:
     ending = "namespaceObject != null && has(namespaceObject.metadata.deletionTimestamp)"
-    return Policy(
+    return AdmissionPolicy(
         name=name,
-        rules=(Rule(("",), ("serviceaccounts",), ("DELETE",)),),
+        rules=(ResourceRule(("",), ("serviceaccounts",), ("DELETE",)),),
         params=(f"{GROUP}/{VERSION}", kind),
         conditions={"not-a-system-component": NOT_SYSTEM},
         variables=variables,

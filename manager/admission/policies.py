@@ -28,7 +28,7 @@ IS_MANAGER = f"(has(request.userInfo.extra) && '{PARENT_EXTRA}' in request.userI
 
 
 @dataclass(frozen=True, slots=True)
-class Rule:
+class ResourceRule:
     """Which requests a policy sees. A resource is `plural`, `plural/subresource`, or with `*` on either side."""
 
     groups: tuple[str, ...]
@@ -65,7 +65,7 @@ class Validation:
 
 
 @dataclass(frozen=True, slots=True)
-class Policy:
+class AdmissionPolicy:
     """A policy with its binding of the same name.
 
     `conditions` decide before anything else whether the policy is asked at all; `variables` are evaluated once, in order, when
@@ -75,7 +75,7 @@ class Policy:
     """
 
     name: str
-    rules: tuple[Rule, ...]
+    rules: tuple[ResourceRule, ...]
     validations: tuple[Validation, ...]
     conditions: Mapping[str, str] = field(default_factory=dict)
     variables: Mapping[str, str] = field(default_factory=dict)

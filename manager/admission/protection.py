@@ -22,22 +22,22 @@ the server; both are left open, and the manager makes the object anew.
 """
 
 from apis.meta import ACCOUNT_PREFIX, GROUP, PARENT_EXTRA, PROTECTED, TARGET_PREFIX
-from manager.admission.policies import IS_MANAGER, NOT_SYSTEM, Policy, Rule, Validation
+from manager.admission.policies import IS_MANAGER, NOT_SYSTEM, AdmissionPolicy, ResourceRule, Validation
 
 NAME = "copyhold-protection"
 MANAGERS = f"{GROUP}/"
 """Field managers of parents begin so."""
 
 
-def protection() -> Policy:
+def protection() -> AdmissionPolicy:
     """The policy over all kinds. Its text depends on nothing, so any replica writes the same one."""
-    return Policy(
+    return AdmissionPolicy(
         name=NAME,
         label=PROTECTED,
         rules=(
-            Rule(("*",), ("*",), ("CREATE", "UPDATE", "DELETE")),
+            ResourceRule(("*",), ("*",), ("CREATE", "UPDATE", "DELETE")),
             # Many kinds let metadata be changed through `status`: without this rule that would take our marks off.
-            Rule(("*",), ("*/*",), ("UPDATE",)),
+            ResourceRule(("*",), ("*/*",), ("UPDATE",)),
         ),
         conditions={
             "not-a-system-component": NOT_SYSTEM,

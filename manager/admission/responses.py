@@ -8,7 +8,7 @@ from apis.meta import Manifest
 ALLOWED: Manifest = {"allowed": True}
 
 
-def refused(message: str, code: HTTPStatus = HTTPStatus.FORBIDDEN) -> Manifest:
+def deny(message: str, code: HTTPStatus = HTTPStatus.FORBIDDEN) -> Manifest:
     """No, and why."""
     status: Mapping[str, object] = {"code": code.value, "reason": code.phrase.replace(" ", ""), "message": message}
     return {"allowed": False, "status": status}

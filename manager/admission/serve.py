@@ -16,9 +16,9 @@ import structlog
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
 from manager.admission import webhooks
-from manager.admission.certificates import Certificates, Files, Own, Shared
+from manager.admission.certificates import Certificates, FileCertificates, LocalCertificates, SecretCertificates
 from manager.admission.server import Handler, Server
-from manager.admission.webhooks import EVERYWHERE, USUAL, Asked, Place, Reach, Service, Url
+from manager.admission.webhooks import EVERYWHERE, USUAL, Place, Service, Url, WebhookScope, WebhookSelection
 from manager.kube.interfaces import Cluster
 
 log = structlog.get_logger("copyhold")
@@ -42,10 +42,10 @@ class Serving:
     def certificates(self, cluster: Cluster, namespace: str, now: Callable[[], datetime]) -> Certificates:
         """Who provides them. `namespace` is the manager's."""
         if self.folder is not None:
-            return Files(self.folder)
+            return FileCertificates(self.folder)
         if isinstance(self.place, Service):
-            return Shared(cluster, namespace, self.place.hosts, now)
-        return Own(self.place.hosts, now)
+            return SecretCertificates(cluster, namespace, self.place.hosts, now)
+        return LocalCertificates(self.place.hosts, now)
 
 
 LISTEN = ("0.0.0.0", 9443)  # noqa: S104 - the API server comes from outside the Pod
@@ -107,7 +107,7 @@ def _wrong(flag: str, value: str, form: str) -> Invalid:
 
 
 @asynccontextmanager
-async def served(
+async def serve(
     cluster: Cluster,
     serving: Serving,
     handlers: Mapping[str, Handler],
@@ -116,8 +116,8 @@ async def served(
     holds: Callable[[], bool],
     now: Callable[[], datetime] = lambda: datetime.now(UTC),
     period: float = PERIOD,
-    reach: Reach = EVERYWHERE,
-    asked: Asked = USUAL,
+    reach: WebhookScope = EVERYWHERE,
+    asked: WebhookSelection = USUAL,
 ) -> AsyncIterator[Place]:
     """Serve and register within the block, and give the place, with the port that was bound.
 

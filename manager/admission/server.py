@@ -39,7 +39,7 @@ BODY_BOUND = 3 * 1024 * 1024
 """Bytes of a review: the API server's own bound for a request."""
 
 CONNECTIONS = 256
-WIDTH = 32
+MAX_CONCURRENT_REVIEWS = 32
 EARLY = 4
 """Requests that a client may send before it has read an answer."""
 
@@ -57,7 +57,7 @@ Handler = Callable[[Manifest], Awaitable[Manifest]]
 """From the `request` of a review to its `response`; the uid is added here."""
 
 
-class Serving(Protocol):
+class CertificateSource(Protocol):
     """Where the TLS context comes from."""
 
     def front(self) -> ssl.SSLContext:
@@ -68,11 +68,13 @@ class Serving(Protocol):
 class Server:
     """Answers reviews by handlers, each known by its path (`/permits`)."""
 
-    def __init__(self, handlers: Mapping[str, Handler], certificates: Serving, *, answer_seconds: float = ANSWER_SECONDS) -> None:
+    def __init__(
+        self, handlers: Mapping[str, Handler], certificates: CertificateSource, *, answer_seconds: float = ANSWER_SECONDS
+    ) -> None:
         self._handlers = handlers
         self._certificates = certificates
         self._answer_seconds = answer_seconds
-        self._slots = asyncio.Semaphore(WIDTH)
+        self._slots = asyncio.Semaphore(MAX_CONCURRENT_REVIEWS)
         self._listener: asyncio.Server | None = None
         self.connections: set[Connection] = set()
 

@@ -9,8 +9,8 @@ from apis.kind import NATIVE
 from apis.meta import Manifest
 from apis.problems import Gone
 from manager.admission import guards, permits
-from manager.admission.fallback import enforced, kind_of
-from manager.admission.policies import API_VERSION, BINDING, MUTATING, POLICY, SELECTOR, VALIDATING, Policy
+from manager.admission.fallback import kind_of, supports_policies
+from manager.admission.policies import API_VERSION, BINDING, MUTATING, POLICY, SELECTOR, VALIDATING, AdmissionPolicy
 from manager.admission.protection import protection
 from manager.kube.interfaces import Cluster
 
@@ -18,7 +18,9 @@ MANAGER = "copyhold.dev/admission"
 """The field manager that creates the policies and webhooks."""
 
 
-def policies(*, manager_namespace: str, allowed: Sequence[str] = (), families: frozenset[Family] = NATIVE) -> tuple[Policy, ...]:
+def policies(
+    *, manager_namespace: str, allowed: Sequence[str] = (), families: frozenset[Family] = NATIVE
+) -> tuple[AdmissionPolicy, ...]:
     """All our policies. `allowed`: accounts of kube-system or the manager's namespace, as `namespace/name`, that may be named.
 
     Those of other `families` than the native one stand beside each other: a process keeps those of its own. The one that depends
@@ -55,7 +57,7 @@ async def keep(
     Assumes that the CRDs are served: the server refuses a policy over Tenants before.
     Raises the problems of the cluster; Stale when another replica was at it in the same moment.
     """
-    if not await enforced(cluster):
+    if not await supports_policies(cluster):
         return ()
     wanted = manifests(manager_namespace=manager_namespace, allowed=allowed, families=families)
     return tuple([_title(manifest) for manifest in wanted if await put(cluster, manifest)])

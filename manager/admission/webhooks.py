@@ -32,7 +32,7 @@ from apis.meta import GROUP, Manifest
 from apis.problems import Stale
 from manager.admission.match_conditions import conditions
 from manager.admission.permits import is_manager
-from manager.admission.policies import API_VERSION, LABELS, MUTATING, VALIDATING, Policy
+from manager.admission.policies import API_VERSION, LABELS, MUTATING, VALIDATING, AdmissionPolicy
 from manager.admission.sync import put
 from manager.kube.interfaces import Cluster
 
@@ -83,7 +83,7 @@ Place = Service | Url
 
 
 @dataclass(frozen=True, slots=True)
-class Reach:
+class WebhookScope:
     """Under which name our configurations stand, and for which namespaces alone: then nothing cluster-scoped is asked about.
 
     `labels` are those that an object of a family of Template Operator must have to be asked about, whatever its scope.
@@ -111,10 +111,10 @@ class Reach:
         return "Namespaced" if self.namespaces else "*"
 
 
-EVERYWHERE = Reach()
+EVERYWHERE = WebhookScope()
 
 
-def manifests(place: Place, bundle: str, reach: Reach = EVERYWHERE) -> tuple[Manifest, Manifest]:
+def manifests(place: Place, bundle: str, reach: WebhookScope = EVERYWHERE) -> tuple[Manifest, Manifest]:
     """Both configurations. The server's defaults are spelled out, so that what is stored equals this. Pure.
 
     `bundle` are the CAs, as PEM, by which the API server checks whom it asks.
@@ -135,17 +135,17 @@ def manifests(place: Place, bundle: str, reach: Reach = EVERYWHERE) -> tuple[Man
     return configuration(MUTATING, reach.name, [permits], reach), configuration(VALIDATING, reach.name, [templates], reach)
 
 
-def standing(policies: Sequence[Policy], place: Place, bundle: str, reach: Reach = EVERYWHERE) -> Manifest:
+def standing(policies: Sequence[AdmissionPolicy], place: Place, bundle: str, reach: WebhookScope = EVERYWHERE) -> Manifest:
     """The configuration that stands for policies where the API server has none: a webhook for each of them. Pure."""
     return configuration(VALIDATING, reach.standing, [_for(policy, place, bundle) for policy in policies], reach)
 
 
-def path_of(policy: Policy) -> str:
+def path_of(policy: AdmissionPolicy) -> str:
     """Where we are asked what a policy says."""
     return f"/policies/{policy.name}"
 
 
-def _for(policy: Policy, place: Place, bundle: str) -> Manifest:
+def _for(policy: AdmissionPolicy, place: Place, bundle: str) -> Manifest:
     matched = policy.manifests()[0]["spec"]["matchConstraints"]
     return webhook(place, bundle, path_of(policy), f"{policy.name}.policies.{GROUP}", seconds=10, failure="Fail") | {
         "rules": matched["resourceRules"],
@@ -156,25 +156,27 @@ def _for(policy: Policy, place: Place, bundle: str) -> Manifest:
 
 
 @dataclass(frozen=True, slots=True)
-class Asked:
+class WebhookSelection:
     """What we are asked about: permits unless another process is, and what `more` says of a place, a CA bundle and a reach.
 
     `policies` are those that webhooks of ours stand for.
     """
 
     permits: bool = True
-    policies: Sequence[Policy] = ()
-    more: Callable[[Place, str, Reach], Sequence[Manifest]] = lambda _place, _bundle, _reach: ()
+    policies: Sequence[AdmissionPolicy] = ()
+    more: Callable[[Place, str, WebhookScope], Sequence[Manifest]] = lambda _place, _bundle, _reach: ()
 
-    def manifests(self, place: Place, bundle: str, reach: Reach) -> list[Manifest]:
+    def manifests(self, place: Place, bundle: str, reach: WebhookScope) -> list[Manifest]:
         """The configurations that go with this process when it is the only one."""
         return [*(manifests(place, bundle, reach) if self.permits else ()), *self.more(place, bundle, reach)]
 
 
-USUAL = Asked()
+USUAL = WebhookSelection()
 
 
-async def keep(cluster: Cluster, place: Place, bundle: str, reach: Reach = EVERYWHERE, asked: Asked = USUAL) -> tuple[str, ...]:
+async def keep(
+    cluster: Cluster, place: Place, bundle: str, reach: WebhookScope = EVERYWHERE, asked: WebhookSelection = USUAL
+) -> tuple[str, ...]:
     """Make the live configurations what they should be; answers the names (`Kind/name`) that had to be written.
 
     Without policies, what stood for them before the API server was renewed goes.
@@ -188,7 +190,7 @@ async def keep(cluster: Cluster, place: Place, bundle: str, reach: Reach = EVERY
     return tuple([f"{manifest['kind']}/{manifest['metadata']['name']}" for manifest in wanted if await put(cluster, manifest)])
 
 
-async def withdraw(cluster: Cluster, place: Place, reach: Reach = EVERYWHERE, asked: Asked = USUAL) -> None:
+async def withdraw(cluster: Cluster, place: Place, reach: WebhookScope = EVERYWHERE, asked: WebhookSelection = USUAL) -> None:
     """Delete the configurations that lead to this place; those that lead elsewhere by now stay, and what stands for policies.
 
     Raises the problems of the cluster.
@@ -230,7 +232,7 @@ def _rule(operations: list[str], resources: list[str]) -> Manifest:
     return {"apiGroups": [GROUP], "apiVersions": [VERSION], "operations": operations, "resources": resources}
 
 
-def configuration(kind: str, name: str, webhooks: Sequence[Manifest], reach: Reach) -> Manifest:
+def configuration(kind: str, name: str, webhooks: Sequence[Manifest], reach: WebhookScope) -> Manifest:
     """One configuration, as far as it reaches."""
     metadata = {"name": name, "labels": dict(LABELS)}
     return {
@@ -241,6 +243,6 @@ def configuration(kind: str, name: str, webhooks: Sequence[Manifest], reach: Rea
     }
 
 
-def _reaching(webhook: Manifest, reach: Reach) -> Manifest:
+def _reaching(webhook: Manifest, reach: WebhookScope) -> Manifest:
     rules = [rule | {"scope": reach.scope} for rule in webhook["rules"]]
     return webhook | {"namespaceSelector": reach.selector, "rules": rules}

@@ -10,7 +10,7 @@ from manager.transport.endpoint import Bearer, Endpoint
 
 
 @asynccontextmanager
-async def connected(kubeconfig: str | None, context: str | None) -> AsyncIterator[Endpoint]:
+async def connect(kubeconfig: str | None, context: str | None) -> AsyncIterator[Endpoint]:
     """The server of a kubeconfig when one (or a context) is named, else an embedded one that ends with the block."""
     if kubeconfig is not None or context is not None:
         yield await load(kubeconfig, context)

@@ -6,21 +6,21 @@ from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
 
-from manager.app.local_webhook import Office, opened
-from manager.controller.cache import State
-from manager.controller.controller import Controller, Options, Told
-from manager.election.elector import Alone, Elector
+from manager.app.local_webhook import LocalWebhook, serve_webhook
+from manager.controller.cache import Cache
+from manager.controller.controller import Controller, Observer, Options
+from manager.election.elector import Elector, NoElection
 from manager.kube.client import ApiCluster
-from manager.reconcile.context import Desk
+from manager.reconcile.context import ReconcileContext
 from manager.reconcile.executor import Outcome
-from manager.reconcile.state import Tenure
+from manager.reconcile.state import ParentState
 from manager.render.coercion import Schemas
 from manager.render.helm.charts import Charts
 from manager.render.pool import Renderer
 from manager.transport.client import Client
 from manager.transport.endpoint import Endpoint
 
-Settled = Callable[[Tenure, Outcome], None]
+Settled = Callable[[ParentState, Outcome], None]
 """Told what became of each decision about a target."""
 
 
@@ -42,16 +42,16 @@ class InProcess(Controller):
     clock: Clock
 
     @property
-    def desk(self) -> Desk:
+    def ctx(self) -> ReconcileContext:
         """As the controller's own, with somebody who watches."""
-        desk = super().desk
-        own, shown = desk.settled, self.settled
+        ctx = super().ctx
+        own, shown = ctx.settled, self.settled
 
-        def both(tenure: Tenure, outcome: Outcome) -> None:
-            own(tenure, outcome)
-            shown(tenure, outcome)
+        def both(state: ParentState, outcome: Outcome) -> None:
+            own(state, outcome)
+            shown(state, outcome)
 
-        return replace(desk, settled=both)
+        return replace(ctx, settled=both)
 
     def advance(self, seconds: float) -> None:
         """Let time pass: what may be due by now is looked at, as at a resync."""
@@ -68,16 +68,16 @@ class Wiring:
 
     endpoint: Endpoint
     options: Options = field(default_factory=Options)
-    elector: Elector = field(default_factory=Alone)
-    told: Told = field(default_factory=Told)
-    settled: Settled = lambda _tenure, _outcome: None
+    elector: Elector = field(default_factory=NoElection)
+    told: Observer = field(default_factory=Observer)
+    settled: Settled = lambda _state, _outcome: None
     clock: Clock = field(default_factory=Clock)
-    office: Office | None = None
+    webhook: LocalWebhook | None = None
     charts: Charts | None = None
 
 
 @asynccontextmanager
-async def in_process(wiring: Wiring, begun: Callable[[State], None] = lambda _state: None) -> AsyncIterator[InProcess]:
+async def in_process(wiring: Wiring, begun: Callable[[Cache], None] = lambda _cache: None) -> AsyncIterator[InProcess]:
     """A manager that has seen everything once and works until the end of the block. Kinds and policies must be there already.
 
     `begun` is given its memory before it is filled: an elector may have to look things up there.
@@ -89,9 +89,9 @@ async def in_process(wiring: Wiring, begun: Callable[[State], None] = lambda _st
         renderer = Renderer()
         stack.push_async_callback(renderer.close)
         permits = None
-        if wiring.office is not None:
+        if wiring.webhook is not None:
             permits = await stack.enter_async_context(
-                opened(wiring.office, cluster, renderer, wiring.clock, wiring.options.families, wiring.options.accounts)
+                serve_webhook(wiring.webhook, cluster, renderer, wiring.clock, wiring.options.families, wiring.options.accounts)
             )
         controller = InProcess(
             cluster,
@@ -105,7 +105,7 @@ async def in_process(wiring: Wiring, begun: Callable[[State], None] = lambda _st
             charts=wiring.charts,
         )
         controller.settled, controller.clock = wiring.settled, wiring.clock
-        begun(controller.state)
+        begun(controller.cache)
         stack.push_async_callback(controller.stop)
         await asyncio.gather(controller.start(), renderer.warm())
         yield controller

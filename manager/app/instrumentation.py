@@ -9,28 +9,28 @@ import structlog
 from apis.kind import Parent
 from apis.meta import Manifest, Ref
 from apis.reasons import Reason
-from manager.controller.controller import Told
-from manager.reconcile.state import Tenure
+from manager.controller.controller import Observer
+from manager.reconcile.state import ParentState
 from manager.stakater.metrics import TemplateMetrics
-from manager.telemetry.events import Notice, Recorder, Type
+from manager.telemetry.events import EventType, Notice, Recorder
 from manager.telemetry.metrics import Metrics, Share, kind_word
 
 log = structlog.get_logger("copyhold")
 
 
-def told(recorder: Recorder, metrics: Metrics, templates: TemplateMetrics) -> Told:
+def build_observer(recorder: Recorder, metrics: Metrics, templates: TemplateMetrics) -> Observer:
     """Everything to the log, what users should see to Events, and numbers to the metrics."""
 
     def event(parent: Parent, type_: str, reason: Reason, note: str) -> None:
         log.info("told", parent=str(parent), type=type_, reason=str(reason), note=note)
-        recorder.record(Notice(parent.ref, parent.uid, Type(type_), reason, "Reconcile", note))
+        recorder.record(Notice(parent.ref, parent.uid, EventType(type_), reason, "Reconcile", note))
 
-    def passed(tenure: Tenure, result: str, seconds: float) -> None:
-        log.debug("pass", parent=str(tenure.parent), result=result, seconds=round(seconds, 4))
-        succeeded_at = time.time() if tenure.told[0] == "True" else None
-        metrics.reconciled(kind_word(tenure.parent.ref), result, seconds, succeeded_at=succeeded_at)
-        metrics.parent(tenure.parent.ref, _share(tenure))
-        templates.passed(tenure, seconds)
+    def passed(state: ParentState, result: str, seconds: float) -> None:
+        log.debug("pass", parent=str(state.parent), result=result, seconds=round(seconds, 4))
+        succeeded_at = time.time() if state.told[0] == "True" else None
+        metrics.reconciled(kind_word(state.parent.ref), result, seconds, succeeded_at=succeeded_at)
+        metrics.parent(state.parent.ref, _share(state))
+        templates.passed(state, seconds)
 
     def conflict(parent: Parent) -> None:
         metrics.conflict(kind_word(parent.ref))
@@ -48,23 +48,23 @@ def told(recorder: Recorder, metrics: Metrics, templates: TemplateMetrics) -> To
         else:
             metrics.template(Ref.of(manifest), ready=ready)
 
-    return Told(event, passed, dropped, template, templates.kept, conflict, metrics.watch_restarted)
+    return Observer(event, passed, dropped, template, templates.kept, conflict, metrics.watch_restarted)
 
 
-def _share(tenure: Tenure) -> Share:
+def _share(state: ParentState) -> Share:
     targets: dict[tuple[str, str], int] = {}
     contested = blocked = 0
-    for record in tenure.records.values():
+    for record in state.records.values():
         kind = f"{record.ref.kind}.{record.ref.group}" if record.ref.group else record.ref.kind
-        state = "ready" if record.ok else str(record.reason)
-        targets[kind, state] = targets.get((kind, state), 0) + 1
+        label = "ready" if record.ok else str(record.reason)
+        targets[kind, label] = targets.get((kind, label), 0) + 1
         contested += record.reason == Reason.CONTESTED
         blocked += record.reason == Reason.PRUNE_BLOCKED
-    said = tenure.told
+    said = state.told
     return Share({"Ready": said[0] == "True"} if said[0] else {}, targets, contested, blocked)
 
 
-def observer(metrics: Metrics) -> Callable[[str, str, int, float], None]:
+def request_observer(metrics: Metrics) -> Callable[[str, str, int, float], None]:
     """Counts the requests that the manager sends."""
 
     def observe(method: str, path: str, status: int, seconds: float) -> None:

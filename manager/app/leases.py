@@ -8,10 +8,10 @@ import structlog
 
 from manager.app.settings import Settings
 from manager.controller.controller import Controller
-from manager.election.elector import Alone, Shared
 from manager.election.elector import Elector as Holder
-from manager.election.group import Crowd
-from manager.election.lease import Elector
+from manager.election.elector import NoElection, ShardedElection
+from manager.election.group import ElectionGroup
+from manager.election.lease import LeaseElector
 from manager.kube.client import ApiCluster
 from manager.kube.config import load
 from manager.kube.interfaces import Cluster
@@ -26,17 +26,17 @@ SHARDS = 4
 """Into how many parts the parents are divided among replicas."""
 
 
-class Electing:
+class Leases:
     """The Leases of this replica; nothing at all when it is to run alone."""
 
     def __init__(self, settings: Settings, metrics: Metrics) -> None:
         self._metrics = metrics
         self._controller: Controller | None = None
-        self._elector: Elector | None = None
-        self.holder: Holder = Alone()
+        self._elector: LeaseElector | None = None
+        self.holder: Holder = NoElection()
         self.gate: Callable[[], float | None] | None = None
         if settings.leases:
-            self._elector = Elector(
+            self._elector = LeaseElector(
                 lambda: _connected(settings),
                 settings.namespace,
                 settings.identity,
@@ -44,9 +44,9 @@ class Electing:
                 lost=self._lost,
                 drain=self._drain,
                 shards=SHARDS,
-                crowd=Crowd.of(settings.kinds, settings.families),
+                group=ElectionGroup.of(settings.kinds, settings.families),
             )
-            self.holder = Shared(self._elector.fence, SHARDS, Terms().lease)
+            self.holder = ShardedElection(self._elector.fence, SHARDS, Terms().lease)
             self.gate = self._elector.fence.gate
 
     def _gained(self, shard: int) -> None:

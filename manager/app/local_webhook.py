@@ -14,11 +14,11 @@ from apis.kind import NATIVE
 from apis.meta import Manifest
 from apis.problems import Problem, Unavailable
 from apis.reasons import Reason
-from manager.admission.serve import Serving, served
-from manager.admission.webhooks import EVERYWHERE, Asked, Reach, Url
-from manager.kube.dynamic import Editor
+from manager.admission.serve import Serving, serve
+from manager.admission.webhooks import EVERYWHERE, Url, WebhookScope, WebhookSelection
+from manager.kube.dynamic import DynamicClient
 from manager.kube.interfaces import Cluster
-from manager.permits.controller.context import Ears, Permits
+from manager.permits.controller.context import PermitObserver, Permits
 from manager.permits.signing.keys import NAME as KEYS
 from manager.permits.signing.keys import Keyring
 from manager.permits.webhook.handlers import handlers, template_reader
@@ -34,22 +34,22 @@ NOBODY = Accounts()
 
 RBAC = "rbac.authorization.k8s.io"
 
-PATIENCE = 20.0
+REGISTRATION_TIMEOUT = 20.0
 """Seconds that an API server may take until it asks us: a real one knows of a new webhook after about one."""
 
-PAUSE = 0.1
-TRIAL = "copyhold-trial"
+POLL_INTERVAL = 0.1
+PROBE_NAME = "copyhold-trial"
 """The name of the permit with which that is tried, as a dry run; no template is called so."""
 
 
 @dataclass(frozen=True, slots=True)
-class Office:
+class LocalWebhook:
     """Where admission is served and for whom, and the namespace for the keys; `home` must be there."""
 
     namespace: str
     serving: Serving = LOOPBACK
-    reach: Reach = EVERYWHERE
-    ears: Ears = field(default_factory=Ears)
+    reach: WebhookScope = EVERYWHERE
+    observer: PermitObserver = field(default_factory=PermitObserver)
 
     @property
     def home(self) -> tuple[Manifest, ...]:
@@ -66,8 +66,8 @@ class Office:
 
 
 @asynccontextmanager
-async def opened(
-    office: Office,
+async def serve_webhook(
+    webhook: LocalWebhook,
     cluster: Cluster,
     renderer: Renderer,
     now: Callable[[], datetime],
@@ -79,30 +79,30 @@ async def opened(
     `now` is the time for both. Certificates have the real one, since the API server checks them. Raises Invalid when the address
     cannot be had, and the problems of the cluster.
     """
-    keyring = Keyring(cluster, office.namespace, now)
+    keyring = Keyring(cluster, webhook.namespace, now)
     await keyring.refresh()
     paths = {**handlers(cluster, renderer, keyring.sign, now), **template_handlers(cluster, families, accounts)}
-    asked = Asked(more=partial(configurations, families))
-    async with served(
-        cluster, office.serving, paths, namespace=office.namespace, holds=lambda: True, reach=office.reach, asked=asked
+    asked = WebhookSelection(more=partial(configurations, families))
+    async with serve(
+        cluster, webhook.serving, paths, namespace=webhook.namespace, holds=lambda: True, reach=webhook.reach, asked=asked
     ):
-        yield Permits(keyring, office.namespace, template_reader(cluster), office.ears)
+        yield Permits(keyring, webhook.namespace, template_reader(cluster), webhook.observer)
 
 
-async def in_force(editor: Editor, namespace: str) -> None:
+async def wait_for_webhook(client: DynamicClient, namespace: str) -> None:
     """Wait until the API server asks us about permits of this namespace. Raises Unavailable, with the remedy, if it does not."""
-    spec = {"template": {"kind": str(TemplateKind.LOCAL), "name": TRIAL}}
-    metadata = {"name": TRIAL, "namespace": namespace}
+    spec = {"template": {"kind": str(TemplateKind.LOCAL), "name": PROBE_NAME}}
+    metadata = {"name": PROBE_NAME, "namespace": namespace}
     permit = {"apiVersion": KIND.api_version, "kind": KIND.kind, "metadata": metadata, "spec": spec}
-    deadline = monotonic() + PATIENCE
+    deadline = monotonic() + REGISTRATION_TIMEOUT
     said = "it does not ask us"
     while monotonic() < deadline:
         try:
-            await editor.create(permit, dry_run=True)
+            await client.create(permit, dry_run=True)
         except Problem as problem:
             if problem.reason == Reason.REFUSED:  # by us: there is no such template
                 return
             said = str(problem)
-        await asyncio.sleep(PAUSE)
+        await asyncio.sleep(POLL_INTERVAL)
     remedy = "name an address by which it reaches this machine with --admission-url https://HOST:PORT"
     raise Unavailable(f"the API server does not reach our admission ({said}): {remedy}")

@@ -19,23 +19,23 @@ from apis.meta import Manifest, Ref
 from apis.problems import Blocked, Forbidden, Invalid, Problem
 from apis.reasons import Reason
 from manager.admission import fallback
-from manager.admission.policies import Policy
-from manager.admission.serve import served
+from manager.admission.policies import AdmissionPolicy
+from manager.admission.serve import serve
 from manager.admission.sync import keep, policies
-from manager.admission.webhooks import Asked
+from manager.admission.webhooks import WebhookSelection
 from manager.app import preflight
-from manager.app.instrumentation import observer, told
-from manager.app.leases import Electing
+from manager.app.instrumentation import build_observer, request_observer
+from manager.app.leases import Leases
 from manager.app.settings import Settings
 from manager.controller.controller import Controller, Options
-from manager.election.elector import Alone
 from manager.election.elector import Elector as Holder
+from manager.election.elector import NoElection
 from manager.kube.client import ApiCluster
 from manager.kube.clock import ServerTime
 from manager.kube.config import load
 from manager.kube.interfaces import Cluster
 from manager.permits.controller import events
-from manager.permits.controller.context import Ears, Permits
+from manager.permits.controller.context import PermitObserver, Permits
 from manager.permits.signing.keys import Keyring
 from manager.permits.webhook.handlers import handlers, template_reader
 from manager.render.coercion import Schemas
@@ -59,7 +59,7 @@ POLICIES = "policies"
 SKEW = timedelta(seconds=2)
 """By how much two clocks may differ before it is said."""
 
-FINISH = 10.0
+SHUTDOWN_TIMEOUT = 10.0
 """Seconds that a graceful stop may take."""
 
 
@@ -95,11 +95,11 @@ async def replica(settings: Settings) -> AsyncIterator["asyncio.Future[None]"]:
     metrics = Metrics()
     failed: asyncio.Future[None] = asyncio.get_running_loop().create_future()
     async with contextlib.AsyncExitStack() as stack:
-        electing = Electing(settings, metrics)
+        electing = Leases(settings, metrics)
         client = Client(endpoint, gate=electing.gate)
         stack.push_async_callback(client.close)
         clock = ServerTime(_utc_now, time.monotonic)
-        cluster = ApiCluster(client, observer=observer(metrics), heard=clock.heard)
+        cluster = ApiCluster(client, observer=request_observer(metrics), heard=clock.heard)
         recorder = Recorder(cluster, metrics, instance=settings.identity)
         renderer = Renderer(workers=settings.render_workers, rendered=metrics.rendered, restarted=metrics.render_worker_restarted)
         stack.push_async_callback(renderer.close)
@@ -119,7 +119,7 @@ async def replica(settings: Settings) -> AsyncIterator["asyncio.Future[None]"]:
                 keeps=settings.keeps,
             ),
             elector=electing.holder,
-            told=told(recorder, metrics, TemplateMetrics(metrics.registry, settings.families)),
+            told=build_observer(recorder, metrics, TemplateMetrics(metrics.registry, settings.families)),
             keep_policies=None if standing else lambda: _keep(cluster, settings, electing.holder),
             now=clock,
             charts=_charts(settings, endpoint, stack),
@@ -132,20 +132,22 @@ async def replica(settings: Settings) -> AsyncIterator["asyncio.Future[None]"]:
         await preflight.check(cluster)
         if not settings.take_over:
             await coexistence.check(cluster, settings.families, clock)
-        await _keep(cluster, settings, Alone())
+        await _keep(cluster, settings, NoElection())
         controller.permits = await _served(permits, settings) if settings.native else None
         if settings.admission is not None:
             asked = dict(template_handlers(cluster, settings.families, settings.accounts))
             if settings.native:
                 asked |= handlers(cluster, renderer, permits.keyring.sign, clock, policies=standing)
             await stack.enter_async_context(
-                served(
+                serve(
                     cluster,
                     settings.admission,
                     asked,
                     namespace=settings.namespace,
                     holds=partial(electing.holder.holds, POLICIES),
-                    asked=Asked(settings.native, standing if settings.native else (), partial(configurations, settings.families)),
+                    asked=WebhookSelection(
+                        settings.native, standing if settings.native else (), partial(configurations, settings.families)
+                    ),
                 )
             )
         telling = asyncio.create_task(recorder.run(), name="events")
@@ -156,7 +158,7 @@ async def replica(settings: Settings) -> AsyncIterator["asyncio.Future[None]"]:
         _settle_memory()
         watching = asyncio.create_task(_compare_clocks(clock), name="clock")
         stack.callback(watching.cancel)
-        log.info("running", parents=len(controller.state.parents), tenants=len(controller.state.tenants))
+        log.info("running", parents=len(controller.cache.parents), tenants=len(controller.cache.tenants))
         await electing.start(controller, failed)
         yield failed
 
@@ -224,9 +226,9 @@ async def _keep(cluster: Cluster, settings: Settings, holder: Holder) -> None:
         log.info("admission policies written", names=list(written))
 
 
-async def _standing(cluster: ApiCluster, settings: Settings) -> tuple[Policy, ...]:
+async def _standing(cluster: ApiCluster, settings: Settings) -> tuple[AdmissionPolicy, ...]:
     """The policies that our webhook has to stand for: none where the API server judges by them itself. Raises Blocked."""
-    if await fallback.enforced(cluster):
+    if await fallback.supports_policies(cluster):
         return ()
     await fallback.check(cluster, served=settings.admission is not None)
     log.info("this API server has no ValidatingAdmissionPolicy: our webhook says what our policies would")
@@ -259,8 +261,8 @@ def _permits(cluster: Cluster, settings: Settings, clock: ServerTime, recorder: 
     def stands(permit: Manifest, phase: str, overdue: bool) -> None:
         metrics.permit(Ref.of(permit), phase, overdue=overdue)
 
-    ears = Ears(transition, stands, metrics.approved, metrics.removed)
-    return Permits(Keyring(cluster, settings.namespace, clock), settings.namespace, template_reader(cluster), ears)
+    observer = PermitObserver(transition, stands, metrics.approved, metrics.removed)
+    return Permits(Keyring(cluster, settings.namespace, clock), settings.namespace, template_reader(cluster), observer)
 
 
 def _utc_now() -> datetime:
@@ -272,17 +274,17 @@ async def _finish(telling: "asyncio.Task[None]", recorder: Recorder) -> None:
     with contextlib.suppress(asyncio.CancelledError):
         await telling
     with contextlib.suppress(TimeoutError):
-        async with asyncio.timeout(FINISH / 2):
+        async with asyncio.timeout(SHUTDOWN_TIMEOUT / 2):
             await recorder.flush(final=True)
 
 
 def _missing(controller: Controller) -> list[str]:
-    return controller.watches.missing()
+    return controller.informers.missing()
 
 
 def _text(metrics: Metrics, controller: Controller, clock: ServerTime) -> bytes:
     if clock.skew is not None:
         metrics.clock_skew.set(clock.skew.total_seconds())
     metrics.queue_depth.set(len(controller.queue))
-    metrics.watches_open.set(controller.watches.open)
+    metrics.watches_open.set(controller.informers.open)
     return metrics.text()

@@ -32,7 +32,7 @@ NOW = "now"
 
 
 @dataclass(frozen=True, slots=True)
-class Given:
+class Variables:
     """The variables of an expression: their types, and the values of those that have one."""
 
     kinds: Mapping[str, Type]
@@ -40,7 +40,7 @@ class Given:
 
 
 @dataclass(frozen=True, slots=True)
-class Answer:
+class Evaluation:
     """What an expression is: the type that the checker found, the value, and the units of the budget that it took."""
 
     type: Type
@@ -48,7 +48,9 @@ class Answer:
     cost: int
 
 
-def given(assignments: Sequence[str], declarations: Sequence[str], now: datetime, stdin: Callable[[], bytes]) -> Given:
+def parse_variables(
+    assignments: Sequence[str], declarations: Sequence[str], now: datetime, stdin: Callable[[], bytes]
+) -> Variables:
     """The variables of `--var NAME=VALUE` and `--type NAME=TYPE`. Raises click.UsageError for what is neither."""
     kinds = {NOW: types.TIMESTAMP}
     values: dict[str, Any] = {}
@@ -58,7 +60,7 @@ def given(assignments: Sequence[str], declarations: Sequence[str], now: datetime
     kinds = {**dict.fromkeys(raw, types.DYN), **kinds}
     for name, value in raw.items():
         values[name] = _brought(name, kinds[name], value)
-    return Given(kinds, {NOW: from_datetime(now), **values} if kinds[NOW] == types.TIMESTAMP else values)
+    return Variables(kinds, {NOW: from_datetime(now), **values} if kinds[NOW] == types.TIMESTAMP else values)
 
 
 def _pair(option: str, what: str, text: str) -> tuple[str, str]:
@@ -151,14 +153,14 @@ def _brought(name: str, kind: Type, value: Any) -> Any:
     return brought
 
 
-def answer(program: cel.Program, values: Mapping[str, Any]) -> Answer:
+def answer(program: cel.Program, values: Mapping[str, Any]) -> Evaluation:
     """Evaluate. Raises CelError."""
     budget = cel.Budget()
     value = program.value(values, budget)
-    return Answer(program.result_type, value, budget.spent)
+    return Evaluation(program.result_type, value, budget.spent)
 
 
-def shown(found: Answer) -> dict[str, Any]:
+def to_document(found: Evaluation) -> dict[str, Any]:
     """The answer as a document. `valueType` is there where the checker does not know it beforehand."""
     late = {"valueType": name_of(found.value)} if found.type == types.DYN else {}
     return {"type": str(found.type), **late, "value": _json(found.value), "cost": found.cost}
@@ -187,7 +189,7 @@ def _json(value: Any) -> Any:
     return value
 
 
-def written(what: Mapping[str, Any], output: str) -> str:
+def serialize(what: Mapping[str, Any], output: str) -> str:
     """A document in the form that was asked for: `json`, or else YAML."""
     if output == "json":
         return json.dumps(what, indent=2, ensure_ascii=False)

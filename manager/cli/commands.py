@@ -19,8 +19,8 @@ from apis.intent import Identity
 from apis.kind import EVERY, kinds
 from manager.cli.common import (
     Commands,
-    confirmed,
-    connected,
+    confirm,
+    connect,
     context_option,
     default_account_option,
     failing_plainly,
@@ -105,12 +105,12 @@ def release(kind: str, name: str, namespace: str, force: bool, kubeconfig: str |
       1  error
       2  wrong usage, or not confirmed
     """
-    from manager.install.release import free, judged, living, whoami
-    from manager.kube.restmapper import kind_named
+    from manager.install.release import check_parents, free, living, whoami
+    from manager.kube.restmapper import resolve_kind
 
     async def work() -> int:
-        async with connected(kubeconfig, context) as cluster:
-            resource = await kind_named(cluster, kind)
+        async with connect(kubeconfig, context) as cluster:
+            resource = await resolve_kind(cluster, kind)
             if resource.namespaced and not namespace:
                 raise click.UsageError(f"{resource.kind} has a namespace: give it with -n")
             place = namespace if resource.namespaced else ""
@@ -119,7 +119,7 @@ def release(kind: str, name: str, namespace: str, force: bool, kubeconfig: str |
             if found is None:
                 say(f"copyhold: {title} is not there: correct the name or the namespace")
                 return 1
-            held = judged(found, await living(cluster))
+            held = check_parents(found, await living(cluster))
             for uid in held.dead:
                 click.echo(f"{title}: drops the marks of parent {plain(uid)}, which does not exist")
             for uid, parent in held.living.items():
@@ -129,7 +129,7 @@ def release(kind: str, name: str, namespace: str, force: bool, kubeconfig: str |
             if not uids:
                 click.echo(f"{title}: nothing to drop")
                 return 0
-            if not confirmed("Drop them?", yes=yes):
+            if not confirm("Drop them?", yes=yes):
                 return 2
             staying = held.living.keys() - set(uids)
             await free(cluster, await whoami(cluster), resource, place, name, uids, staying.__contains__)
@@ -184,12 +184,12 @@ def up(
       1  it could not go on
       2  wrong usage
     """
-    from manager.cli.up import Settings
+    from manager.cli.up import UpSettings
     from manager.cli.up import up as work
     from manager.telemetry.log import configure
 
     configure("error")
-    return in_loop(work(Settings(load, data, port, kubeconfig, default_account, namespace, **templates)))
+    return in_loop(work(UpSettings(load, data, port, kubeconfig, default_account, namespace, **templates)))
 
 
 @main.command()
@@ -288,17 +288,17 @@ def cel(expression: str, assignments: tuple[str, ...], declarations: tuple[str, 
       1  the evaluation failed, or cost more than it may
       2  the expression does not compile, or wrong usage
     """
-    from manager.cli.cel import answer, complaint, failure, given, shown, written
+    from manager.cli.cel import answer, complaint, failure, parse_variables, serialize, to_document
     from policy import cel as language
 
     def failed(error: language.CelError, code: int) -> int:
         for line in complaint(error, expression):
             click.echo(line, err=True)
         if output == "json":
-            click.echo(written(failure(error), output))
+            click.echo(serialize(failure(error), output))
         return code
 
-    variables = given(assignments, declarations, datetime.now(UTC), sys.stdin.buffer.read)
+    variables = parse_variables(assignments, declarations, datetime.now(UTC), sys.stdin.buffer.read)
     try:
         program = language.compile(expression, variables.kinds)
     except language.CelError as error:
@@ -307,7 +307,7 @@ def cel(expression: str, assignments: tuple[str, ...], declarations: tuple[str, 
         found = answer(program, variables.values)
     except language.CelError as error:
         return failed(error, 1)
-    click.echo(written(shown(found), output))
+    click.echo(serialize(to_document(found), output))
     return 0
 
 

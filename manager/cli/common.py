@@ -27,7 +27,7 @@ T = TypeVar("T")
 
 ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 NAMESPACE = "copyhold-system"
-PATIENCE = 1.0
+PROGRESS_DELAY = 1.0
 """Seconds after which a terminal is told what takes so long."""
 
 
@@ -183,7 +183,7 @@ def at_terminal() -> bool:
     return sys.stdin.isatty()
 
 
-def confirmed(question: str, *, yes: bool) -> bool:
+def confirm(question: str, *, yes: bool) -> bool:
     """Ask, unless that was answered beforehand. Without a terminal there is nobody to ask: say so and answer no."""
     if yes:
         return True
@@ -212,7 +212,7 @@ class Progress:
 
     def __enter__(self) -> "Progress":
         if self._console.is_terminal:
-            self._timer = asyncio.get_running_loop().call_later(PATIENCE, self._status.start)
+            self._timer = asyncio.get_running_loop().call_later(PROGRESS_DELAY, self._status.start)
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -222,7 +222,7 @@ class Progress:
 
 
 @asynccontextmanager
-async def connected(
+async def connect(
     kubeconfig: str | None,
     context: str | None,
     *,

@@ -21,11 +21,11 @@ from manager.cli.common import (
     plain,
 )
 from manager.cli.family_options import chart_addresses_option, helm_option, template_account_option, template_v2_account_option
-from manager.cli.plan import View, files_option, looking
+from manager.cli.plan import PlanSources, files_option, looking
 
 # What explaining needs beyond this is imported by it: `copyhold crds` shall not load an HTTP client.
 if TYPE_CHECKING:
-    from manager.inspect.explain import Claim, Explanation
+    from manager.inspect.explain import Explanation, ParentClaim
 
 SHOWN = 5
 """How many fields that a parameter reaches are named."""
@@ -68,7 +68,7 @@ def explain(place: str, output: str, word: str, field: str, **given: Any) -> int
 
     async def work() -> "Explanation":
         with Progress() as progress:
-            async with looking(View(**given), progress) as planner:
+            async with looking(PlanSources(**given), progress) as planner:
                 return await ask(planner, word, place, field)
 
     found = in_loop(work())
@@ -105,8 +105,8 @@ def lines(found: "Explanation") -> Iterator[str]:
         yield from _targets(found)
 
 
-def _claim(claim: "Claim", field: bool) -> Iterator[str]:
-    from manager.inspect.influence import Reach
+def _claim(claim: "ParentClaim", field: bool) -> Iterator[str]:
+    from manager.inspect.influence import Effect
 
     record = claim.record
     words = [claim.mark or ("would make it" if claim.sources and record is None else "not held")]
@@ -132,7 +132,7 @@ def _claim(claim: "Claim", field: bool) -> Iterator[str]:
     elif record is not None and not claim.sources and not claim.deleting:
         yield _row("  from", "nothing: it is not rendered any more")
     for one in claim.influences:
-        if not claim.renders and one.reach is Reach.NOT:
+        if not claim.renders and one.reach is Effect.NOT:
             continue
         paths = "" if field or not one.paths else f": {', '.join(one.paths[:SHOWN])}{_more(len(one.paths))}"
         yield _row("  parameter", f"{one.name} ({one.origin}) {one.reach}{paths}")
@@ -185,7 +185,7 @@ def document(found: "Explanation") -> Manifest:
     )
 
 
-def _claimed(claim: "Claim") -> Manifest:
+def _claimed(claim: "ParentClaim") -> Manifest:
     problem = claim.problem
     return _filled(
         parent=claim.parent,

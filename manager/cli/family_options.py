@@ -66,7 +66,7 @@ take_over_option = click.option(
 )
 
 
-def named(words: Iterable[str], families: frozenset[Family]) -> frozenset[Kind]:
+def resolve_kinds(words: Iterable[str], families: frozenset[Family]) -> frozenset[Kind]:
     """The kinds of parents that are meant by kinds, plurals and short names, with or without `.GROUP`, and by groups.
 
     Raises BadParameter.

@@ -17,7 +17,7 @@ from manager.cli.common import (
     Progress,
     Strict,
     allowed_accounts_option,
-    connected,
+    connect,
     context_option,
     default_account_option,
     failing_plainly,
@@ -32,7 +32,7 @@ from policy.chart_addresses import Network
 # What planning needs beyond this is imported by it: `copyhold crds` shall not load an HTTP client.
 if TYPE_CHECKING:
     from manager.inspect.plan import Planner
-    from manager.inspect.plan_report import Sheet
+    from manager.inspect.plan_report import PlanReport
     from policy.account import Accounts
 
 files_option = click.option(
@@ -47,7 +47,7 @@ files_option = click.option(
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class View:
+class PlanSources:
     """What a command that only looks is given by its options."""
 
     paths: tuple[str, ...] = ()
@@ -76,13 +76,13 @@ class View:
 
 
 @asynccontextmanager
-async def looking(view: View, progress: Callable[[str], None]) -> AsyncIterator["Planner"]:
+async def looking(view: PlanSources, progress: Callable[[str], None]) -> AsyncIterator["Planner"]:
     """What looks at files, a server, or both, within the block. Raises problems."""
     from manager.dryrun.folder import Folder, openapi, read
-    from manager.dryrun.overlay import Overlaid
-    from manager.dryrun.preview import DryRun, OnPaper, Previewer
+    from manager.dryrun.overlay import Overlay
+    from manager.dryrun.preview import DryRun, OfflinePreview, Previewer
     from manager.inspect.plan import Planner
-    from manager.kube.interfaces import World
+    from manager.kube.interfaces import ClusterReader
     from manager.render.coercion import Schemas
     from manager.render.helm.charts import Charts
     from manager.render.pool import Renderer
@@ -91,17 +91,17 @@ async def looking(view: View, progress: Callable[[str], None]) -> AsyncIterator[
     async with AsyncExitStack() as stack:
         renderer = Renderer()
         stack.push_async_callback(renderer.close)
-        world: World
+        reader: ClusterReader
         preview: Previewer
         if view.offline:
-            world, schemas, preview = folder, Schemas(openapi(folder)), OnPaper(folder)
+            reader, schemas, preview = folder, Schemas(openapi(folder)), OfflinePreview(folder)
         else:
             progress("connecting")
-            cluster = await stack.enter_async_context(connected(view.kubeconfig, view.context))
-            world, schemas, preview = Overlaid(cluster, folder), Schemas(cluster.get_raw), DryRun(cluster)
+            cluster = await stack.enter_async_context(connect(view.kubeconfig, view.context))
+            reader, schemas, preview = Overlay(cluster, folder), Schemas(cluster.get_raw), DryRun(cluster)
         charts = Charts(view.helm, allowed=view.chart_addresses)
         stack.push_async_callback(charts.close)
-        yield Planner(world, renderer, schemas, view.accounts, preview, datetime.now(UTC), progress, charts)
+        yield Planner(reader, renderer, schemas, view.accounts, preview, datetime.now(UTC), progress, charts)
 
 
 @click.command(cls=Strict)
@@ -134,23 +134,23 @@ def plan(output: str, names: tuple[str, ...], **given: Any) -> int:
     from manager.cli.plan_output import document, lines
     from manager.inspect.plan_report import exit_code
 
-    async def work() -> "Sequence[Sheet]":
+    async def work() -> "Sequence[PlanReport]":
         with Progress() as progress:
-            return await planned(View(**given), names, progress)
+            return await run_plan(PlanSources(**given), names, progress)
 
-    sheets = in_loop(work())
+    reports = in_loop(work())
     if output == "json":
-        click.echo(json.dumps(document(sheets), indent=2, ensure_ascii=False))
+        click.echo(json.dumps(document(reports), indent=2, ensure_ascii=False))
     elif output == "yaml":
-        click.echo(yaml.safe_dump(document(sheets), sort_keys=False, width=120, allow_unicode=True), nl=False)
+        click.echo(yaml.safe_dump(document(reports), sort_keys=False, width=120, allow_unicode=True), nl=False)
     else:
         console = Console(highlight=False, soft_wrap=True)
-        for line in lines(sheets):
+        for line in lines(reports):
             console.print(Text(plain(line.text), style=line.style))
-    return exit_code(sheets)
+    return exit_code(reports)
 
 
-async def planned(view: View, names: Sequence[str], progress: Callable[[str], None]) -> "Sequence[Sheet]":
+async def run_plan(view: PlanSources, names: Sequence[str], progress: Callable[[str], None]) -> "Sequence[PlanReport]":
     """The sheets of a plan over files, a server, or both. Raises problems."""
     from manager.inspect.plan import plan as make
 

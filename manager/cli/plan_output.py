@@ -37,9 +37,9 @@ from typing import Any
 from apis.intent import Family
 from apis.meta import Manifest
 from apis.problems import Problem
-from manager.dryrun.preview import Change
-from manager.inspect.plan_report import COUNTS, Sheet, Standing, Target, exit_code, summary
-from manager.reconcile.plan_context import Trouble
+from manager.dryrun.preview import FieldChange
+from manager.inspect.plan_report import COUNTS, PlannedTarget, PlanReport, PlanState, exit_code, summary
+from manager.reconcile.plan_context import UnitProblem
 from policy.plan.decide import Verb
 
 API_VERSION = "plan.copyhold.dev/v1"
@@ -49,7 +49,7 @@ API_VERSION = "plan.copyhold.dev/v1"
 
 
 @dataclass(frozen=True, slots=True)
-class Line:
+class PlanLine:
     """One line of text, and how it is coloured on a terminal."""
 
     text: str
@@ -71,50 +71,50 @@ VALUE = 60
 """Characters of a value that are shown."""
 
 
-def lines(sheets: Sequence[Sheet]) -> Iterator[Line]:
+def lines(reports: Sequence[PlanReport]) -> Iterator[PlanLine]:
     """The form that people read. Targets that stay as they are are only counted."""
-    for sheet in sheets:
-        shown = [target for target in sheet.targets if target.count != "unchanged"]
-        account = f", as {sheet.account}" if sheet.account else ""
-        state = "" if sheet.standing == Standing.PLANNED else f" ({sheet.standing.lower()})"
-        yield Line(f"{sheet.parent}{account}{state}", "bold")
-        if sheet.problem is not None:
-            yield Line(f"  held      {sheet.problem.reason}: {sheet.problem}", "bold red")
-        for trouble in sheet.troubles:
-            unit = f"{trouble.unit}: " if trouble.unit else ""
-            yield Line(f"  failed    {unit}{_titled(trouble)} ({trouble.problem.reason})", "bold red")
+    for report in reports:
+        shown = [target for target in report.targets if target.count != "unchanged"]
+        account = f", as {report.account}" if report.account else ""
+        state = "" if report.standing == PlanState.PLANNED else f" ({report.standing.lower()})"
+        yield PlanLine(f"{report.parent}{account}{state}", "bold")
+        if report.problem is not None:
+            yield PlanLine(f"  held      {report.problem.reason}: {report.problem}", "bold red")
+        for unit_problem in report.problems:
+            unit = f"{unit_problem.unit}: " if unit_problem.unit else ""
+            yield PlanLine(f"  failed    {unit}{_titled(unit_problem)} ({unit_problem.problem.reason})", "bold red")
         for target in shown:
             yield from _target_lines(target)
-        for note in sheet.notes:
-            yield Line(f"  note      {note}", "dim")
-        if not shown and not sheet.problem and not sheet.troubles and not sheet.notes:
-            yield Line("  nothing to do", "dim")
-    yield Line(_total(sheets), "bold")
+        for note in report.notes:
+            yield PlanLine(f"  note      {note}", "dim")
+        if not shown and not report.problem and not report.problems and not report.notes:
+            yield PlanLine("  nothing to do", "dim")
+    yield PlanLine(_total(reports), "bold")
 
 
-def _titled(trouble: Trouble) -> str:
-    message = str(trouble.problem)
-    return message if not trouble.source or trouble.source in message else f"{trouble.source}: {message}"
+def _titled(unit_problem: UnitProblem) -> str:
+    message = str(unit_problem.problem)
+    return message if not unit_problem.source or unit_problem.source in message else f"{unit_problem.source}: {message}"
 
 
-def _target_lines(target: Target) -> Iterator[Line]:
+def _target_lines(target: PlannedTarget) -> Iterator[PlanLine]:
     preview, style = target.preview, STYLES[target.verb]
     refused = preview.problem is not None
     message = f": {target.message}" if target.message else ""
     force = ", forced" if target.force and preview.taken else ""
     verb = f"{target.verb.lower():9}"
-    yield Line(f"  {verb} {target.decision.key} ({target.reason}{force}){message}", "bold red" if refused else style)
+    yield PlanLine(f"  {verb} {target.decision.key} ({target.reason}{force}){message}", "bold red" if refused else style)
     for change in preview.changes:
-        yield Line(f"            {change.path}{_values(change)}", style)
+        yield PlanLine(f"            {change.path}{_values(change)}", style)
     if preview.marks and not preview.changes and target.verb == Verb.APPLY:
-        yield Line("            only the marks of Copyhold change", style)
+        yield PlanLine("            only the marks of Copyhold change", style)
     for path, manager in sorted(preview.taken.items()):
-        yield Line(f"            {path} {'is taken from' if target.force else 'is held by'} {manager}", style)
+        yield PlanLine(f"            {path} {'is taken from' if target.force else 'is held by'} {manager}", style)
     for path in preview.falls:
-        yield Line(f"            {path} is given back and falls to its default", style)
+        yield PlanLine(f"            {path} is given back and falls to its default", style)
 
 
-def _values(change: Change) -> str:
+def _values(change: FieldChange) -> str:
     if change.before is None and change.after is None:
         return ""
     return f": {_value(change.before)} -> {_value(change.after)}"
@@ -127,49 +127,49 @@ def _value(value: Any) -> str:
     return text if len(text) <= VALUE else f"{text[: VALUE - 4]} ..."
 
 
-def _total(sheets: Sequence[Sheet]) -> str:
-    counted = [f"{number} {WORDS.get(word, word)}" for word, number in summary(sheets).items() if number]
-    held = sum(sheet.problem is not None for sheet in sheets)
-    troubles = sum(len(sheet.troubles) for sheet in sheets)
+def _total(reports: Sequence[PlanReport]) -> str:
+    counted = [f"{number} {WORDS.get(word, word)}" for word, number in summary(reports).items() if number]
+    held = sum(report.problem is not None for report in reports)
+    problems = sum(len(report.problems) for report in reports)
     counted += [f"{held} {'parent' if held == 1 else 'parents'} held"] if held else []
-    counted += [f"{troubles} {'source' if troubles == 1 else 'sources'} failed"] if troubles else []
+    counted += [f"{problems} {'source' if problems == 1 else 'sources'} failed"] if problems else []
     return ", ".join(counted) or "nothing to do"
 
 
 # Writing it down, for programs.
 
 
-def document(sheets: Sequence[Sheet]) -> Manifest:
+def document(reports: Sequence[PlanReport]) -> Manifest:
     """The form that programs read; see the top of this module."""
     return {
         "apiVersion": API_VERSION,
         "kind": "Plan",
-        "exitCode": exit_code(sheets),
-        "summary": summary(sheets),
-        "parents": [_parent(sheet) for sheet in sheets],
+        "exitCode": exit_code(reports),
+        "summary": summary(reports),
+        "parents": [_parent(report) for report in reports],
     }
 
 
-def _parent(sheet: Sheet) -> Manifest:
-    parent = sheet.parent
+def _parent(report: PlanReport) -> Manifest:
+    parent = report.parent
     return _filled(
         kind=parent.kind.kind,
         namespace=parent.namespace,
         name=parent.name,
         group="" if parent.kind.family is Family.NATIVE else parent.kind.group,
-        state=str(sheet.standing),
-        account=sheet.account,
-        problem=_problem(sheet.problem),
-        notes=list(sheet.notes),
-        troubles=[
+        state=str(report.standing),
+        account=report.account,
+        problem=_problem(report.problem),
+        notes=list(report.notes),
+        problems=[
             _filled(unit=one.unit, source=one.source, reason=str(one.problem.reason), message=str(one.problem))
-            for one in sheet.troubles
+            for one in report.problems
         ],
-        targets=[_target(target) for target in sheet.targets],
+        targets=[_target(target) for target in report.targets],
     )
 
 
-def _target(target: Target) -> Manifest:
+def _target(target: PlannedTarget) -> Manifest:
     decision, preview = target.decision, target.preview
     desired, record = decision.item.desired, decision.item.record
     source = desired or record
@@ -195,7 +195,7 @@ def _target(target: Target) -> Manifest:
     )
 
 
-def _change(change: Change) -> Manifest:
+def _change(change: FieldChange) -> Manifest:
     values = {"before": change.before, "after": change.after}
     return {"path": change.path, **{name: value for name, value in values.items() if value is not None}}
 

@@ -23,7 +23,7 @@ from manager.cli.family_options import (
     chart_addresses_option,
     family_option,
     helm_option,
-    named,
+    resolve_kinds,
     take_over_option,
     template_account_option,
     template_v2_account_option,
@@ -154,7 +154,7 @@ def run(
 
     settings = Settings(
         families=families,
-        kinds=named(wanted, families) if wanted else None,
+        kinds=resolve_kinds(wanted, families) if wanted else None,
         leases=not single_replica,
         **given,
     )

@@ -8,11 +8,11 @@ from rich.console import Console
 from rich.text import Text
 
 from apis.problems import Invalid
-from manager.app.connect import connected
+from manager.app.connect import connect
 from manager.cli.common import plain
 from manager.examples.example import Example, example
 from manager.examples.junit import junit
-from manager.examples.runner import Progress, Result, RunOptions, StepResult, run
+from manager.examples.runner import ExampleResult, RunOptions, StepObserver, StepResult, run
 
 MARKS = {True: ("✗", "red"), False: ("✓", "green")}
 
@@ -34,10 +34,10 @@ async def run_examples(
 ) -> int:
     """Run them one after the other and tell of them; answers the exit code."""
     printer = Printer(Console(stderr=output == "junit", highlight=False, soft_wrap=True))
-    results: list[Result] = []
+    results: list[ExampleResult] = []
     for one in examples:
         printer.opens(one)
-        async with connected(kubeconfig, context) as endpoint:
+        async with connect(kubeconfig, context) as endpoint:
             results.append(await run(one, endpoint, run_options, printer.progress))
         printer.closes(results[-1])
     printer.sums_up(results)
@@ -52,19 +52,19 @@ class Printer:
     def __init__(self, console: Console) -> None:
         self._console = console
         self._status = console.status("")
-        self.progress = Progress(self._begins, self._ends)
+        self.progress = StepObserver(self._begins, self._ends)
 
     def opens(self, one: Example) -> None:
         """An example begins."""
         self._console.print(Text.assemble((plain(one.setup.name), "bold"), f": {plain(one.title)}"))
 
-    def closes(self, result: Result) -> None:
+    def closes(self, result: ExampleResult) -> None:
         """An example is over; what was not run for its sake is named."""
         for step in result.steps:
             if step.skipped:
                 self._console.print(Text(f"  - {plain(step.title)} (skipped)", style="dim"))
 
-    def sums_up(self, results: Sequence[Result]) -> None:
+    def sums_up(self, results: Sequence[ExampleResult]) -> None:
         """The last line."""
         failed = [result.name for result in results if result.failed]
         took = sum(result.seconds for result in results)

@@ -10,8 +10,8 @@ from apis.kind import EVERY, NATIVE
 from apis.problems import Problem
 from manager.cli.common import (
     Progress,
-    confirmed,
-    connected,
+    confirm,
+    connect,
     context_option,
     failing_plainly,
     in_loop,
@@ -85,9 +85,9 @@ def uninstall(
     _check_usage(mode, families, crds=crds, deployment=deployment)
 
     async def work() -> int:
-        async with connected(kubeconfig, context) as cluster:
+        async with connect(kubeconfig, context) as cluster:
             if deployment is not None:
-                if not confirmed(f"This will scale Deployment {namespace}/{deployment} to zero. Go on?", yes=yes):
+                if not confirm(f"This will scale Deployment {namespace}/{deployment} to zero. Go on?", yes=yes):
                     return 2
                 with Progress() as tell:
                     await steps.stop(cluster, namespace, deployment, tell, timeout)
@@ -98,7 +98,7 @@ def uninstall(
             only = steps.of(families or EVERY)
             parents = await steps.every(cluster, only)
             what = "let go of all targets of" if mode == KEEP else "remove all targets of"
-            if not confirmed(f"This will {what} {len(parents)} parents and delete the parents. Go on?", yes=yes):
+            if not confirm(f"This will {what} {len(parents)} parents and delete the parents. Go on?", yes=yes):
                 return 2
             administrator = await whoami(cluster)
             with Progress() as tell:
@@ -163,7 +163,7 @@ async def _hand_over(cluster: "ApiCluster", families: frozenset[Family], *, yes:
     from manager.stakater.handover import hand_over
 
     what = f"take our webhooks, policies and finalizers of {_named(families)} away; instances and targets stay"
-    if not confirmed(f"This will {what}. Go on?", yes=yes):
+    if not confirm(f"This will {what}. Go on?", yes=yes):
         return 2
     if _told(await hand_over(cluster, families)):
         return 1

@@ -29,7 +29,7 @@ from policy.chart_addresses import Network
 
 
 @dataclass(frozen=True, slots=True)
-class Settings:
+class UpSettings:
     """How it runs; see `copyhold up --help`. `port` 0 is a free one, `data` None keeps everything in memory."""
 
     load: tuple[str, ...] = ()
@@ -51,7 +51,7 @@ class Settings:
         return Accounts(self.default_account, self.namespace, families=families)
 
 
-async def up(settings: Settings) -> int:
+async def up(settings: UpSettings) -> int:
     """Run until SIGINT or SIGTERM; answers the exit code. Raises problems that keep it from starting."""
     setups = [setup(Path(folder)) for folder in settings.load]
     place = settings.kubeconfig or kubeconfig.default()
@@ -70,7 +70,7 @@ async def up(settings: Settings) -> int:
     return 0
 
 
-async def _work(settings: Settings, setups: Sequence[Setup], place: Path) -> None:
+async def _work(settings: UpSettings, setups: Sequence[Setup], place: Path) -> None:
     async with _served(settings) as cluster, _pointed(settings, cluster, place):
         from manager.cli.up_stack import live
         from manager.controller.controller import Options
@@ -86,7 +86,7 @@ async def _work(settings: Settings, setups: Sequence[Setup], place: Path) -> Non
 
 
 @asynccontextmanager
-async def _served(settings: Settings) -> AsyncIterator[Embedded]:
+async def _served(settings: UpSettings) -> AsyncIterator[Embedded]:
     """The cluster. Raises Invalid, with the remedy, when the port or the folder cannot be had."""
     cluster = Embedded(data=settings.data, port=settings.port)
     async with AsyncExitStack() as stack:
@@ -103,7 +103,7 @@ async def _served(settings: Settings) -> AsyncIterator[Embedded]:
 
 
 @asynccontextmanager
-async def _pointed(settings: Settings, cluster: Embedded, place: Path) -> AsyncIterator[None]:
+async def _pointed(settings: UpSettings, cluster: Embedded, place: Path) -> AsyncIterator[None]:
     """A kubeconfig for the cluster, which goes with it unless the cluster can come back; and two lines that say so."""
     config = kubeconfig.document(cluster.url, cluster.ca, cluster.token)
     kubeconfig.write(place, config)

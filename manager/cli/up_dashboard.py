@@ -26,7 +26,7 @@ from apis.record import Record
 from manager.cli.common import plain
 from manager.permits.status import phase_of, who
 from manager.reconcile.executor import Outcome
-from manager.reconcile.state import Tenure
+from manager.reconcile.state import ParentState
 from policy.plan.decide import Verb
 
 LAST = 8
@@ -39,7 +39,7 @@ _QUIET = frozenset({(Verb.SKIP, Reason.UNCHANGED), (Verb.SKIP, Reason.ABSENT)})
 
 
 @dataclass(frozen=True, slots=True)
-class News:
+class LastActivity:
     """The last thing that happened to a target, and when."""
 
     verb: Verb
@@ -48,7 +48,7 @@ class News:
 
 
 @dataclass(frozen=True, slots=True)
-class Line:
+class ActivityLine:
     """One thing that happened: when, to whom, one word for it, and what there is to say."""
 
     at: datetime
@@ -89,23 +89,23 @@ class ParentRow:
 class Watcher:
     """Is told what the manager does. `line` hears of each thing that happened, `changed` that the board may look different."""
 
-    line: Callable[[Line], None] = lambda _line: None
+    line: Callable[[ActivityLine], None] = lambda _line: None
     changed: Callable[[], None] = lambda: None
     now: Callable[[], datetime] = lambda: datetime.now(UTC)
-    news: dict[tuple[str, Key], News] = field(default_factory=dict)
-    last: deque[Line] = field(default_factory=lambda: deque(maxlen=LAST))
+    news: dict[tuple[str, Key], LastActivity] = field(default_factory=dict)
+    last: deque[ActivityLine] = field(default_factory=lambda: deque(maxlen=LAST))
     _said: dict[tuple[str, Key], tuple[Verb, Reason]] = field(default_factory=dict)
 
     def told(self, parent: Parent, type_: str, reason: Reason, note: str) -> None:
         """The manager says something about a parent."""
-        self._add(Line(self.now(), str(parent), str(reason), note, good=type_ == "Normal"))
+        self._add(ActivityLine(self.now(), str(parent), str(reason), note, good=type_ == "Normal"))
 
-    def settled(self, tenure: Tenure, outcome: Outcome) -> None:
+    def settled(self, state: ParentState, outcome: Outcome) -> None:
         """A decision about a target was carried out, or not."""
         if outcome.stale:  # the world moved, and it is decided again at once
             return
         decision, record = outcome.decision, outcome.record
-        uid, key = tenure.parent.uid, decision.key
+        uid, key = state.parent.uid, decision.key
         reason = outcome.problem.reason if outcome.problem is not None else decision.reason
         done = (decision.verb, reason)
         if done in _QUIET and not outcome.wrote:
@@ -114,14 +114,14 @@ class Watcher:
         if not outcome.wrote and self._said.get((uid, key)) == done:
             return
         self._said[uid, key] = done
-        self.news[uid, key] = News(*done, self.now())
+        self.news[uid, key] = LastActivity(*done, self.now())
         if record is None:
             self.news.pop((uid, key), None)
             self._said.pop((uid, key), None)
         message = str(outcome.problem) if outcome.problem is not None else decision.message
         good = outcome.problem is None and decision.verb != Verb.CONFLICT
         said = message if message.startswith(f"{reason}:") else f"{reason}: {message}" if message else str(reason)
-        self._add(Line(self.now(), str(key), str(decision.verb), f"{said} ({tenure.parent})", good=good))
+        self._add(ActivityLine(self.now(), str(key), str(decision.verb), f"{said} ({state.parent})", good=good))
 
     def stepped(self, permit: Manifest, transition: Manifest) -> None:
         """A permit passed into a phase: why, by whom, and until when it gives what it gives."""
@@ -129,7 +129,7 @@ class Watcher:
         said = f": {transition['message']}" if transition.get("message") else ""
         text = f"{transition['reason']} by {who(transition['actor'])}{until}{said}"
         good = transition["type"] not in (Phase.FAILED, Phase.DENIED)
-        self._add(Line(self.now(), KIND.title(permit), transition["type"], text, good=good))
+        self._add(ActivityLine(self.now(), KIND.title(permit), transition["type"], text, good=good))
 
     def dropped(self, parent: Parent) -> None:
         """A parent is gone, or nobody's any more."""
@@ -138,7 +138,7 @@ class Watcher:
                 del known[place]
         self.changed()
 
-    def _add(self, line: Line) -> None:
+    def _add(self, line: ActivityLine) -> None:
         self.last.append(line)
         self.line(line)
         self.changed()
@@ -147,15 +147,17 @@ class Watcher:
 # From what the manager knows to rows.
 
 
-def rows(parents: Iterable[Parent], tenures: Mapping[str, Tenure], news: Mapping[tuple[str, Key], News]) -> list[ParentRow]:
+def rows(
+    parents: Iterable[Parent], states: Mapping[str, ParentState], news: Mapping[tuple[str, Key], LastActivity]
+) -> list[ParentRow]:
     """All parents, by kind and name, each with its targets: first those that are not as they should be."""
-    return [_row(parent, tenures.get(parent.uid), news) for parent in sorted(parents, key=str)]
+    return [_row(parent, states.get(parent.uid), news) for parent in sorted(parents, key=str)]
 
 
-def _row(parent: Parent, tenure: Tenure | None, news: Mapping[tuple[str, Key], News]) -> ParentRow:
+def _row(parent: Parent, state: ParentState | None, news: Mapping[tuple[str, Key], LastActivity]) -> ParentRow:
     conditions = parent.status.get("conditions") or ()
     ready: Manifest = next((one for one in conditions if one.get("type") == "Ready"), {})
-    records = tenure.records if tenure is not None else {}
+    records = state.records if state is not None else {}
     targets = [_target(record, news.get((parent.uid, key))) for key, record in records.items()]
     targets.sort(key=lambda target: (target.ok, target.key))
     status = "Unknown" if parent.deleting else ready.get("status", "Unknown")
@@ -173,7 +175,7 @@ def _terms(parent: Parent) -> Iterator[str]:
         yield f"until {until}" if until else ""
 
 
-def _target(record: Record, news: News | None) -> TargetRow:
+def _target(record: Record, news: LastActivity | None) -> TargetRow:
     verb, at = (str(news.verb), news.at) if news is not None else ("", None)
     reason = str(news.reason if news is not None and record.ok else record.reason)
     return TargetRow(record.key, record.ok, verb, reason, record.message, at)
@@ -182,7 +184,7 @@ def _target(record: Record, news: News | None) -> TargetRow:
 # From rows to what is drawn.
 
 
-def board(head: str, parents: Sequence[ParentRow], last: Iterable[Line], now: datetime, height: int) -> RenderableType:
+def board(head: str, parents: Sequence[ParentRow], last: Iterable[ActivityLine], now: datetime, height: int) -> RenderableType:
     """The whole view. `height` is that of the terminal in lines."""
     lines = list(last)
     room = max(height - FIXED - len(lines) - len(parents), 0)

@@ -15,17 +15,17 @@ from apis.kind import Parent
 from apis.meta import Manifest
 from apis.reasons import Reason
 from manager.app.inprocess import InProcess, Wiring, in_process
-from manager.app.local_webhook import Office
-from manager.cli.up_dashboard import Line, Watcher, board, rows
-from manager.controller.controller import Options, Told
+from manager.app.local_webhook import LocalWebhook
+from manager.cli.up_dashboard import ActivityLine, Watcher, board, rows
+from manager.controller.controller import Observer, Options
 from manager.examples.example import Setup
 from manager.install.installer import install
 from manager.kube.client import ApiCluster
-from manager.kube.dynamic import Editor, persistently
+from manager.kube.dynamic import DynamicClient, with_retries
 from manager.permits.controller import events
-from manager.permits.controller.context import Ears
+from manager.permits.controller.context import PermitObserver
 from manager.render.helm.charts import Charts
-from manager.telemetry.events import Notice, Recorder, Type
+from manager.telemetry.events import EventType, Notice, Recorder
 from manager.telemetry.metrics import Metrics
 from manager.transport.client import Client
 from manager.transport.endpoint import Endpoint
@@ -49,13 +49,13 @@ async def live(head: str, endpoint: Endpoint, options: Options, setups: Sequence
         await install(cluster, namespace=namespace, update=True, families=options.families)
         view = _View(head)
         recorder = Recorder(cluster, Metrics(), instance=socket.gethostname())
-        office = Office(namespace, ears=Ears(_heard(view.watcher, recorder)))
-        for manifest in office.home:
-            await Editor(cluster).apply(manifest, manager=MANAGER, force=True)
-        told = Told(event=_both(view.watcher, recorder), dropped=view.watcher.dropped)
-        wiring = Wiring(endpoint, options, told=told, settled=view.watcher.settled, office=office, charts=charts)
+        webhook = LocalWebhook(namespace, observer=PermitObserver(_heard(view.watcher, recorder)))
+        for manifest in webhook.home:
+            await DynamicClient(cluster).apply(manifest, manager=MANAGER, force=True)
+        told = Observer(event=_both(view.watcher, recorder), dropped=view.watcher.dropped)
+        wiring = Wiring(endpoint, options, told=told, settled=view.watcher.settled, webhook=webhook, charts=charts)
         async with in_process(wiring) as controller:
-            await _together(recorder.run(), view.show(controller), _load(Editor(cluster), setups))
+            await _together(recorder.run(), view.show(controller), _load(DynamicClient(cluster), setups))
     finally:
         await client.close(1.0)
 
@@ -78,7 +78,7 @@ async def _together(*works: Coroutine[Any, Any, None]) -> None:
 def _both(watcher: Watcher, recorder: Recorder) -> Callable[[Parent, str, Reason, str], None]:
     def event(parent: Parent, type_: str, reason: Reason, note: str) -> None:
         watcher.told(parent, type_, reason, note)
-        recorder.record(Notice(parent.ref, parent.uid, Type(type_), reason, "Reconcile", note))
+        recorder.record(Notice(parent.ref, parent.uid, EventType(type_), reason, "Reconcile", note))
 
     return event
 
@@ -91,10 +91,10 @@ def _heard(watcher: Watcher, recorder: Recorder) -> Callable[[Manifest, Manifest
     return transition
 
 
-async def _load(editor: Editor, setups: Iterable[Setup]) -> None:
+async def _load(client: DynamicClient, setups: Iterable[Setup]) -> None:
     """Apply the folders in order; what is there already becomes what they say."""
     for manifest in (manifest for one in setups for manifest in one.objects):
-        await persistently(lambda manifest=manifest: editor.apply(manifest, manager=MANAGER, force=True))  # type: ignore[misc]
+        await with_retries(lambda manifest=manifest: client.apply(manifest, manager=MANAGER, force=True))  # type: ignore[misc]
 
 
 class _View:
@@ -104,7 +104,7 @@ class _View:
         self._head = head
         self._console = Console(highlight=False)
         self._news = asyncio.Event()
-        self._lines: list[Line] = []
+        self._lines: list[ActivityLine] = []
         # Printed later: a pipe that nobody reads any more must not break the manager's pass.
         self.watcher = Watcher(self._lines.append, self._news.set)
 
@@ -125,11 +125,11 @@ class _View:
                     await asyncio.wait_for(self._news.wait(), REFRESH)
                 await asyncio.sleep(BURST)
 
-    def _taken(self) -> list[Line]:
+    def _taken(self) -> list[ActivityLine]:
         lines = self._lines[:]
         self._lines.clear()
         return lines
 
     def _board(self, controller: InProcess) -> RenderableType:
-        parents = rows(controller.state.parents.values(), controller.tenures, self.watcher.news)
+        parents = rows(controller.cache.parents.values(), controller.states, self.watcher.news)
         return board(self._head, parents, self.watcher.last, datetime.now(UTC), self._console.height)

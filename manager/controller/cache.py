@@ -13,7 +13,7 @@ from policy.tenancy import Tenancy, tenancy
 
 
 @dataclass(slots=True)
-class State:
+class Cache:
     """Tenants, templates and parents whole, namespaces as metadata. Updated by watch events, read synchronously.
 
     `library` has the Templates that instances name, `strangers` the UIDs of parents whose family another process serves.

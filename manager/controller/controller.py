@@ -19,31 +19,31 @@ from apis.kind import NATIVE, Kind, Parent
 from apis.meta import Key, Manifest, older
 from apis.problems import Conflict, Invalid, Problem, Stale
 from apis.reasons import Reason
-from manager.controller.cache import State
+from manager.controller.cache import Cache
 from manager.controller.cache_sync import catch_up
-from manager.controller.informers import Watches
+from manager.controller.informers import Informers
 from manager.controller.periodic import keeping_keys, sweeping
 from manager.controller.queue import Queue, Work
-from manager.controller.tenant_status import Tenancies
-from manager.controller.triggers import Wakeups
-from manager.election.elector import Alone, Elector
+from manager.controller.tenant_status import TenantStatusLoop
+from manager.controller.triggers import Triggers
+from manager.election.elector import Elector, NoElection
 from manager.kube.interfaces import Cluster, Resource
 from manager.permits.controller.context import Permits
-from manager.permits.controller.reconciler import conduct, doubts
-from manager.permits.controller.template_status import Templates
-from manager.reconcile.context import Desk, Next
+from manager.permits.controller.reconciler import reconcile, verification_errors
+from manager.permits.controller.template_status import PermitTemplateLoop
+from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.executor import Outcome
-from manager.reconcile.index import Index
-from manager.reconcile.inventory import Memory
+from manager.reconcile.index import TargetIndex
+from manager.reconcile.inventory import Inventory
 from manager.reconcile.live import resource_of
-from manager.reconcile.plan_context import Surroundings
+from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.planner import Proposal
 from manager.reconcile.recover import recover
-from manager.reconcile.state import WHOLE, Tenure, pruned_of, told_of
+from manager.reconcile.state import WHOLE, ParentState, pruned_of, ready_of
 from manager.render.coercion import Schemas
 from manager.render.helm.charts import Charts
 from manager.render.pool import Renderer
-from manager.stakater.families import KEEPERS, Keepers, turn
+from manager.stakater.families import KEEPERS, StatusLoops, reconcile_any
 from policy.account import Accounts
 from policy.permits.schedule import ending
 from policy.plan.backoff import backoff
@@ -74,11 +74,11 @@ class Options:
 
 
 @dataclass(frozen=True, slots=True)
-class Told:
+class Observer:
     """Whom the controller tells what it does."""
 
     event: Callable[[Parent, str, Reason, str], None] = lambda _parent, _type, _reason, _note: None
-    passed: Callable[[Tenure, str, float], None] = lambda _tenure, _result, _seconds: None
+    passed: Callable[[ParentState, str, float], None] = lambda _state, _result, _seconds: None
     dropped: Callable[[Parent], None] = lambda _parent: None
     template: Callable[[Manifest, bool | None], None] = lambda _template, _ready: None  # is it Ready? None: it is gone
     kept: Callable[[Key, bool, float], None] = lambda _template, _failed, _seconds: None  # one look at a family's Template
@@ -97,7 +97,7 @@ class Controller:
         options: Options,
         *,
         elector: Elector | None = None,
-        told: Told | None = None,
+        told: Observer | None = None,
         now: Callable[[], datetime] = lambda: datetime.now(UTC),
         keep_policies: Callable[[], Awaitable[None]] | None = None,
         permits: Permits | None = None,
@@ -111,30 +111,30 @@ class Controller:
         self.renderer = renderer
         self.schemas = schemas
         self.options = options
-        self.elector = elector or Alone()
-        self.told = told or Told()
+        self.elector = elector or NoElection()
+        self.told = told or Observer()
         self.now = now
         self.permits = permits
         self.charts = charts
-        self.state = State()
-        self.index = Index()
+        self.cache = Cache()
+        self.index = TargetIndex()
         self.queue: Queue[str] = Queue(self._line)
-        self.tenures: dict[str, Tenure] = {}
+        self.states: dict[str, ParentState] = {}
         reserved = frozenset({options.accounts.manager_namespace})
-        self.tenancies = Tenancies(cluster, self.state, self.elector, now)
-        self.templates = Templates(cluster, self.state, self.elector, now, self._check, self.told.template)
+        self.tenancies = TenantStatusLoop(cluster, self.cache, self.elector, now)
+        self.templates = PermitTemplateLoop(cluster, self.cache, self.elector, now, self._check, self.told.template)
         kept = options.families & KEEPERS.keys() if options.keeps else frozenset[Family]()
-        self.keepers = Keepers(
+        self.keepers = StatusLoops(
             {
-                family: KEEPERS[family](cluster, self.state, self.elector, now, self._surroundings, self.told.kept)
+                family: KEEPERS[family](cluster, self.cache, self.elector, now, self._surroundings, self.told.kept)
                 for family in kept
             }
         )
-        self.wakeups = Wakeups(
-            self.state,
+        self.triggers = Triggers(
+            self.cache,
             self.index,
             self.queue,
-            self.tenures,
+            self.states,
             reserved,
             tenant_changed=self.tenancies.changed,
             template_changed=self.templates.changed,
@@ -142,11 +142,11 @@ class Controller:
             shelf_changed=self.keepers.changed,
             young=self.elector.young,
         )
-        self.watches = Watches(
+        self.informers = Informers(
             cluster,
-            self.state,
+            self.cache,
             self.index,
-            self.wakeups,
+            self.triggers,
             options.streams,
             options.waits,
             keep_policies,
@@ -163,20 +163,20 @@ class Controller:
 
     async def start(self) -> None:
         """Watch what is ours and wait until all of it has been seen; then the first passes begin."""
-        await self.watches.start()
-        for uid in self.state.parents:
+        await self.informers.start()
+        for uid in self.cache.parents:
             self.queue.add(uid)
-        for name in self.state.tenants:
+        for name in self.cache.tenants:
             self.tenancies.changed(name)
-        for key in self.state.library:
+        for key in self.cache.library:
             self.keepers.changed(key)
         self._work_on(*(self._work(family) for family in self.options.families for _ in range(self.options.workers)))
-        self._work_on(sweeping(self.cluster, self.index, self.state, self.elector, self.permits))
+        self._work_on(sweeping(self.cluster, self.index, self.cache, self.elector, self.permits))
         self._work_on(*(keeper.run() for keeper in self.keepers))
         if self.options.keeps:
             self._work_on(self.tenancies.run())
         if self.permits is not None:
-            for uid in self.state.templates:
+            for uid in self.cache.templates:
                 self.templates.changed(uid)
             self._work_on(*(self._work(PRESSING) for _ in range(ENDING)))
             self._work_on(self.templates.run(), keeping_keys(self.permits.keyring))
@@ -191,18 +191,18 @@ class Controller:
         await asyncio.gather(*self._tasks, return_exceptions=True)
         self._tasks.clear()
         self.queue.stop()
-        await self.watches.stop()
+        await self.informers.stop()
 
     def gained(self) -> None:
         """Parents became ours: look at all of them; those that are not ours are left alone."""
-        self.watches.hurry()
-        for uid in self.state.parents:
+        self.informers.hurry()
+        for uid in self.cache.parents:
             self.queue.add(uid)
-        for name in self.state.tenants:
+        for name in self.cache.tenants:
             self.tenancies.changed(name)
-        for uid in self.state.templates:
+        for uid in self.cache.templates:
             self.templates.changed(uid)
-        for key in self.state.library:
+        for key in self.cache.library:
             self.keepers.changed(key)
 
     async def drain(self, shard: int, belongs: Callable[[str], bool]) -> None:
@@ -213,7 +213,7 @@ class Controller:
     def lost(self, shard: int, belongs: Callable[[str], bool]) -> None:
         """These parents stopped being ours: what was known of them is not trusted any more, also when they come back soon."""
         self._draining.pop(shard, None)
-        for uid in [uid for uid in self.tenures if belongs(uid)]:
+        for uid in [uid for uid in self.states if belongs(uid)]:
             self._drop(uid)
 
     async def idle(self) -> None:
@@ -224,7 +224,7 @@ class Controller:
 
     def _line(self, uid: str) -> str:
         """Access that is over waits for nobody's fan-out. Without workers for permits nobody would take it."""
-        parent = self.state.parents.get(uid)
+        parent = self.cache.parents.get(uid)
         if parent is None:
             return min(self.options.families)  # it is gone: the first who comes by forgets it
         over = self.permits is not None and parent.kind.gated and ending(parent.object, self.now())
@@ -246,8 +246,8 @@ class Controller:
 
     def _failed(self, uid: str, problem: Problem) -> None:
         """Memory could not be read or written: nothing is known for sure, so begin anew after a while."""
-        tenure = self.tenures.get(uid)
-        attempt = tenure.attempt(WHOLE) if tenure is not None else 0
+        state = self.states.get(uid)
+        attempt = state.attempt(WHOLE) if state is not None else 0
         if isinstance(problem, Stale):
             self._drop(uid)
         delay = backoff(problem, attempt, random.random())  # noqa: S311 - spreads load, guards nothing
@@ -255,11 +255,11 @@ class Controller:
         log.warning("pass held", parent=self._name(uid), reason=str(problem.reason), message=str(problem), again_in=delay)
 
     def _name(self, uid: str) -> str:
-        parent = self.state.parents.get(uid)
+        parent = self.cache.parents.get(uid)
         return str(parent) if parent is not None else uid
 
     async def _pass(self, uid: str, work: Work) -> None:
-        parent = self.state.parents.get(uid)
+        parent = self.cache.parents.get(uid)
         if parent is None:
             self._drop(uid)
             return
@@ -267,14 +267,14 @@ class Controller:
             self._drop(uid)
             return
         started = monotonic()
-        tenure = await self._tenure(parent)
+        state = await self._state(parent)
         if self.permits is not None and parent.kind.gated:
-            following = await conduct(self.desk, tenure, self.permits)
+            result = await reconcile(self.ctx, state, self.permits)
         else:
-            following = await turn(self.desk, tenure, None if work.whole else frozenset(work.units))
+            result = await reconcile_any(self.ctx, state, None if work.whole else frozenset(work.units))
         # Told first: a parent that is finished is dropped right after, from the metrics too.
-        self.told.passed(tenure, "finished" if following.finished else "done", monotonic() - started)
-        self._follow(tenure, following, whole=work.whole)
+        self.told.passed(state, "finished" if result.finished else "done", monotonic() - started)
+        self._follow(state, result, whole=work.whole)
 
     def _ours(self, parent: Parent) -> bool:
         wanted = self.options.kinds is None or parent.kind in self.options.kinds
@@ -283,20 +283,20 @@ class Controller:
         leaving = any(belongs(parent.uid) for belongs in self._draining.values())
         return wanted and not leaving and self.elector.holds(parent.uid)
 
-    async def _tenure(self, parent: Parent) -> Tenure:
+    async def _state(self, parent: Parent) -> ParentState:
         """What we know of a parent; read from memory the first time, with its targets under watch before anything is decided."""
-        tenure = self.tenures.get(parent.uid)
-        if tenure is None or _transitioned(tenure.parent, parent):
-            memory = await Memory.load(self.cluster, parent)
-            records = dict(memory.records)
+        state = self.states.get(parent.uid)
+        if state is None or _transitioned(state.parent, parent):
+            inventory = await Inventory.load(self.cluster, parent)
+            records = dict(inventory.records)
             if not records and parent.kind.finalizer in parent.finalizers and await self._lost(parent):
                 records = await recover(self.cluster, parent)
-            tenure = Tenure(parent, memory, records, pruned=pruned_of(parent), told=told_of(parent))
-            await self.watches.targets(_kinds_of(tenure))
-            self.tenures[parent.uid] = tenure
-        if not older(parent.resource_version, tenure.parent.resource_version):
-            tenure.parent = parent
-        return tenure
+            state = ParentState(parent, inventory, records, pruned=pruned_of(parent), told=ready_of(parent))
+            await self.informers.targets(_kinds_of(state))
+            self.states[parent.uid] = state
+        if not older(parent.resource_version, state.parent.resource_version):
+            state.parent = parent
+        return state
 
     async def _lost(self, parent: Parent) -> bool:
         """Is it no wonder that nothing is recorded, or was memory lost? Of a permit, also when it cannot be proved.
@@ -305,39 +305,39 @@ class Controller:
         """
         if "observedGeneration" not in parent.status:
             return parent.kind.family is Family.NATIVE or parent.deleting or not parent.status
-        return self.permits is not None and parent.kind.gated and bool(await doubts(self.permits, parent.object))
+        return self.permits is not None and parent.kind.gated and bool(await verification_errors(self.permits, parent.object))
 
-    def _follow(self, tenure: Tenure, following: Next, *, whole: bool) -> None:
-        uid = tenure.parent.uid
-        if following.finished:
+    def _follow(self, state: ParentState, result: Result, *, whole: bool) -> None:
+        uid = state.parent.uid
+        if result.finished:
             self._drop(uid)
             return
-        for unit, seconds in following.after.items():
+        for unit, seconds in result.after.items():
             self.queue.later(uid, None if unit == WHOLE else unit, seconds)
-        self.watches.sources(uid, tenure.sources)
-        self.watches.wait_for(uid, following.waits, keep=not whole)
-        intent = self.state.intent(tenure.parent)
+        self.informers.sources(uid, state.sources)
+        self.informers.wait_for(uid, result.waits, keep=not whole)
+        intent = self.cache.intent(state.parent)
         if whole and intent is not None and intent.resync > 0:
             self.queue.later(uid, None, intent.resync * (1 + random.random() / 10))  # noqa: S311 - spreads load
 
     def _drop(self, uid: str) -> None:
-        tenure = self.tenures.pop(uid, None)
+        state = self.states.pop(uid, None)
         self.queue.forget(uid)
-        self.watches.forget(uid)
-        if tenure is not None:
-            self.told.dropped(tenure.parent)
+        self.informers.forget(uid)
+        if state is not None:
+            self.told.dropped(state.parent)
 
     # What reconciling asks for.
 
     @property
-    def desk(self) -> Desk:
+    def ctx(self) -> ReconcileContext:
         """The world as it is at this moment, for one pass."""
-        return Desk(
+        return ReconcileContext(
             cluster=self.cluster,
-            around=self._around,
+            plan_ctx=self._plan_ctx,
             now=self.now,
             monotonic=monotonic,
-            dependencies=self.state.dependencies,
+            dependencies=self.cache.dependencies,
             holds=self.elector.holds,
             grace=self.elector.young,
             urgent=lambda parent, free: self.queue.urgent(parent.uid, free),
@@ -349,63 +349,63 @@ class Controller:
             patience=self.options.patience,
         )
 
-    def _around(self, parent: Parent) -> Surroundings:
+    def _plan_ctx(self, parent: Parent) -> PlanContext:
         return self._surroundings(lambda text: self.told.event(parent, "Normal", Reason.SOURCE_MISSING, text))
 
-    def _surroundings(self, note: Callable[[str], None] = lambda _text: None) -> Surroundings:
-        return Surroundings(
-            world=self.cluster,
+    def _surroundings(self, note: Callable[[str], None] = lambda _text: None) -> PlanContext:
+        return PlanContext(
+            reader=self.cluster,
             renderer=self.renderer,
             schemas=self.schemas,
-            tenancy=self.state.tenancy,
+            tenancy=self.cache.tenancy,
             accounts=self.options.accounts,
             index=self.index,
-            exists=self.state.exists,
+            exists=self.cache.exists,
             records_say=self._records_say,
             note=note,
-            templates=self.state.template,
-            catch_up=partial(catch_up, self.cluster, self.state),
+            templates=self.cache.template,
+            catch_up=partial(catch_up, self.cluster, self.cache),
             charts=self.charts,
         )
 
     async def _records_say(self, uid: str, key: Key) -> bool:
         """Does a parent record that it created this target? From its own memory, wherever it is reconciled."""
-        parent = self.state.parents.get(uid)
+        parent = self.cache.parents.get(uid)
         if parent is None:
             return False
-        tenure = self.tenures.get(uid)
-        records = tenure.records if tenure is not None else (await Memory.load(self.cluster, parent)).records
+        state = self.states.get(uid)
+        records = state.records if state is not None else (await Inventory.load(self.cluster, parent)).records
         record = records.get(key)
         return record is not None and (record.created or record.pending)
 
     def _watch(self, proposal: Proposal) -> None:
-        self.watches.begin(proposal.kinds)
+        self.informers.begin(proposal.kinds)
 
-    def _unwatched(self, tenure: Tenure) -> tuple[str, ...]:
-        return tuple(sorted(resource.plural for resource in _kinds_of(tenure) if self.watches.refused(resource)))
+    def _unwatched(self, state: ParentState) -> tuple[str, ...]:
+        return tuple(sorted(resource.plural for resource in _kinds_of(state) if self.informers.refused(resource)))
 
-    def _settled(self, tenure: Tenure, outcome: Outcome) -> None:
+    def _settled(self, state: ParentState, outcome: Outcome) -> None:
         """What the server answered goes into the index at once, so that the watch's echo is no news: others are told here."""
         key, live = outcome.decision.key, outcome.live
         if isinstance(outcome.problem, Conflict):
-            self.told.conflict(tenure.parent)
-        vanished = live is not None and (live.uid in tenure.vanished or self.index.gone_since(key, live))
+            self.told.conflict(state.parent)
+        vanished = live is not None and (live.uid in state.vanished or self.index.gone_since(key, live))
         if live is not None and outcome.wrote and live.holdings and not vanished:
             before, after = self.index.note(key, live)
-            self.wakeups.target(key, before, after)
-            tenure.in_flight.discard(key)
+            self.triggers.target(key, before, after)
+            state.in_flight.discard(key)
             if after is not live:
                 # The watch was ahead of our answer, and its event passed us by while the write was in flight.
-                self.wakeups.compare(tenure, key, after, changed=True)
+                self.triggers.compare(state, key, after, changed=True)
         elif outcome.wrote and (live is not None or outcome.record is None):
             # Gone, or nobody's any more: the watch does not show it, or has said its last word about it already.
             known = live or outcome.decision.item.live
             before = self.index.remove(key, known.uid if known else "")
-            self.wakeups.target(key, before, None)
-        tenure.in_flight.discard(key)
+            self.triggers.target(key, before, None)
+        state.in_flight.discard(key)
         if live is not None and vanished:
-            tenure.vanished.discard(live.uid)
-            self.wakeups.compare(tenure, key, None)
+            state.vanished.discard(live.uid)
+            self.triggers.compare(state, key, None)
 
 
 def _transitioned(known: Parent, parent: Parent) -> bool:
@@ -414,5 +414,5 @@ def _transitioned(known: Parent, parent: Parent) -> bool:
     return parent.kind.gated and newer and known.status != parent.status
 
 
-def _kinds_of(tenure: Tenure) -> frozenset[Resource]:
-    return frozenset(resource_of(record) for record in tenure.records.values() if record.resource)
+def _kinds_of(state: ParentState) -> frozenset[Resource]:
+    return frozenset(resource_of(record) for record in state.records.values() if record.resource)

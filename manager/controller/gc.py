@@ -10,17 +10,17 @@ from apis.meta import ACCOUNT_PREFIX, Key
 from apis.problems import Blocked, Problem, Stale
 from apis.reasons import Reason
 from manager.kube.interfaces import Actor, Cluster, Resource
-from manager.reconcile.index import Index
+from manager.reconcile.index import TargetIndex
 from manager.reconcile.inventory import sweep as sweep_shards
 from policy.ssa.ownership import applied_by, orphan_patch
 
 log = structlog.get_logger("copyhold")
 
-BOUND = 100
+MAX_DEAD_PARENTS = 100
 """Dead parents whose marks are taken off one object in one sweep."""
 
 
-async def sweep(cluster: Cluster, index: Index, living: Collection[str]) -> int:
+async def sweep(cluster: Cluster, index: TargetIndex, living: Collection[str]) -> int:
     """Drop TargetRecords of parents that are gone, and release their marks; answers how many objects were cleared.
 
     `living` are the UIDs of the parents that the watches have shown. Who is not among them may be new: before anything is
@@ -36,7 +36,7 @@ async def sweep(cluster: Cluster, index: Index, living: Collection[str]) -> int:
     return cleared
 
 
-def _marked_by_others(index: Index, living: Collection[str]) -> Iterator[Key]:
+def _marked_by_others(index: TargetIndex, living: Collection[str]) -> Iterator[Key]:
     for group, kind in list(index.kinds()):
         for key in list(index.keys(group, kind)):
             live = index.live(key)
@@ -73,7 +73,7 @@ async def _release(cluster: Cluster, key: Key, exists: Callable[[str], bool]) ->
 async def release(cluster: Cluster, resource: Resource, key: Key, exists: Callable[[str], bool]) -> bool:
     """The patches for every dead parent that holds the object. Raises the problems of the cluster."""
     done = False
-    for _ in range(BOUND):
+    for _ in range(MAX_DEAD_PARENTS):
         found = await cluster.get(resource, key.namespace, key.name, metadata=True)
         if found is None:
             return done

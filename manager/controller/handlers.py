@@ -7,17 +7,17 @@ from apis.copyhold.tenant import KIND as TENANT
 from apis.intent import Family
 from apis.kind import Kind, Parent
 from apis.meta import Manifest, Ref
-from manager.controller.cache import State
-from manager.controller.triggers import Wakeups
+from manager.controller.cache import Cache
+from manager.controller.triggers import Triggers
 from manager.kube.interfaces import Event, Resource
 
 
-class Ours:
+class EventHandlers:
     """Takes events in. `tenant_moved` is told the name of a Tenant that may have other namespaces now."""
 
-    def __init__(self, state: State, wakeups: Wakeups, tenant_moved: Callable[[str], None]) -> None:
-        self._state = state
-        self._wakeups = wakeups
+    def __init__(self, cache: Cache, triggers: Triggers, tenant_moved: Callable[[str], None]) -> None:
+        self._cache = cache
+        self._triggers = triggers
         self._tenant_moved = tenant_moved
 
     def handler(self, kind: Kind) -> Callable[[Event], None]:
@@ -32,52 +32,52 @@ class Ours:
         """A parent of a family that does not run here."""
         uid = event.object["metadata"]["uid"]
         if event.type == "DELETED":
-            self._state.strangers.discard(uid)
+            self._cache.strangers.discard(uid)
         else:
-            self._state.strangers.add(uid)
+            self._cache.strangers.add(uid)
 
     def _parent(self, kind: Kind, event: Event) -> None:
         parent = Parent(kind, event.object)
-        before = self._state.parents.get(parent.uid)
+        before = self._cache.parents.get(parent.uid)
         if event.type == "DELETED":
             # As it was last seen: what is told of a deletion after a gap has no spec.
-            self._wakeups.parent_gone(before or parent)
-            self._state.forget(parent.uid)
+            self._triggers.parent_gone(before or parent)
+            self._cache.forget(parent.uid)
         else:
-            self._state.parents[parent.uid] = parent
-            self._wakeups.parent(before, parent)
+            self._cache.parents[parent.uid] = parent
+            self._triggers.parent(before, parent)
 
     def _shelved(self, event: Event) -> None:
         """A Template that instances name."""
         key = Ref.of(event.object).key
-        before = self._state.library.pop(key, None)
+        before = self._cache.library.pop(key, None)
         if event.type != "DELETED":
-            self._state.library[key] = event.object
-        self._wakeups.shelved(key, changed=event.type == "DELETED" or before is None or _says(before) != _says(event.object))
+            self._cache.library[key] = event.object
+        self._triggers.shelved(key, changed=event.type == "DELETED" or before is None or _says(before) != _says(event.object))
 
     def _template(self, event: Event) -> None:
         """A permit template."""
         uid = event.object["metadata"]["uid"]
-        before = self._state.templates.get(uid)
+        before = self._cache.templates.get(uid)
         if event.type == "DELETED":
-            self._state.templates.pop(uid, None)
+            self._cache.templates.pop(uid, None)
         else:
-            self._state.templates[uid] = event.object
+            self._cache.templates[uid] = event.object
         if event.type == "DELETED" or before is None or _judged(before) != _judged(event.object):
-            self._wakeups.template(event.object)
+            self._triggers.template(event.object)
 
     def _tenant(self, event: Event) -> None:
         name = event.object["metadata"]["name"]
-        before = self._state.tenants.get(name)
+        before = self._cache.tenants.get(name)
         if event.type == "DELETED":
-            self._state.tenants.pop(name, None)
+            self._cache.tenants.pop(name, None)
         else:
-            self._state.tenants[name] = event.object
-        if event.type == "DELETED" or before is None or looks(before) != looks(event.object):
+            self._cache.tenants[name] = event.object
+        if event.type == "DELETED" or before is None or relevant_fields(before) != relevant_fields(event.object):
             self._tenant_moved(name)
         elif before.get("status") != event.object.get("status"):
             # Its status may have been compared with one that was not the latest: the watch was behind.
-            self._wakeups.tenant_changed(name)
+            self._triggers.tenant_changed(name)
 
 
 def resource_of(kind: Kind) -> Resource:
@@ -85,7 +85,7 @@ def resource_of(kind: Kind) -> Resource:
     return Resource(kind.group, kind.version, kind.kind, kind.plural, kind.namespaced)
 
 
-def looks(manifest: Manifest) -> tuple[object, ...]:
+def relevant_fields(manifest: Manifest) -> tuple[object, ...]:
     """What of a tenant or a namespace concerns others: labels, annotations, spec, deletion."""
     metadata = manifest["metadata"]
     return metadata.get("labels"), metadata.get("annotations"), manifest.get("spec"), metadata.get("deletionTimestamp")
@@ -93,7 +93,7 @@ def looks(manifest: Manifest) -> tuple[object, ...]:
 
 def _judged(template: Manifest) -> tuple[object, ...]:
     """What of a template concerns permits: what it says, and whether it was found right."""
-    return *looks(template), template.get("status")
+    return *relevant_fields(template), template.get("status")
 
 
 def _says(template: Manifest) -> tuple[object, ...]:

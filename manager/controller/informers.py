@@ -23,14 +23,14 @@ from apis.intent import Family
 from apis.kind import EVERY, NATIVE, Kind, kinds, parents
 from apis.meta import MANAGED, Key, older
 from apis.problems import Problem
-from manager.controller.cache import State
-from manager.controller.handlers import Ours, looks, resource_of
-from manager.controller.triggers import Wakeups, namespace_of
+from manager.controller.cache import Cache
+from manager.controller.handlers import EventHandlers, relevant_fields, resource_of
+from manager.controller.triggers import Triggers, namespace_of
 from manager.kube.interfaces import NAMESPACES, Cluster, Event, Listing, Resource
 from manager.kube.watch import Replace, follow
-from manager.kube.watch import State as Follows
+from manager.kube.watch import WatchState as Follows
 from manager.reconcile.context import Wait
-from manager.reconcile.index import Index
+from manager.reconcile.index import TargetIndex
 from manager.reconcile.sources import Source
 
 log = structlog.get_logger("copyhold")
@@ -55,7 +55,7 @@ BINDINGS = Resource(
 
 
 @dataclass(slots=True)
-class Stream:
+class Informer:
     """One running watch. `synced` is set after the first complete list, or when it is known that there will be none."""
 
     task: "asyncio.Task[None]"
@@ -65,15 +65,15 @@ class Stream:
     down: bool = False
 
 
-class Watches:
+class Informers:
     """Starts and ends watches, and routes their events."""
 
     def __init__(
         self,
         cluster: Cluster,
-        state: State,
-        index: Index,
-        wakeups: Wakeups,
+        cache: Cache,
+        index: TargetIndex,
+        triggers: Triggers,
         sources_bound: int,
         waits_bound: int,
         keep_policies: Callable[[], Awaitable[None]] | None,
@@ -82,19 +82,19 @@ class Watches:
     ) -> None:
         self._cluster = cluster
         self._families = families
-        self._ours = Ours(state, wakeups, self._tenant)
-        self._state = state
+        self._ours = EventHandlers(cache, triggers, self._tenant)
+        self._cache = cache
         self._index = index
-        self._wakeups = wakeups
+        self._triggers = triggers
         self._sources_bound = sources_bound
         self._waits_bound = waits_bound
         self._keep_policies = keep_policies
         self._interrupted = interrupted
-        self._streams: dict[Hashable, Stream] = {}
+        self._streams: dict[Hashable, Informer] = {}
         self._waits: dict[str, set[Wait]] = {}
         self._namespaces: set[str] = set()
         self._tenants: set[str] = set()
-        self._tenancy_before = state.tenancy
+        self._tenancy_before = cache.tenancy
         self._settling: asyncio.TimerHandle | None = None
         self._keeping: asyncio.Task[None] | None = None
         self._unkept = False
@@ -159,7 +159,7 @@ class Watches:
         lost: Callable[[], None] | None = None,
         listed: Callable[[Listing], None] = lambda _listing: None,
         optional: bool = False,
-    ) -> Stream:
+    ) -> Informer:
         known = self._streams.get(name)
         if known is not None:
             return known
@@ -170,20 +170,20 @@ class Watches:
             for event in [change] if isinstance(change, Event) else [Event("ADDED", item) for item in change.listing.items]:
                 handler(event)
 
-        def on_state(state: Follows, problem: Problem | None) -> None:
-            if problem is not None and not (optional and state is Follows.GONE):
+        def on_state(cache: Follows, problem: Problem | None) -> None:
+            if problem is not None and not (optional and cache is Follows.GONE):
                 log.warning("watch interrupted", resource=resource.plural, reason=str(problem.reason), message=str(problem))
-                self._interrupted(resource.plural, str(state))
+                self._interrupted(resource.plural, str(cache))
             stream = self._streams.get(name)
             if stream is None:
                 return
-            stream.refused = state in (Follows.FORBIDDEN, Follows.GONE)
-            stream.down = state in (Follows.UNAVAILABLE, Follows.FORBIDDEN)
-            if state is Follows.SYNCED and seen is not None:
+            stream.refused = cache in (Follows.FORBIDDEN, Follows.GONE)
+            stream.down = cache in (Follows.UNAVAILABLE, Follows.FORBIDDEN)
+            if cache is Follows.SYNCED and seen is not None:
                 seen()
-            if state in (Follows.FORBIDDEN, Follows.GONE) and lost is not None:
+            if cache in (Follows.FORBIDDEN, Follows.GONE) and lost is not None:
                 lost()
-            if state is not Follows.UNAVAILABLE:
+            if cache is not Follows.UNAVAILABLE:
                 stream.synced.set()
 
         coroutine = follow(
@@ -199,7 +199,7 @@ class Watches:
             again=again,
         )
         task: asyncio.Task[None] = asyncio.create_task(coroutine, name=f"watch {resource.plural}")
-        stream = Stream(task, again)
+        stream = Informer(task, again)
         self._streams[name] = stream
         return stream
 
@@ -210,10 +210,10 @@ class Watches:
 
     # Our kinds.
 
-    def _own(self, kind: Kind) -> Stream:
+    def _own(self, kind: Kind) -> Informer:
         return self._follow(kind.crd_name, resource_of(kind), self._ours.handler(kind))
 
-    def _other(self, kind: Kind) -> Stream:
+    def _other(self, kind: Kind) -> Informer:
         """Kinds of families that run elsewhere, if they run at all: who there is, so that nobody is taken for dead."""
         return self._follow(kind.crd_name, resource_of(kind), self._ours.stranger, metadata=True, optional=True)
 
@@ -225,17 +225,17 @@ class Watches:
 
     def _namespace(self, event: Event) -> None:
         name = event.object["metadata"]["name"]
-        before = self._state.namespaces.get(name)
+        before = self._cache.namespaces.get(name)
         if event.type == "DELETED":
-            self._state.namespaces.pop(name, None)
+            self._cache.namespaces.pop(name, None)
         else:
-            self._state.namespaces[name] = event.object
-        if event.type == "DELETED" or before is None or looks(before) != looks(event.object):
+            self._cache.namespaces[name] = event.object
+        if event.type == "DELETED" or before is None or relevant_fields(before) != relevant_fields(event.object):
             self._namespaces.add(name)
             self._settle()
 
     def _settle(self) -> None:
-        self._state.changed()
+        self._cache.changed()
         if self._settling is None:
             self._settling = asyncio.get_running_loop().call_later(SETTLE, self._judge)
 
@@ -244,8 +244,8 @@ class Watches:
         self._settling = None
         namespaces, self._namespaces = self._namespaces, set()
         tenants, self._tenants = self._tenants, set()
-        before, self._tenancy_before = self._tenancy_before, self._state.tenancy
-        self._wakeups.places(namespaces, tenants, before)
+        before, self._tenancy_before = self._tenancy_before, self._cache.tenancy
+        self._triggers.places(namespaces, tenants, before)
 
     # Targets.
 
@@ -258,11 +258,11 @@ class Watches:
         except TimeoutError:
             log.warning("targets not seen in time", kinds=sorted({resource.plural for resource in resources}))
 
-    def begin(self, resources: Iterable[Resource]) -> list[Stream]:
+    def begin(self, resources: Iterable[Resource]) -> list[Informer]:
         """Watch these kinds of targets from now on."""
         return [self._target(resource) for resource in resources]
 
-    def _target(self, resource: Resource) -> Stream:
+    def _target(self, resource: Resource) -> Informer:
         group, kind = resource.group, resource.kind
 
         def handle(event: Event) -> None:
@@ -270,19 +270,19 @@ class Watches:
             key = Key(group, kind, metadata.get("namespace", ""), metadata["name"])
             if event.type == "DELETED":
                 before = self._index.remove(key, metadata["uid"])
-                self._wakeups.target(key, before, None)
+                self._triggers.target(key, before, None)
                 return
             before, after = self._index.put(group, kind, event.object)
             if before != after:
-                self._wakeups.target(key, before, after)
+                self._triggers.target(key, before, after)
 
         def seen() -> None:
             self._index.mark_synced(group, kind)
-            self._wakeups.kind_seen(group, kind)
+            self._triggers.kind_seen(group, kind)
 
         def lost() -> None:
             self._index.mark_synced(group, kind, synced=False)
-            self._wakeups.kind_unseen(group, kind)
+            self._triggers.kind_unseen(group, kind)
 
         return self._follow(
             ("target", group, kind),
@@ -303,13 +303,13 @@ class Watches:
             live = None if (key.namespace, key.name) in there else self._index.live(key)
             if live is not None and older(live.version, listing.resource_version):
                 self._index.remove(key, live.uid)
-                self._wakeups.target(key, live, None)
+                self._triggers.target(key, live, None)
 
     # Sources.
 
     def sources(self, uid: str, sources: dict[Source, frozenset[str]]) -> None:
         """A parent reads these now; what is read is watched, up to the bound, and beyond that compared at the resync."""
-        for unread in self._wakeups.read_by(uid, sources.items()):
+        for unread in self._triggers.read_by(uid, sources.items()):
             self._end(("source", unread))
         for source in sources:
             if self._count("source") >= self._sources_bound and ("source", source) not in self._streams:
@@ -322,12 +322,12 @@ class Watches:
 
         def handle(event: Event) -> None:
             if ready:
-                self._wakeups.source(source, namespace_of(event.object))
+                self._triggers.source(source, namespace_of(event.object))
 
         def seen() -> None:
             nonlocal ready
             ready = True
-            self._wakeups.source_seen(source)
+            self._triggers.source_seen(source)
 
         self._follow(
             ("source", source),
@@ -362,12 +362,12 @@ class Watches:
 
         def handle(_event: Event) -> None:
             if ready:
-                self._wakeups.queue.add(uid, (wait.unit,))
+                self._triggers.queue.add(uid, (wait.unit,))
 
         def seen() -> None:
             nonlocal ready
             ready = True
-            self._wakeups.queue.add(uid, (wait.unit,))
+            self._triggers.queue.add(uid, (wait.unit,))
 
         self._follow(
             ("wait", uid, wait),
@@ -392,7 +392,7 @@ class Watches:
         for stream in self._streams.values():
             if stream.refused or not stream.synced.is_set():
                 stream.again.set()
-        self._wakeups.kinds_changed()
+        self._triggers.kinds_changed()
 
     def _policy(self, _event: Event) -> None:
         self._unkept = True

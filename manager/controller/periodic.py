@@ -5,14 +5,14 @@ import asyncio
 import structlog
 
 from apis.problems import Problem
-from manager.controller.cache import State
+from manager.controller.cache import Cache
 from manager.controller.gc import sweep
 from manager.election.elector import Elector
 from manager.kube.interfaces import Cluster
 from manager.permits.controller.context import Permits
 from manager.permits.signing.keys import Keyring
 from manager.permits.snapshot import secrets
-from manager.reconcile.index import Index
+from manager.reconcile.index import TargetIndex
 
 log = structlog.get_logger("copyhold")
 
@@ -26,7 +26,7 @@ KEYS_PERIOD = 3600.0
 """Seconds between two looks at the keys that sign what happens to permits."""
 
 
-async def sweeping(cluster: Cluster, index: Index, state: State, elector: Elector, permits: Permits | None) -> None:
+async def sweeping(cluster: Cluster, index: TargetIndex, cache: Cache, elector: Elector, permits: Permits | None) -> None:
     """Clear up after parents that are gone, until cancelled; one replica does it."""
     while True:
         await asyncio.sleep(SWEEP_PERIOD)
@@ -34,9 +34,9 @@ async def sweeping(cluster: Cluster, index: Index, state: State, elector: Electo
             continue
         try:
             with elector.writing(SWEEP):
-                cleared = await sweep(cluster, index, state.living)
+                cleared = await sweep(cluster, index, cache.living)
                 if permits is not None:
-                    cleared += await secrets.sweep(cluster, permits.namespace, state.living)
+                    cleared += await secrets.sweep(cluster, permits.namespace, cache.living)
         except Problem as problem:
             log.warning("sweep not finished", reason=str(problem.reason), message=str(problem))
             continue

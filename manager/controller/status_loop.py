@@ -11,11 +11,11 @@ import structlog
 
 from apis.meta import Key, Manifest
 from apis.problems import Gone, Problem, Stale
-from manager.controller.cache import State
+from manager.controller.cache import Cache
 from manager.controller.queue import Queue
 from manager.election.elector import Elector
 from manager.kube.interfaces import Cluster
-from manager.reconcile.plan_context import Surroundings
+from manager.reconcile.plan_context import PlanContext
 
 log = structlog.get_logger("copyhold")
 
@@ -29,7 +29,7 @@ WIDTH = 4
 T = TypeVar("T")
 
 
-class Shelf(ABC, Generic[T]):
+class StatusLoop(ABC, Generic[T]):
     """Has every Template that changed settled, where this replica holds its shard.
 
     `T` is what a family's keeper notes of each Template, in `_noted`; it goes with the Template.
@@ -38,10 +38,10 @@ class Shelf(ABC, Generic[T]):
     def __init__(
         self,
         cluster: Cluster,
-        state: State,
+        cache: Cache,
         elector: Elector,
         now: Callable[[], datetime],
-        around: Callable[[], Surroundings],
+        plan_ctx: Callable[[], PlanContext],
         told: Callable[[Key, bool, float], None],
     ) -> None:
         """`state` has the Templates and who names them, as the watches show it.
@@ -49,10 +49,10 @@ class Shelf(ABC, Generic[T]):
         `told` hears of each look at a Template: whether it failed, and the seconds that it took.
         """
         self._cluster = cluster
-        self._state = state
+        self._cache = cache
         self._elector = elector
         self._now = now
-        self._around = around
+        self._plan_ctx = plan_ctx
         self._told = told
         self._noted: dict[Key, T] = {}
         self._queue: Queue[Key] = Queue()
@@ -94,7 +94,7 @@ class Shelf(ABC, Generic[T]):
                 self._queue.done(key)
 
     async def _look(self, key: Key) -> None:
-        template = self._state.library.get(key)
+        template = self._cache.library.get(key)
         if template is None:
             self._noted.pop(key, None)
             self._queue.forget(key)

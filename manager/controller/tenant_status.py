@@ -11,11 +11,11 @@ from apis.copyhold.tenant import namespaces as selector_of
 from apis.meta import Manifest
 from apis.problems import Invalid, Problem, Stale
 from apis.reasons import Reason
-from manager.controller.cache import State
+from manager.controller.cache import Cache
 from manager.election.elector import Elector
 from manager.kube.interfaces import Cluster
 from policy.kube.conditions import condition
-from policy.kube.timestamps import stamp
+from policy.kube.timestamps import format_time
 from policy.tenancy import Tenancy
 
 log = structlog.get_logger("copyhold")
@@ -24,12 +24,12 @@ PAUSE = 1.0
 """Seconds after which a status that could not be written is tried again."""
 
 
-class Tenancies:
+class TenantStatusLoop:
     """Writes the status of Tenants, when it differs from what is there."""
 
-    def __init__(self, cluster: Cluster, state: State, elector: Elector, now: Callable[[], datetime]) -> None:
+    def __init__(self, cluster: Cluster, cache: Cache, elector: Elector, now: Callable[[], datetime]) -> None:
         self._cluster = cluster
-        self._state = state
+        self._cache = cache
         self._elector = elector
         self._now = now
         self._changed: set[str] = set()
@@ -47,7 +47,7 @@ class Tenancies:
             self._wake.clear()
             names, self._changed = self._changed, set()
             for name in sorted(names):
-                tenant = self._state.tenants.get(name)
+                tenant = self._cache.tenants.get(name)
                 if tenant is not None:
                     with self._elector.writing(tenant["metadata"]["uid"]):
                         await self._report(name, tenant)
@@ -55,7 +55,7 @@ class Tenancies:
     async def _report(self, name: str, tenant: Manifest) -> None:
         if not self._elector.holds(tenant["metadata"]["uid"]):
             return
-        status = tenant_status(tenant, self._state.tenancy, stamp(self._now()))
+        status = tenant_status(tenant, self._cache.tenancy, format_time(self._now()))
         if status == tenant.get("status"):
             return
         metadata = {"uid": tenant["metadata"]["uid"], "resourceVersion": tenant["metadata"]["resourceVersion"]}

@@ -137,7 +137,7 @@ class Folder:
         """Raises Invalid when an object is there twice, or lives in no namespace although its kind needs one."""
         objects = list(found)
         definitions = [item.manifest for item in objects if _defines(item.manifest)]
-        self.declared = tuple(declared(definitions))
+        self.declared = tuple(declared_kinds(definitions))
         self._stated = dict(_stated(definitions))
         self._kinds: dict[tuple[str, str], tuple[Resource, ...]] = {}
         for resource in (*well_known(), *self.declared):
@@ -227,7 +227,7 @@ class Folder:
 
     def select(self, resource: Resource, namespace: str = "", labels: str = "", fields: str = "") -> Iterator[Manifest]:
         """The objects of a kind that match, ordered by namespace and name. Raises Invalid for selectors that it cannot read."""
-        selector, name = selector_of(labels), named(fields)
+        selector, name = selector_of(labels), selected_name(fields)
         for key, manifest in sorted(self._objects.items()):
             if (key.group, key.kind) != (resource.group, resource.kind) or (namespace and key.namespace != namespace):
                 continue
@@ -259,7 +259,7 @@ def _defines(manifest: Manifest) -> bool:
     return find(spec.get("group", ""), (spec.get("names") or {}).get("kind", "")) is None
 
 
-def declared(definitions: Iterable[Manifest]) -> Iterator[Resource]:
+def declared_kinds(definitions: Iterable[Manifest]) -> Iterator[Resource]:
     """The kinds of the CustomResourceDefinitions, the stored version of each first."""
     for manifest in definitions:
         spec = manifest.get("spec") or {}
@@ -294,7 +294,7 @@ def _versions(definition: Manifest) -> list[Manifest]:
     return [version for version in versions if version.get("served", True)]
 
 
-def named(fields: str) -> str:
+def selected_name(fields: str) -> str:
     """The name that a field selector asks for; "" for none. Raises Invalid for any other field."""
     place, _, name = fields.partition("=")
     if fields and place != "metadata.name":

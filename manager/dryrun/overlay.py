@@ -8,15 +8,15 @@ from apis.kind import find
 from apis.meta import Manifest, Ref, split_api_version
 from apis.problems import Blocked, Gone
 from apis.reasons import Reason
-from manager.dryrun.folder import VERSION, Folder, named, selector_of
-from manager.kube.interfaces import Actor, Listing, Resource, World
+from manager.dryrun.folder import VERSION, Folder, selected_name, selector_of
+from manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
 from policy.tenancy import labels_of
 
 
-class Overlaid:
+class Overlay:
     """Implements World: the objects of `above` that matter to selecting and planning stand before those of `below`."""
 
-    def __init__(self, below: World, above: Folder) -> None:
+    def __init__(self, below: ClusterReader, above: Folder) -> None:
         self._below = below
         self._above = above
 
@@ -61,7 +61,7 @@ class Overlaid:
                 raise
             live = None
         wanted = self._above.find(resource, namespace, name) if _counts(resource) else None
-        return live if wanted is None else updated(live, wanted)
+        return live if wanted is None else apply_file(live, wanted)
 
     async def list(
         self,
@@ -85,8 +85,8 @@ class Overlaid:
                 raise
             listing = Listing([], VERSION)
         live = {Ref.of(item).key: item for item in listing.items}
-        wanted = {Ref.of(item).key: updated(live.get(Ref.of(item).key), item) for item in own}
-        selector, name = selector_of(labels), named(fields)
+        wanted = {Ref.of(item).key: apply_file(live.get(Ref.of(item).key), item) for item in own}
+        selector, name = selector_of(labels), selected_name(fields)
         items = [
             item for key, item in sorted((live | wanted).items()) if selector.matches(labels_of(item)) and name in ("", key.name)
         ]
@@ -98,7 +98,7 @@ def _counts(resource: Resource) -> bool:
     return find(resource.group, resource.kind) is not None or (resource.group, resource.kind) == ("", "Namespace")
 
 
-def updated(live: Manifest | None, wanted: Manifest) -> Manifest:
+def apply_file(live: Manifest | None, wanted: Manifest) -> Manifest:
     """What an object is after it was applied from a file: identity, status and labels that the file does not name stay."""
     if live is None:
         return wanted

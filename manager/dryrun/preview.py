@@ -25,17 +25,17 @@ from manager.dryrun.folder import Folder
 from manager.kube.interfaces import Actor, Cluster
 from manager.reconcile.live import resource_of
 from policy.plan.decide import Decision, Owner, Verb, to_apply
-from policy.plan.write_options import looks, without, written
+from policy.plan.write_options import looks, prepare_apply, without
 from policy.ssa.fields import step
 from policy.ssa.ownership import field_manager
 from policy.ssa.payload import SERVER_SET, is_mark
-from policy.ssa.simulate import falling, held_by_others, merged
+from policy.ssa.simulate import falling, held_by_others, simulate_apply
 
 APPLIES = frozenset({Verb.CREATE, Verb.ADOPT, Verb.APPLY})
 
 
 @dataclass(frozen=True, slots=True)
-class Change:
+class FieldChange:
     """One field that would have another value. None means that it is (or would be) absent, or that its value is withheld."""
 
     path: str
@@ -47,7 +47,7 @@ class Change:
 class Preview:
     """What carrying out one decision would change. `taken` maps a field path to the manager that holds it."""
 
-    changes: tuple[Change, ...] = ()
+    changes: tuple[FieldChange, ...] = ()
     marks: bool = False
     taken: Mapping[str, str] = field(default_factory=dict)
     falls: tuple[str, ...] = ()
@@ -55,7 +55,7 @@ class Preview:
 
     def without_values(self) -> "Preview":
         """The same with paths only."""
-        return replace(self, changes=tuple(Change(change.path) for change in self.changes))
+        return replace(self, changes=tuple(FieldChange(change.path) for change in self.changes))
 
 
 class Previewer(Protocol):
@@ -107,7 +107,7 @@ class DryRun:
                 actor=actor,
                 dry_run=True,
                 metadata=False,
-                sensitive=desired.manner.secret,
+                sensitive=desired.write_options.secret,
             )
         except Conflict as problem:
             return Preview(taken=problem.fields)
@@ -128,7 +128,7 @@ def _body(decision: Decision, owner: Owner, before: Manifest | None) -> Manifest
     """
     if before is None or not looks(decision):
         return to_apply(decision, owner, pinned=False)
-    writing = written(decision, owner, before)
+    writing = prepare_apply(decision, owner, before)
     if not any(one["path"].startswith("/metadata/ownerReferences/") for one in writing.before):
         return writing.body
     return writing.body | {
@@ -139,7 +139,7 @@ def _body(decision: Decision, owner: Owner, before: Manifest | None) -> Manifest
 # From files.
 
 
-class OnPaper:
+class OfflinePreview:
     """Works it out from the objects of files."""
 
     def __init__(self, folder: Folder) -> None:
@@ -163,7 +163,7 @@ class OnPaper:
         taken = held_by_others(body, live, owner.manager)
         if taken and not desired.policy.force:
             return Preview(taken=taken)
-        return _compared(live, without(merged(live, body, owner.manager), desired.nulls), taken)
+        return _compared(live, without(simulate_apply(live, body, owner.manager), desired.nulls), taken)
 
 
 # Comparing two states of an object.
@@ -191,7 +191,7 @@ def _marks(manifest: Manifest) -> dict[str, str]:
     return {key: value for key, value in both.items() if is_mark(key)}
 
 
-def changes(before: Any, after: Any, path: str = "") -> Iterator[Change]:
+def changes(before: Any, after: Any, path: str = "") -> Iterator[FieldChange]:
     """The leaves that differ, as `.spec.hard.pods`, `.metadata.labels[app/name]`, `.spec.containers[name=web].image`."""
     if before == after:
         return
@@ -205,7 +205,7 @@ def changes(before: Any, after: Any, path: str = "") -> Iterator[Change]:
         for key in [*old, *(key for key in new if key not in old)]:
             yield from changes(old.get(key), new.get(key), f"{path}[{key}]")
     else:
-        yield Change(path, before, after)
+        yield FieldChange(path, before, after)
 
 
 def _numbered(before: list[Any], after: list[Any]) -> tuple[dict[str, Any], dict[str, Any]]:

@@ -26,7 +26,7 @@ class Elector(Protocol):
         ...
 
 
-class Alone:
+class NoElection:
     """The elector of a single process: everything is ours, for ever."""
 
     def holds(self, uid: str) -> bool:  # noqa: ARG002 - the protocol's signature
@@ -42,7 +42,7 @@ class Alone:
         return nullcontext()
 
 
-class Shared:
+class ShardedElection:
     """The parents of the shards whose Leases this replica holds. `lease` is the duration of a Lease in seconds."""
 
     def __init__(self, fence: Fence, shards: int, lease: float, clock: Callable[[], float] = monotonic) -> None:

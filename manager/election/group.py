@@ -18,14 +18,14 @@ READABLE = 40
 
 
 @dataclass(frozen=True, slots=True)
-class Crowd:
+class ElectionGroup:
     """`word` stands for the kinds; "" is the crowd of those that work for all of them, as far as they serve their `families`."""
 
     word: str = ""
     families: frozenset[Family] = NATIVE
 
     @classmethod
-    def of(cls, kinds: Iterable[Kind] | None, families: frozenset[Family] = NATIVE) -> "Crowd":
+    def of(cls, kinds: Iterable[Kind] | None, families: frozenset[Family] = NATIVE) -> "ElectionGroup":
         """The crowd of those that work for these kinds only; None: for all of their families."""
         if kinds is None:
             return cls(families=families)

@@ -23,21 +23,21 @@ import structlog
 
 from apis.meta import Manifest
 from apis.problems import Gone, Problem, Stale
-from manager.election.group import Crowd
+from manager.election.group import ElectionGroup
 from manager.kube.interfaces import Cluster, Resource
 from policy.election.leases import (
-    Action,
-    Do,
+    ElectionState,
     Lease,
-    Phase,
+    LeaseAction,
+    LeaseVerb,
+    TenurePhase,
     Terms,
-    View,
-    answered,
-    drained,
-    left,
+    is_released,
     observe,
+    on_drained,
+    on_failure,
+    on_response,
     open_until,
-    refused,
     sent,
     step,
     stopping,
@@ -113,7 +113,7 @@ class Fence:
         self._spans = spans  # one assignment: no reader sees half of it
 
 
-class Elector:
+class LeaseElector:
     """Takes, renews and gives back the Leases of shards. Used in the main loop: `start`, then `stop`.
 
     `gained` and `lost` are called in the main loop with the number of a shard. `drain` is awaited there before a shard is given
@@ -132,7 +132,7 @@ class Elector:
         lost: Callable[[int], None],
         drain: Callable[[int], Awaitable[None]] | None = None,
         shards: int = 4,
-        crowd: Crowd = Crowd(),  # noqa: B008 - frozen
+        group: ElectionGroup = ElectionGroup(),  # noqa: B008 - frozen
         terms: Terms = Terms(),  # noqa: B008 - frozen
         clock: Clock = monotonic,
     ) -> None:
@@ -143,10 +143,10 @@ class Elector:
         self._gained = gained
         self._lost = lost
         self._drain = drain
-        self._crowd = crowd
+        self._group = group
         self._terms = terms
         self._clock = clock
-        self._view = View(self.identity, shards, terms)
+        self._view = ElectionState(self.identity, shards, terms)
         self._told: dict[int, float] = {}  # the tenures that the main loop knows of
         self._strangers: list[str] = []
         self._stop_by: float | None = None
@@ -250,10 +250,10 @@ class Elector:
             except (Problem, TimeoutError) as problem:
                 log.warning("leases cannot be listed", problem=str(problem) or "no answer in time")
             else:
-                leases = [self._seen(item) for item in listing.items if self._crowd.has(item)]
+                leases = [self._seen(item) for item in listing.items if self._group.has(item)]
                 self._learn(observe(self._view, leases, asked, self._clock()))
                 self._wake.set()
-                self._tell_of(self._crowd.strangers(listing.items))
+                self._tell_of(self._group.strangers(listing.items))
             await asyncio.sleep(self._terms.retry)
 
     def _tell_of(self, strangers: list[str]) -> None:
@@ -264,13 +264,13 @@ class Elector:
 
     async def _turn(self, cluster: Cluster, resource: Resource) -> None:
         """Decide and act until there is nothing to do any more."""
-        while not left(self._view) and (self._stop_by is None or self._clock() < self._stop_by):
+        while not is_released(self._view) and (self._stop_by is None or self._clock() < self._stop_by):
             view, actions = step(self._view, self._clock())
             self._learn(view)
             for action in actions:
-                if action.do is Do.DRAIN:
+                if action.do is LeaseVerb.DRAIN:
                     self._home.call_soon_threadsafe(self._begin_drain, action.shard)
-            requests = (action for action in actions if action.do is not Do.DRAIN)
+            requests = (action for action in actions if action.do is not LeaseVerb.DRAIN)
             await asyncio.gather(*(self._act(cluster, resource, action) for action in requests))
             await self._nap()
 
@@ -281,7 +281,7 @@ class Elector:
                 await self._wake.wait()
         self._wake.clear()
 
-    async def _act(self, cluster: Cluster, resource: Resource, action: Action) -> None:
+    async def _act(self, cluster: Cluster, resource: Resource, action: LeaseAction) -> None:
         asked = self._clock()
         self._learn(sent(self._view, action, asked))
         try:
@@ -291,16 +291,16 @@ class Elector:
             stale = isinstance(problem, Stale)
             if not stale:  # another replica was first: nothing to tell
                 log.warning("a lease was not written", lease=action.name, problem=str(problem) or "no answer in time")
-            self._learn(refused(self._view, action, stale=stale))
+            self._learn(on_failure(self._view, action, stale=stale))
         else:
-            self._learn(answered(self._view, action, lease, asked, self._clock()))
+            self._learn(on_response(self._view, action, lease, asked, self._clock()))
 
-    async def _send(self, cluster: Cluster, resource: Resource, action: Action) -> Lease | None:
+    async def _send(self, cluster: Cluster, resource: Resource, action: LeaseAction) -> Lease | None:
         before = action.lease
-        if action.do is Do.DELETE:
+        if action.do is LeaseVerb.DELETE:
             if before is not None:
                 with suppress(Gone):
-                    name = self._crowd.named(action.name)
+                    name = self._group.named(action.name)
                     await cluster.delete(resource, self._namespace, name, uid=before.uid, resource_version=before.version)
             return None
         manifest = self._manifest(action, datetime.now(UTC))
@@ -311,15 +311,15 @@ class Elector:
     def _seen(self, manifest: Manifest) -> Lease:
         """A Lease as policy knows it."""
         lease = lease_of(manifest)
-        return replace(lease, name=self._crowd.plain(lease.name))
+        return replace(lease, name=self._group.plain(lease.name))
 
-    def _manifest(self, action: Action, now: datetime) -> Manifest:
+    def _manifest(self, action: LeaseAction, now: datetime) -> Manifest:
         before = action.lease or Lease(action.name, "", "")
-        taken = action.do is Do.ACQUIRE
+        taken = action.do is LeaseVerb.ACQUIRE
         metadata: Manifest = {
-            "name": self._crowd.named(action.name),
+            "name": self._group.named(action.name),
             "namespace": self._namespace,
-            "labels": self._crowd.labels,
+            "labels": self._group.labels,
         }
         if before.version:
             metadata |= {"uid": before.uid, "resourceVersion": before.version}
@@ -329,7 +329,7 @@ class Elector:
             "kind": "Lease",
             "metadata": metadata,
             "spec": {
-                "holderIdentity": "" if action.do is Do.RELEASE else self.identity,
+                "holderIdentity": "" if action.do is LeaseVerb.RELEASE else self.identity,
                 "leaseDurationSeconds": ceil(self._terms.lease),
                 "acquireTime": stamp if taken or not before.acquired else before.acquired,
                 "renewTime": stamp,
@@ -337,7 +337,7 @@ class Elector:
             },
         }
 
-    def _learn(self, view: View) -> None:
+    def _learn(self, view: ElectionState) -> None:
         """Take over a new view: the fence first, then the news for the main loop."""
         self._view = view
         spans = {
@@ -346,7 +346,7 @@ class Elector:
             if (until := open_until(view, shard)) is not None
         }
         self.fence.grant(spans)
-        now = {shard: tenure.acquired for shard, tenure in view.tenures.items() if tenure.phase is not Phase.DRAINED}
+        now = {shard: tenure.acquired for shard, tenure in view.tenures.items() if tenure.phase is not TenurePhase.DRAINED}
         before, self._told = self._told, now
         for shard, acquired in before.items():
             if now.get(shard) != acquired:
@@ -356,7 +356,7 @@ class Elector:
                 self._home.call_soon_threadsafe(self._gained, shard)
 
     def _drained(self, shard: int) -> None:
-        self._learn(drained(self._view, shard))
+        self._learn(on_drained(self._view, shard))
         self._wake.set()
 
     def _leave(self) -> None:

@@ -18,7 +18,7 @@ import orjson
 from manager.embedded import kubeconfig
 from manager.embedded.apiserver.assembly import assemble
 from manager.embedded.apiserver.bootstrap import bootstrap
-from manager.embedded.apiserver.http import HOST, Face, Intercept
+from manager.embedded.apiserver.http import HOST, HttpServer, Intercept
 from manager.embedded.apiserver.server import ApiServer
 from manager.embedded.apiserver.tls import Authority, new_authority, server_context
 from manager.embedded.controllers import Controllers
@@ -111,7 +111,7 @@ class Embedded:
         users = {self.tokens[name]: _user(name, given) for name, given in owners.items()}
         self.server = assemble(store, users=users, key=facts.key(), clock=self._clock, unserved=self._unserved)
         self.controllers = Controllers(self.server, authority=self.ca)
-        self._face = Face(self.server, journal, intercept=self._intercept)
+        self._face = HttpServer(self.server, journal, intercept=self._intercept)
         self._journal = journal
         context = server_context(authority)
         port = await self._face.listen(context, self._port)

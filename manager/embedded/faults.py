@@ -31,7 +31,7 @@ from manager.embedded.apiserver.http import Cut, Fault, Intercept
 from manager.embedded.apiserver.server import Answer, failure
 from manager.embedded.apiserver.watching import Watch, error_line
 from manager.embedded.cluster import Embedded
-from manager.embedded.meta.request import Request, Response, place
+from manager.embedded.meta.request import Reply, Request, place
 from manager.embedded.meta.status import StatusError, expired
 
 _REASONS = {
@@ -139,7 +139,7 @@ class Faults:
 class Drop(Fault):
     """Nothing is done, and nothing answered."""
 
-    async def before(self, request: Request) -> Response | None:
+    async def before(self, request: Request) -> Reply | None:
         """Close the connection."""
         raise Cut
 
@@ -150,7 +150,7 @@ class Delay(Fault):
     def __init__(self, seconds: float) -> None:
         self._seconds = seconds
 
-    async def before(self, request: Request) -> Response | None:
+    async def before(self, request: Request) -> Reply | None:
         """Wait."""
         await asyncio.sleep(self._seconds)
         return None
@@ -162,7 +162,7 @@ class Fail(Fault):
     def __init__(self, code: int, *, retry_after: int = 0) -> None:
         self._error = status_error(code, retry_after)
 
-    async def before(self, request: Request) -> Response | None:
+    async def before(self, request: Request) -> Reply | None:
         """Say so."""
         return failure(self._error)
 
@@ -234,7 +234,7 @@ class ExpireWatch(Fault):
         if not isinstance(answer, Watch):
             return answer
         answer.end()
-        return Response(200, error_line(expired("too old resource version")))
+        return Reply(200, error_line(expired("too old resource version")))
 
 
 class Strike(Fault):
@@ -244,7 +244,7 @@ class Strike(Fault):
         self._blow = blow
         self._late = late  # after it was done
 
-    async def before(self, request: Request) -> Response | None:
+    async def before(self, request: Request) -> Reply | None:
         """Now, or later."""
         if self._late:
             return None

@@ -3,22 +3,22 @@
 from datetime import datetime, timedelta
 from typing import Any
 
-from apis.copyhold.duration import extended
+from apis.copyhold.duration import extended_seconds
 from apis.copyhold.permitstatus import Phase
-from manager.examples.script import Approve, Ask
-from manager.kube.dynamic import Editor
+from manager.examples.script import Approve, TransitionRequest
+from manager.kube.dynamic import DynamicClient
 from manager.permits.status import digest_of
-from policy.kube.timestamps import stamp
+from policy.kube.timestamps import format_time
 
 
-async def ask(editor: Editor, phase: Phase, wanted: Ask, now: datetime, *, manager: str = "") -> None:
+async def ask(editor: DynamicClient, phase: Phase, wanted: TransitionRequest, now: datetime, *, manager: str = "") -> None:
     """Ask for the phase. An approval is of what is there at this moment. Raises what the server says against it."""
     review: dict[str, Any] = {"message": wanted.message} if wanted.message else {}
     request: dict[str, Any] = {}
     if isinstance(wanted, Approve):
         digest = digest_of(await editor.read(wanted.ref) or {})
         review |= {"digest": digest} if digest else {}
-        start = None if wanted.start is None else stamp(now + timedelta(seconds=extended(wanted.start)))
+        start = None if wanted.start is None else format_time(now + timedelta(seconds=extended_seconds(wanted.start)))
         changes = {"duration": wanted.duration, "keepFor": wanted.keep_for, "startTime": start}
         request = {field: value for field, value in changes.items() if value is not None}
     status = {"phase": str(phase), **({"review": review} if review else {}), **({"request": request} if request else {})}

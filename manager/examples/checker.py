@@ -5,18 +5,18 @@ from typing import Any
 
 from apis.kind import Parent, find
 from apis.meta import Manifest, Ref
-from manager.examples.diff import difference, field, fingerprint, managers, secret, shown, unified
-from manager.examples.script import ConditionIs, Expect, Owners, PhaseIs, Place, Right, Value
-from manager.kube.dynamic import Editor
+from manager.examples.diff import difference, field, fingerprint, format_value, managers, secret, unified_diff
+from manager.examples.script import ConditionIs, Expect, ObjectRef, Owners, Permission, PhaseIs, Value
+from manager.kube.dynamic import DynamicClient
 from manager.permits.status import phase_of, status_of
 from policy.permits.conditions import ready_of
 
 
-class Checker:
+class ExampleChecker:
     """One example's. `makes` are its objects: among them are the parents whose field managers are called by name."""
 
-    def __init__(self, editor: Editor, makes: Iterable[Ref]) -> None:
-        self._hands = editor
+    def __init__(self, client: DynamicClient, makes: Iterable[Ref]) -> None:
+        self._hands = client
         found = ((find(ref.group, ref.kind), ref) for ref in makes)
         self._parents = [(kind, ref) for kind, ref in found if kind is not None and kind.lower is not None]
         self._kept: dict[str, Any] = {}
@@ -38,7 +38,7 @@ class Checker:
                     self._kept[value.keep] = field(await self._live(value.of), value.field)
         return failures
 
-    async def _live(self, place: Place) -> Manifest:
+    async def _live(self, place: ObjectRef) -> Manifest:
         return await self._hands.read(place.ref) or {}
 
     async def _object(self, wanted: Manifest) -> str:
@@ -46,7 +46,7 @@ class Checker:
         diff = difference(wanted, await self._hands.read(ref))
         return f"{ref} is not as expected:\n{diff}" if diff else ""
 
-    async def _absent(self, place: Place) -> str:
+    async def _absent(self, place: ObjectRef) -> str:
         live = await self._live(place)
         if not live:
             return ""
@@ -71,7 +71,7 @@ class Checker:
         lines = ([f"{key}: {source.get(key)}" for key in ("status", "reason", "message")] for source in (wanted, condition))
         before, after = lines
         kept = [line for line in before if not line.endswith(": None")]
-        return f"{says.ref}: condition {says.type} is not as expected:\n{unified(kept, after)}"
+        return f"{says.ref}: condition {says.type} is not as expected:\n{unified_diff(kept, after)}"
 
     async def _owners(self, owners: Owners) -> str:
         live = await self._hands.read(owners.of.ref)
@@ -83,7 +83,7 @@ class Checker:
         found = {path: sorted(names.get(name, name) for name in owned.get(path, ())) for path in owners.fields}
         if wanted == found:
             return ""
-        diff = unified(_listing(wanted), _listing(found))
+        diff = unified_diff(_listing(wanted), _listing(found))
         return f"{owners.of.ref}: its fields are not owned as expected:\n{diff}"
 
     async def _names(self) -> Mapping[str, str]:
@@ -109,9 +109,9 @@ class Checker:
         if (now == self._kept[name]) == (value.same is not None):
             return ""
         if value.differs is not None:
-            return f"{what} is still what was kept as {name}: {shown(live, value.field)}"
+            return f"{what} is still what was kept as {name}: {format_value(live, value.field)}"
         kept = fingerprint(self._kept[name]) if secret(live) else self._kept[name]
-        return f"{what} is not what was kept as {name}:\n- {kept}\n+ {shown(live, value.field)}"
+        return f"{what} is not what was kept as {name}:\n- {kept}\n+ {format_value(live, value.field)}"
 
     async def _phase(self, wanted: PhaseIs) -> str:
         live = await self._hands.read(wanted.ref)
@@ -126,7 +126,7 @@ class Checker:
             return ""
         return f"{wanted.ref} is {phase} by {last.get('reason')}; expected by {wanted.reason}"
 
-    async def _right(self, right: Right, *, wanted: bool) -> str:
+    async def _right(self, right: Permission, *, wanted: bool) -> str:
         answer = await self._hands.create(_review(right))
         if answer["status"]["allowed"] == wanted:
             return ""
@@ -136,7 +136,7 @@ class Checker:
         return f"{right.person.user} {word} {right.verb} {right.resource}{name}{place}; expected that they {other}"
 
 
-def _review(right: Right) -> Manifest:
+def _review(right: Permission) -> Manifest:
     """The question whether the authorizer lets somebody do something."""
     resource, _, subresource = right.resource.partition("/")
     plural, _, group = resource.partition(".")

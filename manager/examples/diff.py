@@ -30,11 +30,11 @@ def difference(expected: Manifest, found: Manifest | None) -> str:
     if found is not None and matches(expected, found):
         return ""
     wanted = _lines(hidden(expected))
-    seen = _lines(hidden(projected(expected, found))) if found is not None else ["# it is not there"]
-    return unified(wanted, seen)
+    seen = _lines(hidden(project(expected, found))) if found is not None else ["# it is not there"]
+    return unified_diff(wanted, seen)
 
 
-def unified(expected: list[str], found: list[str]) -> str:
+def unified_diff(expected: list[str], found: list[str]) -> str:
     """The diff of lines, with `-` for what was expected and `+` for what is there."""
     return "\n".join(difflib.unified_diff(expected, found, "expected", "found", lineterm="", n=50))
 
@@ -51,13 +51,13 @@ def matches(expected: Any, found: Any) -> bool:
     return bool(expected == found)
 
 
-def projected(expected: Any, found: Any) -> Any:
+def project(expected: Any, found: Any) -> Any:
     """The part of what is there that was asked about, in the order in which it was asked."""
     if isinstance(expected, dict) and isinstance(found, dict):
         asked = (key for key, value in expected.items() if key in found or value is None)
-        return {key: projected(expected[key], found.get(key)) for key in asked}
+        return {key: project(expected[key], found.get(key)) for key in asked}
     if isinstance(expected, list) and isinstance(found, list) and len(expected) == len(found):
-        return [projected(one, other) for one, other in zip(expected, found, strict=True)]
+        return [project(one, other) for one, other in zip(expected, found, strict=True)]
     return found
 
 
@@ -110,7 +110,7 @@ def field(manifest: Any, path: str) -> Any:
     return at(manifest, steps(path))
 
 
-def shown(manifest: Manifest, path: str) -> str:
+def format_value(manifest: Manifest, path: str) -> str:
     """The value at a path, for people; of a Secret its hash."""
     value = field(manifest, path)
     return str(fingerprint(value) if secret(manifest) else value)

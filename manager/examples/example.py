@@ -25,7 +25,7 @@ from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.stakater import v2template
 from manager.dryrun.folder import Found, read
-from manager.examples.script import Script, Step
+from manager.examples.script import Script, ScriptStep
 from manager.render.text import Unreadable, document
 from policy.account import by_family
 from policy.plan.order import rank
@@ -171,7 +171,7 @@ def _manifests(found: list[Found]) -> Iterator[Manifest]:
         yield item.manifest
 
 
-def _applied(folder: Path, place: Path, number: int, step: Step) -> Iterator[Manifest]:
+def _applied(folder: Path, place: Path, number: int, step: ScriptStep) -> Iterator[Manifest]:
     for each in step.apply:
         if not isinstance(each, str):
             yield each

@@ -4,12 +4,12 @@ import re
 from collections.abc import Iterable, Sequence
 from xml.etree import ElementTree
 
-from manager.examples.runner import Result, StepResult
+from manager.examples.runner import ExampleResult, StepResult
 
 _NOT_XML = re.compile("[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
 
 
-def junit(results: Iterable[Result]) -> str:
+def junit(results: Iterable[ExampleResult]) -> str:
     """The document, as text with its declaration."""
     ran = list(results)
     steps = [step for result in ran for step in result.steps]
@@ -21,7 +21,7 @@ def junit(results: Iterable[Result]) -> str:
     return f'<?xml version="1.0" encoding="UTF-8"?>\n{text}\n'
 
 
-def _suite(result: Result) -> ElementTree.Element:
+def _suite(result: ExampleResult) -> ElementTree.Element:
     suite = ElementTree.Element("testsuite", {"name": result.name, **_counts(result.steps)})
     for number, step in enumerate(result.steps, 1):
         name = _clean(f"{number:02} {step.title}")

@@ -23,20 +23,20 @@ from apis.meta import Key, Manifest, Ref
 from apis.problems import Blocked, Gone, Invalid, Problem
 from apis.reasons import Reason
 from manager.admission.serve import Serving
-from manager.admission.webhooks import Reach
+from manager.admission.webhooks import WebhookScope
 from manager.app.inprocess import Clock, InProcess, Wiring, in_process, rest
-from manager.app.local_webhook import LOOPBACK, Office, in_force
-from manager.controller.cache import State
+from manager.app.local_webhook import LOOPBACK, LocalWebhook, wait_for_webhook
+from manager.controller.cache import Cache
 from manager.controller.controller import Options
 from manager.examples.ask import ask
-from manager.examples.checker import Checker
+from manager.examples.checker import ExampleChecker
 from manager.examples.elector import ExampleElector
 from manager.examples.example import CLUSTER, Example
-from manager.examples.script import Expect, Step
-from manager.install.installer import install, installed
+from manager.examples.script import Expect, ScriptStep
+from manager.install.installer import install, temporary_install
 from manager.install.uninstall import managers
 from manager.kube.client import ApiCluster
-from manager.kube.dynamic import PATIENCE, PAUSE, Editor, persistently
+from manager.kube.dynamic import RETRY_INTERVAL, RETRY_TIMEOUT, DynamicClient, with_retries
 from manager.render.helm.charts import Charts
 from manager.transport.client import Client
 from manager.transport.endpoint import Endpoint
@@ -58,7 +58,7 @@ class StepResult:
 
 
 @dataclass(frozen=True, slots=True)
-class Result:
+class ExampleResult:
     """What became of an example: its steps, with the setting up before and the clearing up after them."""
 
     name: str
@@ -77,7 +77,7 @@ class Result:
 
 
 @dataclass(frozen=True, slots=True)
-class Progress:
+class StepObserver:
     """Who is told: before a step (number from 1, of how many, title) and after it."""
 
     begins: Callable[[int, int, str], None] = lambda _number, _of, _title: None
@@ -107,11 +107,13 @@ class RunOptions:
         return Options(accounts, families=example.families)
 
 
-async def run(example: Example, endpoint: Endpoint, run_options: RunOptions, progress: Progress | None = None) -> Result:
+async def run(
+    example: Example, endpoint: Endpoint, run_options: RunOptions, progress: StepObserver | None = None
+) -> ExampleResult:
     """Run an example on the cluster behind `endpoint`. Problems of the cluster are failures of the step that they stop."""
-    runner = _Runner(example, endpoint, run_options, progress or Progress())
+    runner = _Runner(example, endpoint, run_options, progress or StepObserver())
     await runner.run()
-    return Result(example.setup.name, example.title, tuple(runner.results))
+    return ExampleResult(example.setup.name, example.title, tuple(runner.results))
 
 
 @dataclass
@@ -119,7 +121,7 @@ class _Runner:
     example: Example
     endpoint: Endpoint
     run_options: RunOptions
-    progress: Progress
+    progress: StepObserver
     results: list[StepResult] = field(default_factory=list)
     made: dict[Key, Ref] = field(default_factory=dict)
     stack: AsyncExitStack = field(default_factory=AsyncExitStack)
@@ -135,7 +137,7 @@ class _Runner:
                 if not self.run_options.keep:
                     await self._end()
 
-    async def _next(self, title: str, number: int, step: Step) -> None:
+    async def _next(self, title: str, number: int, step: ScriptStep) -> None:
         if any(result.failure for result in self.results):
             self.results.append(StepResult(title, skipped=True))
         else:
@@ -163,41 +165,41 @@ class _Runner:
         client = Client(self.endpoint)
         self.stack.push_async_callback(client.close, 1.0)
         self.cluster = ApiCluster(client)
-        self.editor = Editor(self.cluster)
+        self.client = DynamicClient(self.cluster)
         if self.run_options.keep:
             await install(self.cluster, namespace=self.run_options.namespace, families=self.example.families)
         else:
-            kinds = installed(self.cluster, namespace=self.run_options.namespace, families=self.example.families)
+            kinds = temporary_install(self.cluster, namespace=self.run_options.namespace, families=self.example.families)
             await self.stack.enter_async_context(kinds)
             await self._refuse_to_meddle()
         elector = ExampleElector(self.example.makes())
-        office = await self._office() if self.example.admitted else None
+        webhook = await self._webhook() if self.example.admitted else None
         charts = Charts(self.run_options.helm, allowed=self.run_options.chart_addresses)
         self.stack.push_async_callback(charts.close)
         options = self.run_options.options(self.example)
-        wiring = Wiring(self.endpoint, options, elector, clock=self.clock, office=office, charts=charts)
+        wiring = Wiring(self.endpoint, options, elector, clock=self.clock, webhook=webhook, charts=charts)
         self.manager: InProcess = await self.stack.enter_async_context(
-            in_process(wiring, begun=lambda state: _tell(elector, state))
+            in_process(wiring, begun=lambda cache: _tell(elector, cache))
         )
-        self.checker = Checker(self.editor, self.example.makes())
+        self.checker = ExampleChecker(self.client, self.example.makes())
         for manifest in self.example.setup.cluster:
             await self._put(manifest)
-        if office is not None:
-            await in_force(self.editor, self.example.namespaces[0])
+        if webhook is not None:
+            await wait_for_webhook(self.client, self.example.namespaces[0])
         for manifest in self.example.setup.parents:
             await self._put(manifest)
 
-    async def _office(self) -> Office:
+    async def _webhook(self) -> LocalWebhook:
         """Admission for the namespaces of the example alone, with keys of its own unless they shall stay."""
         if not self.example.namespaces:
             why = f"{self.example.setup.folder}: an example with permits or strict Templates makes its namespaces"
             raise Invalid(Reason.INVALID, f"{why}: add them to {CLUSTER}/")
         name = f"copyhold-test-{token_hex(4)}"
         home = self.run_options.namespace if self.run_options.keep else name
-        office = Office(home, self.run_options.admission, Reach(name, self.example.namespaces))
-        for manifest in office.home:
+        webhook = LocalWebhook(home, self.run_options.admission, WebhookScope(name, self.example.namespaces))
+        for manifest in webhook.home:
             await self._put(manifest)
-        return office
+        return webhook
 
     async def _refuse_to_meddle(self) -> None:
         """Raise Invalid when anything that the example makes is there, or a manager that would do the same work as ours."""
@@ -207,21 +209,21 @@ class _Runner:
             raise Invalid(Reason.INVALID, f"a manager is running on this cluster ({', '.join(others)}): {remedy}")
         for ref in self.example.makes():
             with suppress(Blocked):  # a kind that nobody serves has no objects
-                if await self.editor.read(ref) is not None:
+                if await self.client.read(ref) is not None:
                     why = f"{ref} is on this cluster already, and an example removes what it made"
                     remedy = "delete it, or choose another cluster, or run on what is there with --keep"
                     raise Invalid(Reason.INVALID, f"{why}: {remedy}")
 
     async def _put(self, manifest: Manifest) -> None:
-        await persistently(lambda: self._apply(manifest, self.editor))
+        await with_retries(lambda: self._apply(manifest, self.client))
 
-    async def _apply(self, manifest: Manifest, editor: Editor, *, manager: str = "", force: bool = False) -> None:
+    async def _apply(self, manifest: Manifest, client: DynamicClient, *, manager: str = "", force: bool = False) -> None:
         self.made.setdefault(Ref.of(manifest).key, Ref.of(manifest))
-        await editor.apply(manifest, manager=manager, force=force)
+        await client.apply(manifest, manager=manager, force=force)
 
     # The steps.
 
-    async def _take(self, number: int, step: Step) -> str | None:
+    async def _take(self, number: int, step: ScriptStep) -> str | None:
         if step.expect is not None:
             return await self._expect(step.expect)
         if step.advance is not None:
@@ -229,28 +231,28 @@ class _Runner:
             await rest(self.manager)
             return None
         for attempt in self._requests(number, step):
-            failure = await (persistently(attempt) if step.refused is None else self._refused(attempt, step.refused))
+            failure = await (with_retries(attempt) if step.refused is None else self._refused(attempt, step.refused))
             if failure:
                 return failure
         return None
 
-    def _requests(self, number: int, step: Step) -> Sequence[Callable[[], Awaitable[object]]]:
+    def _requests(self, number: int, step: ScriptStep) -> Sequence[Callable[[], Awaitable[object]]]:
         """The requests of a step that writes."""
-        editor = self.editor if step.person is None else self.editor.of(step.person.user, step.person.groups)
+        client = self.client if step.person is None else self.client.of(step.person.user, step.person.groups)
         if step.transition is not None:
             phase, wanted = step.transition
-            return [lambda: ask(editor, phase, wanted, self.clock(), manager=step.manager)]
+            return [lambda: ask(client, phase, wanted, self.clock(), manager=step.manager)]
         if step.edit is not None:
             patch = step.edit
-            return [lambda: editor.edit(patch, manager=step.manager)]
+            return [lambda: client.edit(patch, manager=step.manager)]
         if step.delete:
-            return [lambda ref=place.ref: editor.delete(ref) for place in step.delete]  # type: ignore[misc]
-        how = partial(self._apply, editor=editor, manager=step.manager, force=step.force)
+            return [lambda ref=place.ref: client.delete(ref) for place in step.delete]  # type: ignore[misc]
+        how = partial(self._apply, client=client, manager=step.manager, force=step.force)
         return [partial(how, one) for one in self.example.applied[number]]
 
     async def _refused(self, attempt: Callable[[], Awaitable[object]], text: str) -> str:
         """What is wrong when the server does not say no in the expected words; a no in other words may change for a moment."""
-        deadline = monotonic() + PATIENCE
+        deadline = monotonic() + RETRY_TIMEOUT
         while True:
             try:
                 await attempt()
@@ -261,7 +263,7 @@ class _Runner:
                     return f"refused in other words than expected:\n- {text}\n+ {problem}"
             else:
                 return f"was not refused, but carried out; expected: {text}"
-            await asyncio.sleep(PAUSE)
+            await asyncio.sleep(RETRY_INTERVAL)
 
     async def _expect(self, expect: Expect) -> str:
         deadline = monotonic() + seconds(expect.within)
@@ -274,7 +276,7 @@ class _Runner:
                 return ""
             if monotonic() > deadline:
                 return "\n".join([*failures, f"(after {expect.within})"])
-            await asyncio.sleep(PAUSE)
+            await asyncio.sleep(RETRY_INTERVAL)
 
     # The end.
 
@@ -296,23 +298,23 @@ class _Runner:
         left = list(refs)
         for ref in left:
             with suppress(Gone, Blocked):
-                await self.editor.delete(ref)
+                await self.client.delete(ref)
         deadline = monotonic() + self.run_options.leaving
         while left and monotonic() < deadline:
             left = [ref for ref in left if await self._there(ref)]
             if left:
-                await asyncio.sleep(PAUSE)
+                await asyncio.sleep(RETRY_INTERVAL)
         return left
 
     async def _there(self, ref: Ref) -> bool:
         try:
-            return await self.editor.read(ref) is not None
+            return await self.client.read(ref) is not None
         except (Gone, Blocked):
             return False
 
 
-def _tell(elector: ExampleElector, state: State) -> None:
-    elector.state = state
+def _tell(elector: ExampleElector, cache: Cache) -> None:
+    elector.cache = cache
 
 
 def _is_parent(ref: Ref) -> bool:

@@ -5,7 +5,7 @@ from typing import Annotated, Any, Self
 
 from pydantic import AfterValidator, BeforeValidator, Field, model_validator
 
-from apis.copyhold.duration import checked, long_checked
+from apis.copyhold.duration import validate_duration, validate_extended
 from apis.copyhold.permitstatus import Phase
 from apis.copyhold.resourcepermit import KIND
 from apis.meta import GROUP, Manifest, Model, Ref, split_api_version
@@ -36,11 +36,11 @@ def _appliable(value: Any) -> Any:
 
 
 Named = Annotated[dict[str, Any], AfterValidator(_named)]
-Duration = Annotated[str, AfterValidator(checked)]
-Length = Annotated[str, AfterValidator(long_checked)]
+Duration = Annotated[str, AfterValidator(validate_duration)]
+Length = Annotated[str, AfterValidator(validate_extended)]
 
 
-class Place(Model):
+class ObjectRef(Model):
     """Which object is meant. `namespace` is omitted for cluster-scoped kinds."""
 
     api_version: str
@@ -66,7 +66,7 @@ class Impersonate(Model):
         return {"user": value} if isinstance(value, str) else value
 
 
-class Ask(Model):
+class TransitionRequest(Model):
     """A permit of which a transition is asked for, and what there is to say about it."""
 
     namespace: str
@@ -79,7 +79,7 @@ class Ask(Model):
         return Ref(KIND.group, KIND.version, KIND.kind, self.namespace, self.name)
 
 
-class Approve(Ask):
+class Approve(TransitionRequest):
     """An approval of what the permit is at that moment. What is given is changed by it; `start` is a time from then."""
 
     duration: Length | None = None
@@ -101,7 +101,7 @@ class PhaseIs(Model):
         return Ref(KIND.group, KIND.version, KIND.kind, self.namespace, self.name)
 
 
-class Right(Model):
+class Permission(Model):
     """What somebody may do, as the server's authorizer says: `resource` is `pods`, `pods/log` or `databases.example.com`."""
 
     person: Annotated[Impersonate, Field(alias="as")]
@@ -132,14 +132,14 @@ class ConditionIs(Model):
 class Owners(Model):
     """Which field managers own fields of an object: field path -> manager, or Kind/name or Kind/namespace/name of a parent."""
 
-    of: Place
+    of: ObjectRef
     fields: dict[str, Annotated[tuple[str, ...], BeforeValidator(_listed)]]
 
 
 class Value(Model):
     """A value that is kept under a name, or compared with one that was kept: for what templates draw by lot."""
 
-    of: Place
+    of: ObjectRef
     field: str
     keep: str | None = None
     same: str | None = None
@@ -156,13 +156,13 @@ class Expect(Model):
     """What must come true within `within`, all of it at the same time."""
 
     objects: Annotated[tuple[Named, ...], BeforeValidator(_listed)] = ()
-    absent: Annotated[tuple[Place, ...], BeforeValidator(_listed)] = ()
+    absent: Annotated[tuple[ObjectRef, ...], BeforeValidator(_listed)] = ()
     ready: Annotated[tuple[ConditionIs, ...], BeforeValidator(_listed)] = ()
     owners: Annotated[tuple[Owners, ...], BeforeValidator(_listed)] = ()
     values: Annotated[tuple[Value, ...], BeforeValidator(_listed)] = ()
     phases: Annotated[tuple[PhaseIs, ...], BeforeValidator(_listed)] = ()
-    can: Annotated[tuple[Right, ...], BeforeValidator(_listed)] = ()
-    cannot: Annotated[tuple[Right, ...], BeforeValidator(_listed)] = ()
+    can: Annotated[tuple[Permission, ...], BeforeValidator(_listed)] = ()
+    cannot: Annotated[tuple[Permission, ...], BeforeValidator(_listed)] = ()
     within: Duration = WITHIN
 
     @model_validator(mode="after")
@@ -178,17 +178,17 @@ VERBS = ("apply", "edit", "delete", "approve", "deny", "expire", "retry", "advan
 _PHASES = {"approve": Phase.APPROVED, "deny": Phase.DENIED, "expire": Phase.EXPIRED, "retry": Phase.RETRYING}
 
 
-class Step(Model):
+class ScriptStep(Model):
     """One of the verbs. `refused`: the server must say no, with this text in its answer."""
 
     title: str = ""
     apply: Annotated[tuple[Annotated[Any, AfterValidator(_appliable)], ...], BeforeValidator(_listed)] = ()
     edit: Named | None = None
-    delete: Annotated[tuple[Place, ...], BeforeValidator(_listed)] = ()
+    delete: Annotated[tuple[ObjectRef, ...], BeforeValidator(_listed)] = ()
     approve: Approve | None = None
-    deny: Ask | None = None
-    expire: Ask | None = None
-    retry: Ask | None = None
+    deny: TransitionRequest | None = None
+    expire: TransitionRequest | None = None
+    retry: TransitionRequest | None = None
     advance: Duration | None = None
     expect: Expect | None = None
     person: Annotated[Impersonate | None, Field(alias="as")] = None
@@ -214,7 +214,7 @@ class Step(Model):
         return tuple(word for word in VERBS if getattr(self, word) not in ((), None))
 
     @property
-    def transition(self) -> tuple[Phase, Ask] | None:
+    def transition(self) -> tuple[Phase, TransitionRequest] | None:
         """The phase that is asked for, and of which permit; None for another kind of step."""
         return next(((_PHASES[verb], getattr(self, verb)) for verb in self.verbs if verb in _PHASES), None)
 
@@ -235,4 +235,4 @@ class Script(Model):
     title: str = ""
     template_service_account: Acting = ""
     template_v2_service_account: Acting = ""
-    steps: Annotated[tuple[Step, ...], Field(min_length=1)]
+    steps: Annotated[tuple[ScriptStep, ...], Field(min_length=1)]

@@ -14,29 +14,29 @@ from apis.meta import Key, Manifest
 from apis.problems import Gone, Invalid, Problem
 from apis.reasons import Reason
 from apis.record import Record
-from manager.controller.cache import State
+from manager.controller.cache import Cache
 from manager.dryrun.folder import Folder
-from manager.inspect.influence import Influence, Reach, Trial, influences, rendered
-from manager.inspect.plan import Memories, Planner, acting, gather, surroundings
-from manager.inspect.source_map import Written, written
-from manager.kube.interfaces import Resource, World
+from manager.inspect.influence import Effect, Influence, Probe, influences, render_target
+from manager.inspect.plan import Inventories, Planner, acting, gather, plan_context
+from manager.inspect.source_map import SourceLocation, locate
+from manager.kube.interfaces import ClusterReader, Resource
 from manager.kube.restmapper import the_one
-from manager.reconcile.plan_context import Request
+from manager.reconcile.plan_context import PlanRequest
 from manager.reconcile.planner import frozen_units
 from policy.ssa.fields import Holder, Path, at, holders, steps
-from policy.ssa.masking import masked
+from policy.ssa.masking import mask_targets
 from policy.ssa.ownership import Holding, field_manager, observe
 
 
 @dataclass(frozen=True, slots=True)
-class Claim:
+class ParentClaim:
     """What one parent has to do with an object. `problem` is what keeps it from being rendered now."""
 
     parent: str
     mark: str = ""  # "created" or "adopted": the hold that is proven; "" for none
     record: Record | None = None
     sources: tuple[str, ...] = ()
-    written: Written | None = None  # the field in the Template
+    written: SourceLocation | None = None  # the field in the Template
     renders: bool = True  # does it say anything of the field?
     influences: tuple[Influence, ...] = ()
     problem: Problem | None = None
@@ -62,7 +62,7 @@ class Explanation:
     value: Any = None
     owned: tuple[Owned, ...] = ()
     tracked: bool = False  # does it say who owns what? An object of a file mostly does not
-    claims: tuple[Claim, ...] = ()
+    claims: tuple[ParentClaim, ...] = ()
     targets: tuple[Record, ...] = ()  # of a parent
     parent: Parent | None = None
 
@@ -72,20 +72,20 @@ async def explain(planner: Planner, word: str, namespace: str = "", field: str =
 
     Raises Invalid when there is no such kind, nothing of that name, or no such field, and the problems of reading.
     """
-    resource, key = await _named(planner.world, word, namespace)
+    resource, key = await _named(planner.reader, word, namespace)
     planner.progress("reading parents, Templates and namespaces")
-    state = await gather(planner.world)
-    asker = _Asker(planner, state, Memories(planner.world, state), key, steps(field))
-    live = await planner.world.get(resource, key.namespace, key.name)
+    cache = await gather(planner.reader)
+    asker = _Asker(planner, cache, Inventories(planner.reader, cache), key, steps(field))
+    live = await planner.reader.get(resource, key.namespace, key.name)
     claims = await asker.claims(live)
-    parent = next((one for one in state.parents.values() if one.ref.key == key), None)
+    parent = next((one for one in cache.parents.values() if one.ref.key == key), None)
     if live is None and not claims:
         raise Invalid(Reason.ABSENT, f"{key}: is not there, and no parent makes it: correct the name, or the namespace (-n)")
-    value = at(masked([live])[0], asker.path) if live is not None and field else None
+    value = at(mask_targets([live])[0], asker.path) if live is not None and field else None
     if field and value is None and not any(map(_may_render, claims)):
         remedy = "correct the name; a key with dots stands in brackets, as .metadata.annotations[example.com/team]"
         raise Invalid(Reason.ABSENT, f"{key}: there is no field {field}, and nothing that makes the object renders it: {remedy}")
-    records = await asker.memory.of(parent) if parent is not None else {}
+    records = await asker.inventory.of(parent) if parent is not None else {}
     return Explanation(
         key,
         live is not None,
@@ -99,18 +99,18 @@ async def explain(planner: Planner, word: str, namespace: str = "", field: str =
     )
 
 
-def _may_render(claim: Claim) -> bool:
+def _may_render(claim: ParentClaim) -> bool:
     """Does it render the field, or would it with another parameter; or is that not known?"""
-    return claim.renders or any(one.reach in (Reach.REACHES, Reach.UNCLEAR) for one in claim.influences)
+    return claim.renders or any(one.reach in (Effect.REACHES, Effect.UNCLEAR) for one in claim.influences)
 
 
-async def _named(world: World, word: str, namespace: str) -> tuple[Resource, Key]:
+async def _named(reader: ClusterReader, word: str, namespace: str) -> tuple[Resource, Key]:
     """The kind and the identity that are meant. Raises Invalid."""
     kind, _, rest = word.partition("/")
     before, _, name = rest.rpartition("/")
     if not kind or not name:
         raise Invalid(Reason.INVALID, f"{word}: say KIND/NAME or KIND/NAMESPACE/NAME, as in ConfigMap/settings")
-    resource = the_one(kind, await world.served())
+    resource = the_one(kind, await reader.served())
     place = (before or namespace) if resource.namespaced else ""
     if resource.namespaced and not place:
         raise Invalid(Reason.INVALID, f"{word}: {resource.kind} has a namespace: give it with -n, or as KIND/NAMESPACE/NAME")
@@ -122,44 +122,46 @@ class _Asker:
     """Looks at one target, and at one field of it (an empty path: at all of it)."""
 
     planner: Planner
-    state: State
-    memory: Memories
+    cache: Cache
+    inventory: Inventories
     key: Key
     path: Path
 
-    async def claims(self, live: Manifest | None) -> list[Claim]:
+    async def claims(self, live: Manifest | None) -> list[ParentClaim]:
         """Of those who hold it or have it on record; where nobody does, of those who would make it."""
         held = {hold.parent: hold for hold in observe(live).holdings} if live is not None else {}
-        parents = sorted(self.state.parents.values(), key=lambda one: (str(one.kind), one.namespace, one.name))
+        parents = sorted(self.cache.parents.values(), key=lambda one: (str(one.kind), one.namespace, one.name))
         found = []
         for parent in parents:
             try:
-                record = (await self.memory.of(parent)).get(self.key)
+                record = (await self.inventory.of(parent)).get(self.key)
             except Gone:  # since it was listed
                 continue
             except Problem as problem:  # of a parent that may have nothing to do with it, but nobody can tell
-                found.append(Claim(str(parent), problem=problem))
+                found.append(ParentClaim(str(parent), problem=problem))
                 continue
             if parent.uid in held or record is not None:
                 found.append(await self._claim(parent, held.get(parent.uid), record))
-        ghosts = held.keys() - self.state.parents.keys()
-        found += [Claim(f"a parent that does not exist any more ({held[uid].manager})", held[uid].mark) for uid in sorted(ghosts)]
-        if found or (live is not None and not isinstance(self.planner.world, Folder)):
+        ghosts = held.keys() - self.cache.parents.keys()
+        found += [
+            ParentClaim(f"a parent that does not exist any more ({held[uid].manager})", held[uid].mark) for uid in sorted(ghosts)
+        ]
+        if found or (live is not None and not isinstance(self.planner.reader, Folder)):
             return found
         makers = [await self._claim(parent, None, None) for parent in parents if not parent.kind.gated]
         return [claim for claim in makers if claim.sources]
 
-    async def _claim(self, parent: Parent, hold: Holding | None, record: Record | None) -> Claim:
+    async def _claim(self, parent: Parent, hold: Holding | None, record: Record | None) -> ParentClaim:
         self.planner.progress(f"looking at {parent}")
-        claim = Claim(str(parent), hold.mark if hold is not None else "", record, deleting=parent.deleting)
+        claim = ParentClaim(str(parent), hold.mark if hold is not None else "", record, deleting=parent.deleting)
         if parent.deleting or parent.kind.gated:
             return claim
         unit = record.unit if record is not None else self.key.namespace
-        records = await self.memory.of(parent)
-        around = surroundings(acting(self.planner, parent, records), self.state, self.memory, lambda _text: None)
-        trial = Trial(around, parent, self.key, unit, records, Request(self.planner.now))
+        records = await self.inventory.of(parent)
+        plan_ctx = plan_context(acting(self.planner, parent, records), self.cache, self.inventory, lambda _text: None)
+        trial = Probe(plan_ctx, parent, self.key, unit, records, PlanRequest(self.planner.now))
         try:
-            desired, rendering = await rendered(trial)
+            desired, rendering = await render_target(trial)
         except Problem as problem:
             return replace(claim, problem=problem)
         if desired is None:
@@ -167,15 +169,15 @@ class _Asker:
         return replace(
             claim,
             sources=desired.sources,
-            written=written(rendering, desired, self.path),
+            written=locate(rendering, desired, self.path),
             renders=not self.path or at(desired.manifest, self.path) is not None,
             influences=tuple(await influences(trial, desired, rendering, self.path)),
-            frozen=unit in frozen_units(around, parent, parent.intent()),
+            frozen=unit in frozen_units(plan_ctx, parent, parent.intent()),
         )
 
     def owned(self, live: Manifest) -> Iterator[Owned]:
         """The field managers that own the field; of the whole object, all of them."""
-        names = {parent.manager: str(parent) for parent in self.state.parents.values()}
+        names = {parent.manager: str(parent) for parent in self.cache.parents.values()}
         for holder in holders(live, self.path):
             # Instances that share a manager are told apart by their labels.
             holds = [hold.manager for hold in observe(live).holdings if field_manager(hold.manager) == holder.manager]

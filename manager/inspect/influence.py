@@ -18,7 +18,7 @@ from apis.record import Record
 from manager.dryrun.preview import changes
 from manager.kube.interfaces import Actor
 from manager.reconcile.desired import Rendering, render
-from manager.reconcile.plan_context import Request, Surroundings
+from manager.reconcile.plan_context import PlanContext, PlanRequest
 from manager.reconcile.planner import owner_of
 from manager.reconcile.sources import Inputs
 from policy.account import account
@@ -28,7 +28,7 @@ from policy.ssa.payload import Desired
 from policy.tenancy import select
 
 
-class Reach(StrEnum):
+class Effect(StrEnum):
     """What became of a field when a parameter had another value."""
 
     REACHES = "reaches it"
@@ -43,43 +43,43 @@ class Influence:
 
     name: str
     origin: str
-    reach: Reach
+    reach: Effect
     paths: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
-class Trial:
+class Probe:
     """The renderings of one parent for the unit of one target."""
 
-    around: Surroundings
+    plan_ctx: PlanContext
     parent: Parent
     key: Key
     unit: str
     records: Mapping[Key, Record]
-    request: Request
+    request: PlanRequest
 
     async def rendered(self, intent: Intent, template: Manifest | None = None) -> Rendering:
         """What the unit comes to; `template` stands in for the one that the instance names. Raises what holds the parent."""
-        around = self.around if template is None else replace(self.around, templates=lambda _ref: template)
-        identity = account(intent, self.parent.namespace, around.accounts)
-        selection = select(intent, around.tenancy, reserved=around.reserved)
+        plan_ctx = self.plan_ctx if template is None else replace(self.plan_ctx, templates=lambda _ref: template)
+        identity = account(intent, self.parent.namespace, plan_ctx.accounts)
+        selection = select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved)
         units = [unit for key, unit in selection.units.items() if key == self.unit] or list(selection.units.values())
         actor = Actor(identity, self.parent.uid)
-        inputs = Inputs(around.world, around.renderer, self.parent, intent, around.tenancy, actor, around.note)
+        inputs = Inputs(plan_ctx.reader, plan_ctx.renderer, self.parent, intent, plan_ctx.tenancy, actor, plan_ctx.note)
         owner = owner_of(self.parent, identity)
-        return await render(around, inputs, intent, owner, units, self.records, self.request.now)
+        return await render(plan_ctx, inputs, intent, owner, units, self.records, self.request.now)
 
 
-async def rendered(trial: Trial) -> tuple[Desired | None, Rendering]:
+async def render_target(trial: Probe) -> tuple[Desired | None, Rendering]:
     """The target as it is rendered now, and all that is rendered with it. Raises what keeps it from being rendered."""
     rendering = await trial.rendered(trial.parent.intent())
     desired = rendering.desired.get(trial.key)
-    if desired is None and rendering.troubles:
-        raise rendering.troubles[0].problem
+    if desired is None and rendering.problems:
+        raise rendering.problems[0].problem
     return desired, rendering
 
 
-async def influences(trial: Trial, desired: Desired, rendering: Rendering, path: Path) -> list[Influence]:
+async def influences(trial: Probe, desired: Desired, rendering: Rendering, path: Path) -> list[Influence]:
     """What each parameter of the Template does to the target (empty path), or to one field of it."""
     made = next(iter(rendering.made.values()), None)
     if made is None:
@@ -92,35 +92,35 @@ async def influences(trial: Trial, desired: Desired, rendering: Rendering, path:
     return found
 
 
-async def _others(trial: Trial, template: Manifest, name: str, value: Any) -> AsyncIterator[Rendering]:
+async def _others(trial: Probe, template: Manifest, name: str, value: Any) -> AsyncIterator[Rendering]:
     """The renderings with other values: of a list or a map all of them, else the first that renders."""
     intent = _without(trial.parent.intent(), name)
     for candidate in others(value):
         try:
-            rendering = await trial.rendered(intent, altered(template, intent.family, name, candidate))
+            rendering = await trial.rendered(intent, with_parameter(template, intent.family, name, candidate))
         except Problem:
             continue
-        if rendering.troubles:
+        if rendering.problems:
             continue
         yield rendering
         if not isinstance(value, list | dict):
             return
 
 
-def _reach(desired: Desired, after: Rendering, path: Path) -> tuple[Reach, tuple[str, ...]]:
+def _reach(desired: Desired, after: Rendering, path: Path) -> tuple[Effect, tuple[str, ...]]:
     other = after.desired.get(desired.key)
     if other is None:
-        return Reach.DECIDES, ()
+        return Effect.DECIDES, ()
     if path:
-        return (Reach.NOT if at(desired.manifest, path) == at(other.manifest, path) else Reach.REACHES), ()
+        return (Effect.NOT if at(desired.manifest, path) == at(other.manifest, path) else Effect.REACHES), ()
     paths = tuple(change.path for change in changes(desired.manifest, other.manifest))
-    return (Reach.REACHES if paths else Reach.NOT), paths
+    return (Effect.REACHES if paths else Effect.NOT), paths
 
 
-def _strongest(found: Sequence[tuple[Reach, tuple[str, ...]]]) -> tuple[Reach, tuple[str, ...]]:
+def _strongest(found: Sequence[tuple[Effect, tuple[str, ...]]]) -> tuple[Effect, tuple[str, ...]]:
     """What most is said by: fields that change, then that the target goes, then that nothing happens."""
-    order = (Reach.REACHES, Reach.DECIDES, Reach.NOT)
-    return min(found, key=lambda one: order.index(one[0]), default=(Reach.UNCLEAR, ()))
+    order = (Effect.REACHES, Effect.DECIDES, Effect.NOT)
+    return min(found, key=lambda one: order.index(one[0]), default=(Effect.UNCLEAR, ()))
 
 
 def _without(intent: Intent, name: str) -> Intent:
@@ -141,7 +141,7 @@ def _origin(parent: Parent, name: str, template: Manifest) -> str:
     return "set by the instance" if given[0].source is None else "read as the instance says"
 
 
-def altered(template: Manifest, family: Family, name: str, value: Any) -> Manifest:
+def with_parameter(template: Manifest, family: Family, name: str, value: Any) -> Manifest:
     """A Template whose parameter has this value, whatever it asks of one. Pure."""
     given = {"value": json.dumps(value) if isinstance(value, list | dict) else value}
     if isinstance(value, list | dict):

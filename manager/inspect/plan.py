@@ -13,26 +13,26 @@ from apis.meta import Key, Manifest, Ref
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from apis.record import Record
-from manager.controller.cache import State
+from manager.controller.cache import Cache
 from manager.dryrun.folder import NAMESPACE
 from manager.dryrun.preview import Previewer
-from manager.inspect.plan_report import Sheet, Standing, Target
-from manager.inspect.unknown_fields import misspelt, misspelt_templates
-from manager.kube.interfaces import Cluster, World
-from manager.reconcile.index import Index
-from manager.reconcile.inventory import Memory
-from manager.reconcile.plan_context import Request, Surroundings
+from manager.inspect.plan_report import PlannedTarget, PlanReport, PlanState
+from manager.inspect.unknown_fields import unknown_fields, unknown_template_fields
+from manager.kube.interfaces import Cluster, ClusterReader
+from manager.reconcile.index import TargetIndex
+from manager.reconcile.inventory import Inventory
+from manager.reconcile.plan_context import PlanContext, PlanRequest
 from manager.reconcile.planner import Proposal, check_templates, propose, propose_nothing
 from manager.reconcile.state import pruned_of
 from manager.render.coercion import Schemas
 from manager.render.helm.charts import Charts
 from manager.render.pool import Renderer
-from policy.account import Accounts, remembered
+from policy.account import Accounts, with_recorded
 from policy.plan.decide import Decision
 from policy.plan.dependencies import check_dependencies
 from policy.stakater.v1deletion import leave
 
-WIDTH = 16
+MAX_CONCURRENT_PREVIEWS = 16
 """Targets that are looked at side by side."""
 
 COLLECTED = "by garbage collection, when its owner is gone"
@@ -43,7 +43,7 @@ COLLECTED = "by garbage collection, when its owner is gone"
 class Planner:
     """What planning looks at. `progress` is told about each parent before it is looked at; without `charts` none is rendered."""
 
-    world: World
+    reader: ClusterReader
     renderer: Renderer
     schemas: Schemas
     accounts: Accounts
@@ -53,50 +53,50 @@ class Planner:
     charts: Charts | None = None
 
 
-async def plan(planner: Planner, names: Sequence[str] = ()) -> tuple[Sheet, ...]:
+async def plan(planner: Planner, names: Sequence[str] = ()) -> tuple[PlanReport, ...]:
     """The sheet of every parent, or of those that are named (`KIND/NAME`, `KIND/NAMESPACE/NAME`), by kind, namespace and name.
 
     Raises the problems of reading parents, tenants and namespaces, and Invalid for a name that fits no parent.
     """
     planner.progress("reading parents, tenants and namespaces")
-    state = await gather(planner.world)
-    wanted = chosen(state.parents.values(), names)
-    memory = Memories(planner.world, state)
-    sheets = []
+    cache = await gather(planner.reader)
+    wanted = select_parents(cache.parents.values(), names)
+    inventory = Inventories(planner.reader, cache)
+    reports = []
     for number, parent in enumerate(wanted, 1):
         planner.progress(f"{number} of {len(wanted)}: {parent}")
-        sheets.append(await _sheet(planner, state, memory, parent))
-    return tuple(sheets)
+        reports.append(await _report(planner, cache, inventory, parent))
+    return tuple(reports)
 
 
-async def gather(world: World) -> State:
+async def gather(reader: ClusterReader) -> Cache:
     """Parents of all families, Templates, tenants and namespaces. Kinds of ours that are not installed have no objects."""
-    state = State()
+    cache = Cache()
     for kind in kinds(EVERY):
         if kind.lower is not None:
-            for manifest in await _all(world, kind):
+            for manifest in await _all(reader, kind):
                 parent = Parent(kind, manifest)
-                state.parents[parent.uid] = parent
+                cache.parents[parent.uid] = parent
         elif kind.family is not Family.NATIVE:
-            state.library.update({Ref.of(manifest).key: manifest for manifest in await _all(world, kind)})
-    state.tenants = {tenant["metadata"]["name"]: tenant for tenant in await _all(world, TENANT)}
-    spaces = (await world.list(NAMESPACE, metadata=True)).items
-    state.namespaces = {space["metadata"]["name"]: space for space in spaces}
-    state.changed()
-    return state
+            cache.library.update({Ref.of(manifest).key: manifest for manifest in await _all(reader, kind)})
+    cache.tenants = {tenant["metadata"]["name"]: tenant for tenant in await _all(reader, TENANT)}
+    spaces = (await reader.list(NAMESPACE, metadata=True)).items
+    cache.namespaces = {space["metadata"]["name"]: space for space in spaces}
+    cache.changed()
+    return cache
 
 
-async def _all(world: World, kind: Kind) -> list[Manifest]:
+async def _all(reader: ClusterReader, kind: Kind) -> list[Manifest]:
     try:
-        resource = await world.resource(kind.api_version, kind.kind)
+        resource = await reader.resource(kind.api_version, kind.kind)
     except Blocked as problem:
         if problem.reason == Reason.KIND_UNKNOWN:
             return []
         raise
-    return (await world.list(resource)).items
+    return (await reader.list(resource)).items
 
 
-def chosen(found: Iterable[Parent], names: Sequence[str]) -> list[Parent]:
+def select_parents(found: Iterable[Parent], names: Sequence[str]) -> list[Parent]:
     """The parents that are named, all without names; by kind, namespace and name. Raises Invalid for a name that fits none."""
     # What a permit does is shown by its own preview: from its object alone the values of Secrets cannot be known.
     lasting = (parent for parent in found if not parent.kind.gated)
@@ -122,70 +122,70 @@ def _example(ordered: Sequence[Parent]) -> str:
     return " or ".join(known) if known else "GlobalTenantResource/baseline (there are no parents)"
 
 
-class Memories:
+class Inventories:
     """The records of parents, each read once."""
 
-    def __init__(self, world: World, state: State) -> None:
-        self._world = world
-        self._state = state
+    def __init__(self, reader: ClusterReader, cache: Cache) -> None:
+        self._reader = reader
+        self._cache = cache
         self._read: dict[str, Mapping[Key, Record]] = {}
 
     async def of(self, parent: Parent) -> Mapping[Key, Record]:
         """What is recorded. Raises Blocked (Unresolved), Unavailable."""
         if parent.uid not in self._read:
             # Loading only reads, which a World can do; writing is what Memory needs a Cluster for.
-            self._read[parent.uid] = (await Memory.load(cast(Cluster, self._world), parent)).records
+            self._read[parent.uid] = (await Inventory.load(cast(Cluster, self._reader), parent)).records
         return self._read[parent.uid]
 
     async def say(self, uid: str, key: Key) -> bool:
         """Does the parent with this UID record that it created this target?"""
-        parent = self._state.parents.get(uid)
+        parent = self._cache.parents.get(uid)
         record = (await self.of(parent)).get(key) if parent is not None else None
         return record is not None and (record.created or record.pending)
 
 
-async def _sheet(planner: Planner, state: State, memory: Memories, parent: Parent) -> Sheet:
-    notes = list(misspelt(parent))
-    request = Request(planner.now, recent=pruned_of(parent))
+async def _report(planner: Planner, cache: Cache, inventory: Inventories, parent: Parent) -> PlanReport:
+    notes = list(unknown_fields(parent))
+    request = PlanRequest(planner.now, recent=pruned_of(parent))
     try:
-        records = await memory.of(parent)
-        around = surroundings(acting(planner, parent, records), state, memory, notes.append)
+        records = await inventory.of(parent)
+        plan_ctx = plan_context(acting(planner, parent, records), cache, inventory, notes.append)
         if parent.deleting:
-            nothing = _left(await propose_nothing(around, parent, records, request), parent)
-            return await _sheet_of(planner, parent, Standing.DELETING, nothing)
+            nothing = _left(await propose_nothing(plan_ctx, parent, records, request), parent)
+            return await _sheet_of(planner, parent, PlanState.DELETING, nothing)
         if parent.cordoned:
-            return Sheet(parent, Standing.CORDONED, notes=("cordoned: nothing is applied and nothing is taken back",))
-        notes += misspelt_templates(parent, state)
-        await _check(around, state, parent, notes)
-        proposal = await propose(around, parent, records, request)
+            return PlanReport(parent, PlanState.CORDONED, notes=("cordoned: nothing is applied and nothing is taken back",))
+        notes += unknown_template_fields(parent, cache)
+        await _check(plan_ctx, cache, parent, notes)
+        proposal = await propose(plan_ctx, parent, records, request)
     except Problem as problem:
-        return Sheet(parent, Standing.HELD, problem=problem, notes=tuple(notes))
+        return PlanReport(parent, PlanState.HELD, problem=problem, notes=tuple(notes))
     if proposal.prune_message:
         notes.append(proposal.prune_message)
     notes += [f"{unit} keeps what it was given: the Template is not rendered again" for unit in sorted(proposal.frozen)]
-    return await _sheet_of(planner, parent, Standing.PLANNED, proposal, notes)
+    return await _sheet_of(planner, parent, PlanState.PLANNED, proposal, notes)
 
 
 def acting(planner: Planner, parent: Parent, records: Mapping[Key, Record]) -> Planner:
     """The same for one parent: where no account was given to the command, the one that has acted for the parent so far."""
     acted = {record.account for record in records.values() if record.account}
-    return replace(planner, accounts=remembered(planner.accounts, parent.kind.family, acted))
+    return replace(planner, accounts=with_recorded(planner.accounts, parent.kind.family, acted))
 
 
-def surroundings(planner: Planner, state: State, memory: Memories, note: Callable[[str], None]) -> Surroundings:
+def plan_context(planner: Planner, cache: Cache, inventory: Inventories, note: Callable[[str], None]) -> PlanContext:
     """What a look at one parent sees beside it."""
-    return Surroundings(
-        world=planner.world,
+    return PlanContext(
+        reader=planner.reader,
         renderer=planner.renderer,
         schemas=planner.schemas,
-        tenancy=state.tenancy,
+        tenancy=cache.tenancy,
         accounts=planner.accounts,
-        index=Index(),
-        exists=state.parents.__contains__,
-        records_say=memory.say,
+        index=TargetIndex(),
+        exists=cache.parents.__contains__,
+        records_say=inventory.say,
         optimistic=False,
         note=note,
-        templates=state.template,
+        templates=cache.template,
         charts=planner.charts,
     )
 
@@ -201,29 +201,31 @@ def _left(proposal: Proposal, parent: Parent) -> Proposal:
     return replace(proposal, plan=replace(proposal.plan, decisions=tuple(decisions)))
 
 
-async def _check(around: Surroundings, state: State, parent: Parent, notes: list[str]) -> None:
+async def _check(plan_ctx: PlanContext, cache: Cache, parent: Parent, notes: list[str]) -> None:
     """What holds a parent besides its account. That a dependency is not Ready now is no failure: it may be by then."""
     intent = parent.intent()
-    await check_templates(around, parent, intent)
+    await check_templates(plan_ctx, parent, intent)
     if intent.depends_on:
-        graph, ready = state.dependencies(parent)
+        graph, ready = cache.dependencies(parent)
         check_dependencies(parent.name, intent.depends_on, graph, dict.fromkeys(graph, True))
         notes += [f"waits until {name} is Ready" for name in intent.depends_on if not ready[name]]
 
 
-async def _sheet_of(planner: Planner, parent: Parent, standing: Standing, proposal: Proposal, notes: Iterable[str] = ()) -> Sheet:
-    slots = asyncio.Semaphore(WIDTH)
+async def _sheet_of(
+    planner: Planner, parent: Parent, standing: PlanState, proposal: Proposal, notes: Iterable[str] = ()
+) -> PlanReport:
+    slots = asyncio.Semaphore(MAX_CONCURRENT_PREVIEWS)
     owner = proposal.plan.owner
     secretive = any(_is_secret(source.resource.group, source.resource.kind) for source in proposal.sources)
 
-    async def look(decision: Decision) -> Target:
+    async def look(decision: Decision) -> PlannedTarget:
         async with slots:
             preview = await planner.preview(decision, owner)
         hidden = secretive or _is_secret(decision.key.group, decision.key.kind)
-        return Target(decision, preview.without_values() if hidden else preview)
+        return PlannedTarget(decision, preview.without_values() if hidden else preview)
 
     targets = await asyncio.gather(*(look(decision) for decision in proposal.plan.decisions))
-    return Sheet(parent, standing, owner.account, None, tuple(notes), proposal.troubles, tuple(targets))
+    return PlanReport(parent, standing, owner.account, None, tuple(notes), proposal.problems, tuple(targets))
 
 
 def _is_secret(group: str, kind: str) -> bool:

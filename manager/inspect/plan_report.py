@@ -17,7 +17,7 @@ from apis.kind import Parent
 from apis.problems import Problem
 from apis.reasons import Reason
 from manager.dryrun.preview import Preview
-from manager.reconcile.plan_context import Trouble
+from manager.reconcile.plan_context import UnitProblem
 from policy.plan.decide import Decision, Verb
 
 QUIET = frozenset(
@@ -32,7 +32,7 @@ QUIET = frozenset(
 """Reasons to skip that are no failure."""
 
 
-class Standing(StrEnum):
+class PlanState(StrEnum):
     """How a parent stands before anything is done."""
 
     PLANNED = "Planned"
@@ -42,7 +42,7 @@ class Standing(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Target:
+class PlannedTarget:
     """One target: what would be done, and what that would change."""
 
     decision: Decision
@@ -86,16 +86,16 @@ class Target:
 
 
 @dataclass(frozen=True, slots=True)
-class Sheet:
+class PlanReport:
     """The plan of one parent."""
 
     parent: Parent
-    standing: Standing
+    standing: PlanState
     account: str = ""
     problem: Problem | None = None
     notes: tuple[str, ...] = ()
-    troubles: tuple[Trouble, ...] = ()
-    targets: tuple[Target, ...] = ()
+    problems: tuple[UnitProblem, ...] = ()
+    targets: tuple[PlannedTarget, ...] = ()
 
 
 COUNTS = ("create", "adopt", "apply", "remove", "release", "orphan", "conflict", "failed", "unchanged", "skipped")
@@ -103,15 +103,15 @@ _WRITES = frozenset(COUNTS[:6])
 _ERRORS = frozenset({"conflict", "failed"})
 
 
-def summary(sheets: Iterable[Sheet]) -> dict[str, int]:
+def summary(reports: Iterable[PlanReport]) -> dict[str, int]:
     """How many targets fall under each word of COUNTS."""
-    counted = Counter(target.count for sheet in sheets for target in sheet.targets)
+    counted = Counter(target.count for report in reports for target in report.targets)
     return {word: counted[word] for word in COUNTS}
 
 
-def exit_code(sheets: Sequence[Sheet]) -> int:
+def exit_code(reports: Sequence[PlanReport]) -> int:
     """0: nothing to do, 2: changes, 1: something would not come true."""
-    counts = summary(sheets)
-    if any(sheet.problem or sheet.troubles for sheet in sheets) or any(counts[word] for word in _ERRORS):
+    counts = summary(reports)
+    if any(report.problem or report.problems for report in reports) or any(counts[word] for word in _ERRORS):
         return 1
     return 2 if any(counts[word] for word in _WRITES) else 0

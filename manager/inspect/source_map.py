@@ -11,7 +11,7 @@ from apis.intent import Family
 from apis.kind import find
 from apis.meta import Manifest, Ref
 from manager.reconcile.desired import Rendering
-from manager.reconcile.rendered import Made
+from manager.reconcile.rendered import RenderedInstance
 from manager.render.documents import Document, Origin
 from manager.render.lines import line_of
 from policy.ssa.fields import Path, at, step, steps
@@ -20,14 +20,14 @@ from policy.ssa.payload import Desired
 
 
 @dataclass(frozen=True, slots=True)
-class Written:
+class SourceLocation:
     """`place` is within the Template: `manifests[0].data.colour`, `gotemplate line 7`. `text` is empty where it is a Secret's."""
 
     place: str
     text: str = ""
 
 
-def written(rendering: Rendering, desired: Desired, path: Path) -> Written | None:
+def locate(rendering: Rendering, desired: Desired, path: Path) -> SourceLocation | None:
     """Where the field, or the part of the target that it stands in, is written; None where that is not to be told. Pure."""
     found = ((made, one) for made in rendering.made.values() for one in made.documents if _is(one, desired))
     made, document = next(found, (None, None))
@@ -36,10 +36,10 @@ def written(rendering: Rendering, desired: Desired, path: Path) -> Written | Non
     if not is_secret(desired.manifest):
         return _place(made, document, path)
     place = _place(made, document, path) or _place(made, document, ("stringData", *path[1:]))
-    return None if place is None else Written(place.place)
+    return None if place is None else SourceLocation(place.place)
 
 
-def _place(made: Made, document: Document, path: Path) -> Written | None:
+def _place(made: RenderedInstance, document: Document, path: Path) -> SourceLocation | None:
     return _line(made, document.origin, path) if document.origin is not None else _field(made, document.source, path)
 
 
@@ -48,22 +48,26 @@ def _is(document: Document, desired: Desired) -> bool:
     return (ref.group, ref.kind, ref.name) == (key.group, key.kind, key.name) and ref.namespace in ("", key.namespace)
 
 
-def _field(made: Made, source: str, path: Path) -> Written | None:
+def _field(made: RenderedInstance, source: str, path: Path) -> SourceLocation | None:
     """The source of a manifest is itself a path below `resources`; a text above the field may stand for a map with it."""
     resources = made.template.get("resources") or {}
     for length in range(len(path), 0, -1):
         text = at(resources, (*steps(source), *path[:length]))
         if text is not None:
-            return Written(source + _shown(path[:length]), _text(text)) if length == len(path) or isinstance(text, str) else None
+            return (
+                SourceLocation(source + _shown(path[:length]), _text(text))
+                if length == len(path) or isinstance(text, str)
+                else None
+            )
     return None
 
 
-def _line(made: Made, origin: Origin, path: Path) -> Written | None:
+def _line(made: RenderedInstance, origin: Origin, path: Path) -> SourceLocation | None:
     begins = line_of(origin.text, origin.position, path)
     if begins is None or begins > len(origin.text.lines):
         return None
     number = origin.text.lines[begins - 1]
-    return Written(f"gotemplate line {number}", _source(made.template).split("\n")[number - 1].strip())
+    return SourceLocation(f"gotemplate line {number}", _source(made.template).split("\n")[number - 1].strip())
 
 
 def _source(template: Manifest) -> str:

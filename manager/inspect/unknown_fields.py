@@ -7,12 +7,12 @@ from apis.crd import crd
 from apis.intent import Family
 from apis.kind import Kind, Parent, find
 from apis.meta import Manifest, Ref
-from manager.controller.cache import State
+from manager.controller.cache import Cache
 from manager.embedded.crd.structural import from_crd_version, prune
 from manager.embedded.meta.schema import Schema
 
 
-def misspelt(parent: Parent) -> Iterator[str]:
+def unknown_fields(parent: Parent) -> Iterator[str]:
     """A note for each unknown field of an object that comes from a file; of one that was stored there are none. Pure.
 
     A kind of our own refuses them: that is a problem, and needs no note.
@@ -21,10 +21,10 @@ def misspelt(parent: Parent) -> Iterator[str]:
         yield from _notes(parent.kind, parent.object, str(parent))
 
 
-def misspelt_templates(parent: Parent, state: State) -> Iterator[str]:
+def unknown_template_fields(parent: Parent, cache: Cache) -> Iterator[str]:
     """The same for the Templates that it names. Raises Invalid where the parent cannot be read. Pure."""
     for ref in {group.instance.template for group in parent.intent().groups if group.instance is not None}:
-        template, kind = state.template(ref), find(ref.group, ref.kind)
+        template, kind = cache.template(ref), find(ref.group, ref.kind)
         if template is not None and kind is not None:
             yield from _notes(kind, template, kind.title(template))
 

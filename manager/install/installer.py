@@ -19,17 +19,17 @@ from manager.admission.policies import POLICY, SELECTOR
 from manager.admission.sync import keep
 from manager.admission.sync import remove as remove_policies
 from manager.kube.client import ApiCluster
-from manager.kube.dynamic import Editor
+from manager.kube.dynamic import DynamicClient
 from manager.kube.interfaces import Resource
 
 MANAGER = f"{GROUP}/install"
 """The field manager of our CustomResourceDefinitions."""
 
 CRD = Resource("apiextensions.k8s.io", "v1", "CustomResourceDefinition", "customresourcedefinitions", False)
-PATIENCE = 60.0
+READY_TIMEOUT = 60.0
 """Seconds that a server may take until it serves a new kind and obeys a new policy: a real one takes about two."""
 
-PAUSE = 0.05
+POLL_INTERVAL = 0.05
 TRIAL = "copyhold-trial"
 """The name of the objects with which policies are tried, as dry runs."""
 
@@ -81,7 +81,9 @@ async def remove(cluster: ApiCluster, installed: Installed) -> None:
 
 
 @asynccontextmanager
-async def installed(cluster: ApiCluster, *, namespace: str, families: frozenset[Family] = NATIVE) -> AsyncIterator[Installed]:
+async def temporary_install(
+    cluster: ApiCluster, *, namespace: str, families: frozenset[Family] = NATIVE
+) -> AsyncIterator[Installed]:
     """Our kinds and policies within the block; what was there before stays as it is."""
     made = await install(cluster, namespace=namespace, families=families)
     try:
@@ -109,11 +111,11 @@ async def _served(cluster: ApiCluster, kind: Kind) -> bool:
 
 async def _obeyed(cluster: ApiCluster) -> bool:
     """Try two policies with dry runs: protection refuses, and the one that reads Tenants has found that kind."""
-    editor = Editor(cluster)
+    client = DynamicClient(cluster)
     space = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": TRIAL, "labels": {TENANT_LABEL: TRIAL}}}
-    await editor.create(space, dry_run=True)
+    await client.create(space, dry_run=True)
     try:
-        await editor.create(_held(), dry_run=True)
+        await client.create(_held(), dry_run=True)
     except Forbidden as problem:
         return problem.reason == Reason.REFUSED
     return False
@@ -127,7 +129,7 @@ def _held() -> Manifest:
 
 async def _until(attempt: Callable[[], object]) -> None:
     """Wait until an attempt succeeds. Raises its last problem, or Unavailable, when that takes too long."""
-    deadline = monotonic() + PATIENCE
+    deadline = monotonic() + READY_TIMEOUT
     while True:
         problem: Problem = Unavailable("the server does not obey our admission policies yet: try again in a minute")
         try:
@@ -137,4 +139,4 @@ async def _until(attempt: Callable[[], object]) -> None:
             problem = found
         if monotonic() > deadline:
             raise problem
-        await asyncio.sleep(PAUSE)
+        await asyncio.sleep(POLL_INTERVAL)

@@ -17,13 +17,13 @@ from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, GROUP, PARENT_EXTRA, 
 from apis.problems import Blocked, Forbidden, Invalid, Stale
 from apis.reasons import Reason
 from manager.kube.client import ApiCluster
-from manager.kube.errors import Request, problem
+from manager.kube.errors import RequestInfo, problem
 from manager.kube.interfaces import Resource
 from policy.ssa.ownership import applied_by, disowning, observe, orphan_patch
 
 REVIEW = Resource("authentication.k8s.io", "v1", "SelfSubjectReview", "selfsubjectreviews", False)
 
-ROUNDS = 5
+MAX_ATTEMPTS = 5
 """How often an object that changes meanwhile is looked at again."""
 
 _OWN = (ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, PARENT_PREFIX, TARGET_PREFIX)
@@ -32,7 +32,7 @@ _OWN = (ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, PARENT_PREFIX, TARGET_PREFIX)
 # Whose marks an object bears.
 
 
-def marked(manifest: Manifest) -> dict[str, str]:
+def parents_of(manifest: Manifest) -> dict[str, str]:
     """The parents whose marks or managedFields entries an object bears: UID -> field manager, proven or not."""
     metadata = manifest["metadata"]
     keys = (*(metadata.get("labels") or {}), *(metadata.get("annotations") or {}))
@@ -62,7 +62,7 @@ async def _metadata(cluster: ApiCluster, kind: Kind) -> list[Manifest]:
 
 
 @dataclass(frozen=True, slots=True)
-class Held:
+class OwnedObject:
     """An object, the living parents whose marks it bears (UID -> name), and the dead ones."""
 
     manifest: Manifest
@@ -71,10 +71,10 @@ class Held:
     proven: frozenset[str]  # the UIDs that hold it by managedFields
 
 
-def judged(manifest: Manifest, alive: Mapping[str, str]) -> Held:
+def check_parents(manifest: Manifest, alive: Mapping[str, str]) -> OwnedObject:
     """Who of those whose marks an object bears still exists. Pure."""
-    uids = marked(manifest)
-    return Held(
+    uids = parents_of(manifest)
+    return OwnedObject(
         manifest,
         {uid: alive[uid] for uid in uids if uid in alive},
         tuple(uid for uid in uids if uid not in alive),
@@ -138,11 +138,11 @@ async def _free_of(
     uid: str,
     exists: Callable[[str], bool],
 ) -> bool:
-    for _ in range(ROUNDS):
+    for _ in range(MAX_ATTEMPTS):
         found = await cluster.get(resource, namespace, name, metadata=True)
-        if found is None or uid not in marked(found):
+        if found is None or uid not in parents_of(found):
             return False
-        holder = marked(found)[uid]
+        holder = parents_of(found)[uid]
         operations = orphan_patch(found, holder, exists=exists) + disowning(found, holder, exists=exists)
         try:
             await _patch(cluster, administrator, resource, namespace, name, operations, uid)
@@ -172,7 +172,7 @@ async def _patch(
         return
     place = f"{namespace}/{name}" if namespace else name
     secret = (resource.group, resource.plural) == ("", "secrets")
-    asked = Request("PATCH", f"{resource.kind} {place}", resource.plural, sensitive=secret)
+    asked = RequestInfo("PATCH", f"{resource.kind} {place}", resource.plural, sensitive=secret)
     found = problem(asked, response.status, response.body, retry_after=response.header("Retry-After"))
     if isinstance(found, Forbidden) and found.reason == Reason.FORBIDDEN:
         needs = (

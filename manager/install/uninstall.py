@@ -23,26 +23,26 @@ from apis.reasons import Reason
 from apis.record import Record
 from manager.admission.sync import remove as remove_policies
 from manager.election.group import served_by
-from manager.install.release import ROUNDS, Administrator, free, marked
+from manager.install.release import MAX_ATTEMPTS, Administrator, free, parents_of
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
-from manager.reconcile.inventory import API_VERSION, KIND, RECORD_OF, Memory, sweep
+from manager.reconcile.inventory import API_VERSION, KIND, RECORD_OF, Inventory, sweep
 from manager.reconcile.live import resource_of
 from manager.reconcile.recover import recover
 from manager.stakater.cleanup import unhold
 from manager.stakater.handover import hand_over
 from policy.election.leases import MEMBER_PREFIX, SHARD_PREFIX
 
-PAUSE = 1.0
+POLL_INTERVAL = 1.0
 """Seconds between two looks at what is left."""
 
-PATIENCE = 15.0
+STALL_TIMEOUT = 15.0
 """Seconds without progress after which it is said that the manager may not be running."""
 
 SKEW = 30.0
 """Seconds by which the clocks of this machine and of the manager's may differ."""
 
-WIDTH = 16
+MAX_CONCURRENT_RELEASES = 16
 """Targets that are let go side by side."""
 
 OWNING = frozenset({Family.V1, Family.LEGACY})
@@ -66,7 +66,7 @@ def of(families: frozenset[Family]) -> Only:
 
 
 @dataclass(frozen=True, slots=True)
-class Failure:
+class UninstallFailure:
     """Something that could not be done, and why. The rest was done."""
 
     what: str
@@ -110,7 +110,7 @@ async def stop(cluster: ApiCluster, namespace: str, name: str, tell: Tell, secon
             if not replicas and not running:
                 return
             tell(f"waiting for the manager to end: {replicas} replicas, Leases of {', '.join(running) or 'none'}")
-            await asyncio.sleep(PAUSE)
+            await asyncio.sleep(POLL_INTERVAL)
     except Gone:
         return
 
@@ -164,7 +164,7 @@ async def _delete(cluster: ApiCluster, parent: Parent, *, orphan: bool = False) 
 # --remove
 
 
-async def remove(cluster: ApiCluster, only: Only, tell: Tell, warn: Tell, seconds: float) -> list[Failure]:
+async def remove(cluster: ApiCluster, only: Only, tell: Tell, warn: Tell, seconds: float) -> list[UninstallFailure]:
     """Delete all parents and wait until the manager has taken them down, at most so many seconds. Answers what is left."""
     found = await every(cluster, only)
     for parent in found:
@@ -174,16 +174,19 @@ async def remove(cluster: ApiCluster, only: Only, tell: Tell, warn: Tell, second
     left, warned = found, False
     while left:
         tell(f"{len(left)} parents left; the first is {left[0]}")
-        await asyncio.sleep(PAUSE)
+        await asyncio.sleep(POLL_INTERVAL)
         now, before = monotonic(), {parent.uid: parent.resource_version for parent in left}
         left = [parent for parent in await every(cluster, only) if parent.uid in before]
         if {parent.uid: parent.resource_version for parent in left} != before:
             changed, warned = now, False
         if left and now - started > seconds:
-            return [Failure(str(parent), _stuck(parent)) for parent in left]
-        if left and now - changed > PATIENCE and not warned:
+            return [UninstallFailure(str(parent), _stuck(parent)) for parent in left]
+        if left and now - changed > STALL_TIMEOUT and not warned:
             warned = True
-            warn(f"nothing has happened for {PATIENCE:g} s: the manager takes parents down, so it has to run; {_state(left[0])}")
+            warn(
+                f"nothing has happened for {STALL_TIMEOUT:g} s: the manager takes parents down, so it has to run; "
+                f"{_state(left[0])}"
+            )
     return []
 
 
@@ -200,11 +203,11 @@ def _state(parent: Parent) -> str:
 # --keep
 
 
-async def keep(cluster: ApiCluster, administrator: Administrator, only: Only, tell: Tell) -> list[Failure]:
+async def keep(cluster: ApiCluster, administrator: Administrator, only: Only, tell: Tell) -> list[UninstallFailure]:
     """Let every target go and drop the parents. A parent of which a target could not be let go stays; it is in the answer."""
     found = await every(cluster, only)
     left = {parent.uid for parent in await every(cluster)}
-    failures: list[Failure] = []
+    failures: list[UninstallFailure] = []
     for number, parent in enumerate(found, 1):
         tell(f"{number} of {len(found)}: {parent}")
         failed = await _let_go(cluster, administrator, parent, left - {parent.uid})
@@ -215,11 +218,11 @@ async def keep(cluster: ApiCluster, administrator: Administrator, only: Only, te
     return failures
 
 
-async def _let_go(cluster: ApiCluster, administrator: Administrator, parent: Parent, others: set[str]) -> list[Failure]:
+async def _let_go(cluster: ApiCluster, administrator: Administrator, parent: Parent, others: set[str]) -> list[UninstallFailure]:
     """Our marks off every target of a parent; marks that it shares with others stay for them."""
-    slots = asyncio.Semaphore(WIDTH)
+    slots = asyncio.Semaphore(MAX_CONCURRENT_RELEASES)
 
-    async def one(record: Record) -> Failure | None:
+    async def one(record: Record) -> UninstallFailure | None:
         async with slots:
             try:
                 resource = await _resource(cluster, record)
@@ -229,13 +232,13 @@ async def _let_go(cluster: ApiCluster, administrator: Administrator, parent: Par
             except Gone:
                 return None
             except Problem as problem:
-                return Failure(f"{record.ref} of {parent}", problem)
+                return UninstallFailure(f"{record.ref} of {parent}", problem)
         return None
 
     try:
         records = await _targets(cluster, parent)
     except Problem as problem:
-        return [Failure(str(parent), problem)]
+        return [UninstallFailure(str(parent), problem)]
     outcomes = await asyncio.gather(*(one(record) for record in records.values()))
     return [outcome for outcome in outcomes if outcome is not None]
 
@@ -243,7 +246,7 @@ async def _let_go(cluster: ApiCluster, administrator: Administrator, parent: Par
 async def _targets(cluster: ApiCluster, parent: Parent) -> dict[Key, Record]:
     """What memory says; where memory is damaged, what bears the parent's label and proof."""
     try:
-        return dict((await Memory.load(cluster, parent)).records)
+        return dict((await Inventory.load(cluster, parent)).records)
     except Gone:
         return {}
     except Blocked as problem:
@@ -267,7 +270,7 @@ async def _resource(cluster: ApiCluster, record: Record) -> Resource | None:
 async def _forget(cluster: ApiCluster, parent: Parent) -> None:
     """Our finalizer off, then the parent, then its shards: whoever is interrupted in between finds the shards in the sweep."""
     resource = await cluster.resource(parent.kind.api_version, parent.kind.kind)
-    for _ in range(ROUNDS):
+    for _ in range(MAX_ATTEMPTS):
         if parent.kind.finalizer not in parent.finalizers:
             break
         others = [name for name in parent.finalizers if name != parent.kind.finalizer]
@@ -303,12 +306,12 @@ async def _drop_shards(cluster: ApiCluster, uid: str) -> None:
 # What is left after the parents.
 
 
-async def clean(cluster: ApiCluster, administrator: Administrator, tell: Tell) -> list[Failure]:
+async def clean(cluster: ApiCluster, administrator: Administrator, tell: Tell) -> list[UninstallFailure]:
     """After the last parent is gone: marks that are still there, finalizers of Templates, TargetRecords, admission policies."""
     tell("looking for marks that are left")
     failures = await _unmark(cluster, administrator)
     tell("taking our finalizer off Templates")
-    failures += [Failure(what, problem) for what, problem in await unhold(cluster, lambda: datetime.now(UTC))]
+    failures += [UninstallFailure(what, problem) for what, problem in await unhold(cluster, lambda: datetime.now(UTC))]
     tell("dropping what was recorded")
     if await _served(cluster, API_VERSION, KIND) is not None:
         await sweep(cluster, ())
@@ -317,30 +320,30 @@ async def clean(cluster: ApiCluster, administrator: Administrator, tell: Tell) -
     return failures
 
 
-async def clean_up_after(cluster: ApiCluster, families: frozenset[Family]) -> list[Failure]:
+async def clean_up_after(cluster: ApiCluster, families: frozenset[Family]) -> list[UninstallFailure]:
     """After the last instance of these families is gone: our admission for them, and finalizers of their Templates."""
     failures = [*await hand_over(cluster, families), *await unhold(cluster, lambda: datetime.now(UTC), families)]
-    return [Failure(what, problem) for what, problem in failures]
+    return [UninstallFailure(what, problem) for what, problem in failures]
 
 
-async def _unmark(cluster: ApiCluster, administrator: Administrator) -> list[Failure]:
-    failures: list[Failure] = []
+async def _unmark(cluster: ApiCluster, administrator: Administrator) -> list[UninstallFailure]:
+    failures: list[UninstallFailure] = []
     for resource in await cluster.served():
         if not {"list", "patch"} <= resource.verbs:
             continue
         try:
             listing = await cluster.list(resource, labels=MANAGED, metadata=True)
         except (Forbidden, Gone) as problem:
-            failures.append(Failure(f"listing {resource.plural}", problem))
+            failures.append(UninstallFailure(f"listing {resource.plural}", problem))
             continue
         for manifest in listing.items:
             ref = Ref.of(manifest)
             try:
-                await free(cluster, administrator, resource, ref.namespace, ref.name, marked(manifest).keys(), _nobody)
+                await free(cluster, administrator, resource, ref.namespace, ref.name, parents_of(manifest).keys(), _nobody)
             except Gone:
                 continue
             except Problem as problem:
-                failures.append(Failure(str(ref), problem))
+                failures.append(UninstallFailure(str(ref), problem))
     return failures
 
 

@@ -14,7 +14,7 @@ from apis.meta import PARENT_EXTRA, Manifest
 from apis.problems import Blocked, Expired, Gone, Invalid, Problem, Unavailable
 from apis.reasons import Reason
 from manager.kube.discovery import Discovery
-from manager.kube.errors import Request, event_problem, problem
+from manager.kube.errors import RequestInfo, event_problem, problem
 from manager.kube.interfaces import Actor, Applied, Event, Listing, Resource
 from manager.transport.client import READ_TIMEOUT, TIMEOUT, Client
 from manager.transport.endpoint import Response
@@ -310,14 +310,21 @@ class ApiCluster:
     async def _myself(self) -> Manifest:
         """Who the server takes us for (SelfSubjectReview); asked once."""
         if self._itself is None:
-            request, path = Request("POST", "SelfSubjectReview"), "/apis/authentication.k8s.io/v1/selfsubjectreviews"
+            request, path = RequestInfo("POST", "SelfSubjectReview"), "/apis/authentication.k8s.io/v1/selfsubjectreviews"
             body = orjson.dumps({"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview"})
             answer = await self._send(request, path, headers=_BODY + _JSON, body=body)
             self._itself = (_loads(request, answer.body).get("status") or {}).get("userInfo") or {}
         return self._itself
 
     async def _send(
-        self, request: Request, path: str, *, query: str = "", headers: str = _JSON, body: bytes | None = None, late: bool = False
+        self,
+        request: RequestInfo,
+        path: str,
+        *,
+        query: str = "",
+        headers: str = _JSON,
+        body: bytes | None = None,
+        late: bool = False,
     ) -> Response:
         started = self._clock()
         try:
@@ -336,9 +343,9 @@ class ApiCluster:
 
     async def _fetch(self, path: str, accept: str) -> bytes:
         path, _, query = path.partition("?")
-        return (await self._send(Request("GET", path), path, query=query, headers=f"Accept: {accept}\r\n")).body
+        return (await self._send(RequestInfo("GET", path), path, query=query, headers=f"Accept: {accept}\r\n")).body
 
-    def _problem(self, request: Request, status: int, body: bytes, retry_after: str | None) -> Problem:
+    def _problem(self, request: RequestInfo, status: int, body: bytes, retry_after: str | None) -> Problem:
         found = problem(request, status, body, retry_after=retry_after)
         if isinstance(found, Gone) and found.what == "kind":
             self.discovery.doubt()
@@ -351,10 +358,12 @@ class ApiCluster:
 
 def _request(
     method: str, resource: Resource, namespace: str, name: str = "", *, apply: bool = False, sensitive: bool = False
-) -> Request:
+) -> RequestInfo:
     place = f"{namespace}/{name}" if namespace else name
     secret = sensitive or (resource.plural == "secrets" and not resource.group)
-    return Request(method, f"{resource.kind} {place}" if place else resource.kind, resource.plural, sensitive=secret, apply=apply)
+    return RequestInfo(
+        method, f"{resource.kind} {place}" if place else resource.kind, resource.plural, sensitive=secret, apply=apply
+    )
 
 
 # Paths. A name comes from templates: it must not reach beyond its place in the path.
@@ -407,7 +416,7 @@ def _acting(actor: Actor | None) -> str:
 # Answers.
 
 
-def _loads(request: Request, body: bytes) -> Manifest:
+def _loads(request: RequestInfo, body: bytes) -> Manifest:
     try:
         found = orjson.loads(body)
     except orjson.JSONDecodeError as error:
@@ -424,7 +433,7 @@ def _named(resource: Resource, manifest: Manifest) -> Manifest:
     return manifest
 
 
-def _event(request: Request, resource: Resource, line: bytes) -> Event:
+def _event(request: RequestInfo, resource: Resource, line: bytes) -> Event:
     try:
         found = orjson.loads(line)
         kind, item = found["type"], found["object"]

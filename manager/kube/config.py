@@ -40,10 +40,10 @@ REREAD = 60.0
 PACE = 10.0
 """Seconds between two runs of the child after refusals: a revoked account must not start one for each request."""
 
-EARLY = 60.0
+RENEW_MARGIN = 60.0
 """Seconds before their end at which credentials are renewed (a tenth of their life, if that is less)."""
 
-PATIENCE = 120.0
+EXEC_TIMEOUT = 120.0
 """Seconds that the child may take: an exec plugin may have to ask a far server."""
 
 _ROOT = str(Path(__file__).resolve().parents[2])
@@ -208,7 +208,7 @@ class Kubeconfig:
 
 
 def _early(life: float) -> float:
-    return min(EARLY, max(life, 0.0) / 10)
+    return min(RENEW_MARGIN, max(life, 0.0) / 10)
 
 
 def _line(value: str) -> str:
@@ -259,10 +259,12 @@ async def _ask_child(paths: str, context: str | None) -> dict[str, Any]:
     arguments = ("-P", "-c", _CHILD, _ROOT, paths, *(() if context is None else (context,)))
     process = await processes.start(sys.executable, *arguments, stdout=asyncio.subprocess.PIPE)
     try:
-        async with asyncio.timeout(PATIENCE):
+        async with asyncio.timeout(EXEC_TIMEOUT):
             answer, _ = await process.communicate()
     except TimeoutError as error:
-        raise Unavailable(f"kubeconfig: no credentials after {PATIENCE:g} s; does the exec plugin wait for something?") from error
+        raise Unavailable(
+            f"kubeconfig: no credentials after {EXEC_TIMEOUT:g} s; does the exec plugin wait for something?"
+        ) from error
     finally:
         await processes.end(process)
     try:

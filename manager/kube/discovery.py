@@ -1,7 +1,7 @@
 """Which kinds a server has: aggregated discovery, read once, and again when somebody asks for what is not there.
 
 Guarantees
-    A kind that is created later is found, without a restart: a miss reads again, at most every `PAUSE` seconds.
+    A kind that is created later is found, without a restart: a miss reads again, at most every `REFRESH_INTERVAL` seconds.
     A group whose server is down makes its kinds Unavailable, never unknown and never gone.
 Assumptions
     The server speaks aggregated discovery (v2 or v2beta1: Kubernetes 1.26 and later).
@@ -20,7 +20,7 @@ from apis.problems import Blocked, Forbidden, Gone, Unavailable
 from apis.reasons import Reason
 from manager.kube.interfaces import Resource
 
-PAUSE = 3.0
+REFRESH_INTERVAL = 3.0
 """Seconds between two readings that were caused by misses."""
 
 ACCEPT = ",".join(f"application/json;g=apidiscovery.k8s.io;v={version};as=APIGroupDiscoveryList" for version in ("v2", "v2beta1"))
@@ -155,7 +155,7 @@ class Discovery:
         return await asyncio.shield(self._reading)
 
     def doubt(self) -> None:
-        """A path that discovery named was not served: the next question reads again, still at most every `PAUSE` seconds."""
+        """A discovered path was not served: read discovery again, at most every `REFRESH_INTERVAL` seconds."""
         self._doubted = True
 
     async def _find(self, find: Callable[[Catalogue], Resource | None], group: str, name: str) -> Resource:
@@ -175,8 +175,8 @@ class Discovery:
         )
 
     async def _recent(self) -> Catalogue:
-        """What is known, if it was read within the last `PAUSE` seconds; else read again."""
-        if self._known is not None and self._clock() - self._read_at < PAUSE:
+        """What is known, if it was read within the last `REFRESH_INTERVAL` seconds; else read again."""
+        if self._known is not None and self._clock() - self._read_at < REFRESH_INTERVAL:
             return self._known
         return await self.refresh()
 

@@ -12,16 +12,16 @@ from apis.meta import Manifest, Ref
 from apis.problems import Blocked, Conflict, Gone, Invalid, Stale, Unavailable
 from apis.reasons import Reason
 from manager.kube.client import ApiCluster
-from manager.kube.errors import Request, problem
+from manager.kube.errors import RequestInfo, problem
 from manager.kube.interfaces import Resource
 
 MANAGER = "copyhold-hands"
 """The field manager of what is applied and edited, unless another is named."""
 
-PATIENCE = 20.0
+RETRY_TIMEOUT = 20.0
 """Seconds for which a request is repeated that may succeed by itself."""
 
-PAUSE = 0.1
+RETRY_INTERVAL = 0.1
 
 _JSON = "Accept: application/json\r\nContent-Type: application/json\r\n"
 _APPLY = "Accept: application/json\r\nContent-Type: application/apply-patch+yaml\r\n"
@@ -29,7 +29,7 @@ _MERGE = "Accept: application/json\r\nContent-Type: application/merge-patch+json
 
 
 @dataclass(frozen=True, slots=True)
-class Editor:
+class DynamicClient:
     """One person at a cluster. `user` "" is whoever the connection's credentials are; another is impersonated.
 
     Each method is one request, beside discovery when a kind is not known yet, and raises the problems of `apis.problems`.
@@ -39,7 +39,7 @@ class Editor:
     user: str = ""
     groups: tuple[str, ...] = ()
 
-    def of(self, user: str, groups: Iterable[str] = ()) -> "Editor":
+    def of(self, user: str, groups: Iterable[str] = ()) -> "DynamicClient":
         """The editor of somebody else."""
         return replace(self, user=user, groups=tuple(groups))
 
@@ -84,7 +84,7 @@ class Editor:
         resource = await self.cluster.resource(ref.api_version, ref.kind)
         path = _path(resource, ref, "" if method == "POST" else ref.name, subresource)
         sensitive = (resource.group, resource.plural) == ("", "secrets")
-        request = Request(method, str(ref), resource.plural, sensitive=sensitive, apply=headers is _APPLY)
+        request = RequestInfo(method, str(ref), resource.plural, sensitive=sensitive, apply=headers is _APPLY)
         answer = await self.cluster.client.request(
             method, path, query=urlencode(query or {}), headers=headers + self._impersonating(), body=body
         )
@@ -103,7 +103,7 @@ class Editor:
         return "".join(f"{name}: {value}\r\n" for name, value in lines)
 
 
-async def persistently(attempt: Callable[[], Awaitable[object]], patience: float = PATIENCE) -> None:
+async def with_retries(attempt: Callable[[], Awaitable[object]], patience: float = RETRY_TIMEOUT) -> None:
     """Try until it succeeds, for `patience` seconds: what was written before (rights, kinds) comes into force a moment later.
 
     Raises Invalid and Conflict at once, since only another request helps, and in the end the last problem.
@@ -116,7 +116,7 @@ async def persistently(attempt: Callable[[], Awaitable[object]], patience: float
         except (Blocked, Gone, Stale, Unavailable) as problem:
             if isinstance(problem, Conflict) or monotonic() > deadline:
                 raise
-        await asyncio.sleep(PAUSE)
+        await asyncio.sleep(RETRY_INTERVAL)
 
 
 def _path(resource: Resource, ref: Ref, name: str, subresource: str) -> str:

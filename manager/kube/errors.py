@@ -34,7 +34,7 @@ LIMIT = 600
 
 
 @dataclass(frozen=True, slots=True)
-class Request:
+class RequestInfo:
     """What was asked: the method, what it was about in words, the plural of the resource, and whether its content is secret."""
 
     method: str
@@ -51,7 +51,7 @@ class Request:
 
 @dataclass(frozen=True, slots=True)
 class _Answer:
-    request: Request
+    request: RequestInfo
     code: int
     text: str
     details: dict[str, Any]
@@ -68,7 +68,7 @@ class _Answer:
         return _bounded(f"{self.request.subject}: {words or f'the server answered {self.code}'}")
 
 
-def problem(request: Request, code: int, body: bytes, *, retry_after: str | None = None) -> Problem:
+def problem(request: RequestInfo, code: int, body: bytes, *, retry_after: str | None = None) -> Problem:
     """The problem that an answer with a status code of 400 or more means. `retry_after` is the header of that name."""
     answer = _parsed(request, code, body, retry_after)
     for recognised in (_refused, _typed_patch, _too_large, _version_gone):
@@ -78,13 +78,13 @@ def problem(request: Request, code: int, body: bytes, *, retry_after: str | None
     return _BY_CODE.get(code, _unavailable)(answer)
 
 
-def event_problem(request: Request, status: Any) -> Problem:
+def event_problem(request: RequestInfo, status: Any) -> Problem:
     """The problem of an ERROR event in a watch, whose object is a Status."""
     code = status.get("code") if isinstance(status, dict) else None
     return problem(request, code if isinstance(code, int) else 500, orjson.dumps(status))
 
 
-def _parsed(request: Request, code: int, body: bytes, retry_after: str | None) -> _Answer:
+def _parsed(request: RequestInfo, code: int, body: bytes, retry_after: str | None) -> _Answer:
     try:
         status = orjson.loads(body) if body else {}
     except orjson.JSONDecodeError:
@@ -152,7 +152,7 @@ def _typed_patch(answer: _Answer) -> Problem | None:
     return Invalid(Reason.INVALID, _bounded(f"{answer.request.subject}: {words}"))
 
 
-def _fault(path: str, fault: str, request: Request) -> str:
+def _fault(path: str, fault: str, request: RequestInfo) -> str:
     """Field and fault of a typed patch. After `expected <type>` stands a value of the manifest, and other words may quote one."""
     if request.sensitive and not _FIELD.fullmatch(path):
         return "a field does not fit the schema"

@@ -68,7 +68,7 @@ class Listing:
     resource_version: str
 
 
-class World(Protocol):
+class ClusterReader(Protocol):
     """Reads.
 
     `actor` None reads as the manager itself, which is only done with metadata, with kinds that are ours, and with roles and
@@ -123,7 +123,7 @@ class Applied:
     object: Manifest
 
 
-class Cluster(World, Protocol):
+class Cluster(ClusterReader, Protocol):
     """Writes. Bodies are JSON bytes; each method is one request.
 
     `proof` is the UID of the parent for which the manager writes as itself: it goes along as the extra by which admission knows

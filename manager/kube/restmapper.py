@@ -9,7 +9,7 @@ from manager.kube.discovery import ACCEPT, catalogue
 from manager.kube.interfaces import Resource
 
 
-async def kind_named(cluster: ApiCluster, word: str) -> Resource:
+async def resolve_kind(cluster: ApiCluster, word: str) -> Resource:
     """The served kind that is meant, in the preferred version, or in the one that is named. Raises Invalid, Unavailable."""
     known = catalogue([await cluster.get_raw(path, accept=ACCEPT) for path in ("/api", "/apis")])
     return the_one(word, [version for versions in known.kinds.values() for version in versions])

@@ -33,7 +33,7 @@ SHORT = 1.0
 """A watch that ends in fewer seconds than this counts as a failure, so that a server that ends each at once is not hammered."""
 
 
-class State(StrEnum):
+class WatchState(StrEnum):
     """What `on_state` is told, once for each change."""
 
     SYNCED = "synced"  # the list was delivered, and changes since then are
@@ -52,7 +52,7 @@ class Replace:
 Handler = Callable[[Replace | Event], None]
 """Called for each change, in order, from the event loop: it must be quick. What it raises ends `follow`."""
 
-OnState = Callable[[State, Problem | None], None]
+OnState = Callable[[WatchState, Problem | None], None]
 """Told about a new state, with the problem that made it."""
 
 
@@ -88,7 +88,7 @@ async def follow(
             if since is None:
                 # No name for the list: it would be held for as long as the watch lasts.
                 since = view.replace(await cluster.list(resource, namespace, labels=labels, fields=fields, metadata=metadata))
-            told.state(State.SYNCED, None)
+            told.state(WatchState.SYNCED, None)
             began = clock()
             events = cluster.watch(resource, namespace, labels=labels, fields=fields, since=since, metadata=metadata)
             try:
@@ -115,14 +115,14 @@ async def follow(
                 since = None
 
 
-def _state(problem: Problem) -> State:
+def _state(problem: Problem) -> WatchState:
     match problem:
         case Forbidden():
-            return State.FORBIDDEN
+            return WatchState.FORBIDDEN
         case Gone():
-            return State.GONE
+            return WatchState.GONE
         case _:
-            return State.UNAVAILABLE
+            return WatchState.UNAVAILABLE
 
 
 @dataclass(slots=True)
@@ -130,9 +130,9 @@ class _Told:
     """The last state that was told."""
 
     on_state: OnState
-    last: State | None = None
+    last: WatchState | None = None
 
-    def state(self, state: State, problem: Problem | None) -> None:
+    def state(self, state: WatchState, problem: Problem | None) -> None:
         if state != self.last:
             self.last = state
             self.on_state(state, problem)

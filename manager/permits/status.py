@@ -9,8 +9,8 @@ from typing import Any, NamedTuple
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
-from policy.kube.timestamps import moment
-from policy.permits.approvals import required
+from policy.kube.timestamps import parse_time
+from policy.permits.approvals import required_approvals
 from policy.permits.schedule import deadline, rules_of
 
 
@@ -52,11 +52,11 @@ class Approved(NamedTuple):
         return f"{self.given} of {self.required}"
 
 
-def approved(permit: Manifest) -> Approved:
+def count_approvals(permit: Manifest) -> Approved:
     """The approvals of the present snapshot."""
     status = status_of(permit)
     given = (status.get("review") or {}).get("approvals") or ()
-    return Approved(sum(each.get("digest") == digest_of(permit) for each in given), required(rules_of(status)))
+    return Approved(sum(each.get("digest") == digest_of(permit) for each in given), required_approvals(rules_of(status)))
 
 
 # Times.
@@ -73,17 +73,17 @@ def span(length: timedelta) -> str:
     return "".join(f"{count}{letter}" for count, letter in parts[first : first + 2] if count) or "0s"
 
 
-def left(permit: Manifest, now: datetime) -> str:
+def time_left(permit: Manifest, now: datetime) -> str:
     """How long the present phase lasts: the access, the wait for its start, or the wait for reviewers. Empty for no bound."""
     status = status_of(permit)
     request = status.get("request") or {}
     match phase_of(permit):
         case Phase.ACTIVE:
             until = (status.get("active") or {}).get("until")
-            return _left(moment(until) - now) if until else "no end"
+            return _left(parse_time(until) - now) if until else "no end"
         case Phase.APPROVED:
             start = request.get("startTime")
-            return f"starts in {span(moment(start) - now)}" if start and moment(start) > now else ""
+            return f"starts in {span(parse_time(start) - now)}" if start and parse_time(start) > now else ""
         case Phase.REQUESTED | Phase.PENDING:
             end = deadline(permit)
             return "" if end is None else f"{_left(end - now)} to decide"

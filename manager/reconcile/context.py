@@ -8,9 +8,9 @@ from apis.kind import Parent
 from apis.reasons import Reason
 from manager.kube.interfaces import Cluster, Resource
 from manager.reconcile.executor import Outcome
-from manager.reconcile.plan_context import Surroundings
+from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.planner import Proposal
-from manager.reconcile.state import Tenure
+from manager.reconcile.state import ParentState
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,31 +24,31 @@ class Wait:
 
 
 @dataclass(slots=True)
-class Next:
+class Result:
     """When to look again: seconds by unit (WHOLE for all), and what to watch meanwhile."""
 
     after: dict[str, float] = field(default_factory=dict)
     waits: set[Wait] = field(default_factory=set)
     finished: bool = False  # the parent has been taken down
 
-    def soon(self, unit: str, seconds: float | None) -> None:
+    def requeue_after(self, unit: str, seconds: float | None) -> None:
         """Look at a unit again after this many seconds, or earlier if that was said before."""
         if seconds is not None:
             self.after[unit] = min(seconds, self.after.get(unit, seconds))
 
-    def join(self, other: "Next") -> None:
+    def merge(self, other: "Result") -> None:
         """Take in what another pass over the same parent said."""
         for unit, seconds in other.after.items():
-            self.soon(unit, seconds)
+            self.requeue_after(unit, seconds)
         self.waits |= other.waits
 
 
 @dataclass(frozen=True, slots=True)
-class Desk:
+class ReconcileContext:
     """What reconciling needs beside the parent: the cluster, the surroundings of this moment, time, and whom to tell."""
 
     cluster: Cluster
-    around: Callable[[Parent], Surroundings]
+    plan_ctx: Callable[[Parent], PlanContext]
     now: Callable[[], datetime]
     monotonic: Callable[[], float]
     dependencies: Callable[[Parent], tuple[Mapping[str, tuple[str, ...]], Mapping[str, bool]]]
@@ -57,7 +57,7 @@ class Desk:
     urgent: Callable[[Parent, Callable[[str], bool]], frozenset[str]] = lambda _parent, _free: frozenset()
     tell: Callable[[Parent, str, Reason, str], None] = lambda _parent, _type, _reason, _note: None
     watch: Callable[[Proposal], None] = lambda _proposal: None
-    unwatched: Callable[[Tenure], tuple[str, ...]] = lambda _tenure: ()
-    settled: Callable[[Tenure, Outcome], None] = lambda _tenure, _outcome: None
+    unwatched: Callable[[ParentState], tuple[str, ...]] = lambda _state: ()
+    settled: Callable[[ParentState, Outcome], None] = lambda _state, _outcome: None
     width: int = 24
     patience: float = 0.0  # seconds between the moment that a target is not wanted any more and its removal

@@ -9,15 +9,15 @@ from apis.intent import Group, Intent
 from apis.meta import Key, Ref
 from apis.problems import Invalid, Problem
 from apis.record import Record
-from manager.kube.interfaces import Resource, World
-from manager.reconcile.plan_context import Surroundings, Trouble
-from manager.reconcile.rendered import Made
+from manager.kube.interfaces import ClusterReader, Resource
+from manager.reconcile.plan_context import PlanContext, UnitProblem
+from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Inputs
 from manager.render.documents import Document, Job
-from manager.stakater.rendering import made as instances_made
+from manager.stakater.rendering import render_instances as instances_made
 from policy.plan.decide import Owner
 from policy.plan.order import distinct
-from policy.plan.placement import Place, Served, check_document, place
+from policy.plan.placement import KindInfo, Place, check_document, place
 from policy.ssa.payload import Desired
 from policy.tenancy import Unit
 
@@ -27,20 +27,20 @@ class Rendering:
     """What came out of the templates. `unknown` holds the units of which something could not be made out."""
 
     desired: dict[Key, Desired] = field(default_factory=dict)
-    troubles: list[Trouble] = field(default_factory=list)
+    problems: list[UnitProblem] = field(default_factory=list)
     unknown: set[str] = field(default_factory=set)
     noted: dict[Key, Record] = field(default_factory=dict)
-    made: dict[str, Made] = field(default_factory=dict)  # what instances of Templates came to, by unit
+    made: dict[str, RenderedInstance] = field(default_factory=dict)  # what instances of Templates came to, by unit
     failed: dict[str, Problem] = field(default_factory=dict)  # the units of which nothing could be made out
 
     def fail(self, unit: str, problem: Problem, source: str = "", ref: Ref | None = None) -> None:
         """Note a problem: what this unit should have is not known."""
-        self.troubles.append(Trouble(unit, problem, source, ref))
+        self.problems.append(UnitProblem(unit, problem, source, ref))
         self.unknown.add(unit)
 
 
 async def render(
-    around: Surroundings,
+    plan_ctx: PlanContext,
     inputs: Inputs,
     intent: Intent,
     owner: Owner,
@@ -50,16 +50,18 @@ async def render(
 ) -> Rendering:
     """Read the inputs of each unit and group, render them, and put what comes out where it belongs."""
     result = Rendering()
-    pairs = [(unit, group, index) for unit in units for index, group in enumerate(intent.groups) if _applies(group, unit, around)]
+    pairs = [
+        (unit, group, index) for unit in units for index, group in enumerate(intent.groups) if _applies(group, unit, plan_ctx)
+    ]
     documents: list[tuple[Document, Place]] = []
-    for (unit, group, index), answer in zip(pairs, await _answers(around, inputs, intent, pairs, now), strict=True):
+    for (unit, group, index), answer in zip(pairs, await _answers(plan_ctx, inputs, intent, pairs, now), strict=True):
         if isinstance(answer, Problem):
             result.fail(unit.key, answer, _title(group, index))
             result.failed[unit.key] = answer
             continue
-        if isinstance(answer, Made):
+        if isinstance(answer, RenderedInstance):
             _take_in(result, unit, answer, _title(group, index))
-        for document in answer.documents if isinstance(answer, Made) else answer:
+        for document in answer.documents if isinstance(answer, RenderedInstance) else answer:
             where = Place(
                 unit,
                 intent.scope.kind,
@@ -70,10 +72,10 @@ async def render(
                 until=intent.gate.until if intent.gate else "",
                 trusted=bool(group.rendered) or group.instance is not None,
                 elsewhere=group.instance is not None and group.instance.elsewhere,
-                manner=replace(document.manner, secret=True) if group.reads_secrets else document.manner,
+                write_options=replace(document.write_options, secret=True) if group.reads_secrets else document.write_options,
             )
             documents.append((document, where))
-    targets = await _placed(around, documents, result, records)
+    targets = await _placed(plan_ctx, documents, result, records)
     result.desired, clashes = distinct(targets)
     for target in targets:
         if target.key in clashes:
@@ -81,7 +83,7 @@ async def render(
     return result
 
 
-def _take_in(result: Rendering, unit: Unit, made: Made, title: str) -> None:
+def _take_in(result: Rendering, unit: Unit, made: RenderedInstance, title: str) -> None:
     """What an instance came to: sources that failed leave the unit unknown, and what could be rendered is applied."""
     result.made[unit.key] = made
     for problem in made.problems:
@@ -89,19 +91,19 @@ def _take_in(result: Rendering, unit: Unit, made: Made, title: str) -> None:
 
 
 async def _answers(
-    around: Surroundings, inputs: Inputs, intent: Intent, pairs: Sequence[tuple[Unit, Group, int]], now: datetime
-) -> list[Made | list[Document] | Problem]:
+    plan_ctx: PlanContext, inputs: Inputs, intent: Intent, pairs: Sequence[tuple[Unit, Group, int]], now: datetime
+) -> list[RenderedInstance | list[Document] | Problem]:
     """What each group comes to, for its unit."""
     instances = [(unit, group) for unit, group, _ in pairs if group.instance is not None]
-    shares = iter(await instances_made(around, inputs, intent, instances, now))
+    shares = iter(await instances_made(plan_ctx, inputs, intent, instances, now))
     jobs = iter(await inputs.jobs([pair for pair in pairs if not pair[1].rendered and pair[1].instance is None]))
-    found: list[Made | Job | list[Document] | Problem] = []
+    found: list[RenderedInstance | Job | list[Document] | Problem] = []
     for _, group, _ in pairs:
         if group.instance is not None:
             found.append(next(shares))
         else:
             found.append(_as_they_are(group) if group.rendered else next(jobs))
-    rendered = iter(await around.renderer.render([one for one in found if isinstance(one, Job)], now))
+    rendered = iter(await plan_ctx.renderer.render([one for one in found if isinstance(one, Job)], now))
     return [next(rendered) if isinstance(one, Job) else one for one in found]
 
 
@@ -110,10 +112,10 @@ def _as_they_are(group: Group) -> list[Document]:
     return [Document(manifest, f"targets[{number}]") for number, manifest in enumerate(group.rendered)]
 
 
-def _applies(group: Group, unit: Unit, around: Surroundings) -> bool:
+def _applies(group: Group, unit: Unit, plan_ctx: PlanContext) -> bool:
     if group.namespace_selector is None or not unit.namespace:
         return True
-    return group.namespace_selector.matches(around.tenancy.namespaces[unit.namespace]["metadata"].get("labels") or {})
+    return group.namespace_selector.matches(plan_ctx.tenancy.namespaces[unit.namespace]["metadata"].get("labels") or {})
 
 
 def _title(group: Group, index: int) -> str:
@@ -125,12 +127,12 @@ def _title(group: Group, index: int) -> str:
 
 
 async def _placed(
-    around: Surroundings,
+    plan_ctx: PlanContext,
     documents: Sequence[tuple[Document, Place]],
     result: Rendering,
     records: Mapping[Key, Record],
 ) -> list[Desired]:
-    served = await _served(around.world, documents)
+    served = await _served(plan_ctx.reader, documents)
     targets: list[Desired] = []
     for document, where in documents:
         try:
@@ -144,17 +146,19 @@ async def _placed(
                 raise found
             manifest = document.manifest
             if document.scalars:
-                manifest = await around.schemas.coerce(ref, manifest, document.scalars)
-            targets.append(place(ref, manifest, Served(found.plural, found.namespaced, found.verbs), where))
+                manifest = await plan_ctx.schemas.coerce(ref, manifest, document.scalars)
+            targets.append(place(ref, manifest, KindInfo(found.plural, found.namespaced, found.verbs), where))
         except Problem as problem:
             _fault(result, ref, where.unit.key, where.unit.tenant, where.source, problem, records)
     return targets
 
 
-async def _served(world: World, documents: Iterable[tuple[Document, Place]]) -> dict[tuple[str, str], Resource | Problem]:
+async def _served(
+    reader: ClusterReader, documents: Iterable[tuple[Document, Place]]
+) -> dict[tuple[str, str], Resource | Problem]:
     wanted = {(document.manifest.get("apiVersion"), document.manifest.get("kind")) for document, _ in documents}
     kinds = [(version, kind) for version, kind in wanted if isinstance(version, str) and isinstance(kind, str)]
-    answers = await asyncio.gather(*(world.resource(version, kind) for version, kind in kinds), return_exceptions=True)
+    answers = await asyncio.gather(*(reader.resource(version, kind) for version, kind in kinds), return_exceptions=True)
     found: dict[tuple[str, str], Resource | Problem] = {}
     for kind, answer in zip(kinds, answers, strict=True):
         if isinstance(answer, BaseException) and not isinstance(answer, Problem):

@@ -13,14 +13,14 @@ from apis.record import Record
 from manager.kube.interfaces import Cluster
 from manager.reconcile.live import read_metadata
 from manager.reconcile.ssa import actor_for, let_loose, prepare, resource_for, send
-from policy.kube.timestamps import stamp
+from policy.kube.timestamps import format_time
 from policy.plan.decide import Decision, Owner, Verb
 from policy.plan.order import Plan, steps
-from policy.plan.records import joined, settle
+from policy.plan.records import joined_record, settle
 from policy.ssa.ownership import Live, entry_of, extract, field_manager, observe, orphan_patch
 from policy.ssa.payload import identity_only, is_mark, marks, marks_only
 
-WIDTH = 24
+MAX_CONCURRENT_WRITES = 24
 """How many requests for targets are under way at once: more does not make a kube-apiserver faster."""
 
 
@@ -45,7 +45,7 @@ Between = Callable[[], Awaitable[None]]
 
 
 @dataclass(frozen=True, slots=True)
-class Hand:
+class ExecuteOptions:
     """What carrying out needs beside the plan: the cluster, the time, who still exists, and whether we may still write.
 
     From `until` on nothing is applied any more. With `whole`, targets that stand on others (rights, of a permit) are not applied
@@ -59,10 +59,10 @@ class Hand:
     between: Between | None = None
     until: datetime | None = None
     whole: bool = False
-    width: int = WIDTH
+    width: int = MAX_CONCURRENT_WRITES
 
 
-async def execute(hand: Hand, plan: Plan) -> AsyncIterator[Outcome]:
+async def execute(options: ExecuteOptions, plan: Plan) -> AsyncIterator[Outcome]:
     """Carry out a plan, rank by rank, and yield each outcome as it arrives.
 
     Guarantees: each target gets at most one attempt; a failure stops no other target, but with `hand.whole` those of later ranks;
@@ -73,20 +73,20 @@ async def execute(hand: Hand, plan: Plan) -> AsyncIterator[Outcome]:
         idle = [decision for decision in step if not decision.writes]
         for decision in idle:
             yield Outcome(decision, settle(decision, plan.owner))
-        async for outcome in _side_by_side(hand, plan.owner, [decision for decision in step if decision.writes]):
+        async for outcome in _side_by_side(options, plan.owner, [decision for decision in step if decision.writes]):
             failed = failed or (outcome.problem is not None and not outcome.stale)
             yield outcome
-        if failed and hand.whole:
+        if failed and options.whole:
             return
 
 
-async def _side_by_side(hand: Hand, owner: Owner, decisions: Sequence[Decision]) -> AsyncIterator[Outcome]:
+async def _side_by_side(options: ExecuteOptions, owner: Owner, decisions: Sequence[Decision]) -> AsyncIterator[Outcome]:
     """A few long-lived workers that share one iterator: no task per target."""
     if not decisions:
         return
     done: asyncio.Queue[Outcome | BaseException] = asyncio.Queue()
     waiting = iter(decisions)
-    workers = [asyncio.create_task(_work(hand, owner, waiting, done)) for _ in range(min(hand.width, len(decisions)))]
+    workers = [asyncio.create_task(_work(options, owner, waiting, done)) for _ in range(min(options.width, len(decisions)))]
     try:
         for _ in decisions:
             outcome = await done.get()
@@ -99,20 +99,22 @@ async def _side_by_side(hand: Hand, owner: Owner, decisions: Sequence[Decision])
         await asyncio.gather(*workers, return_exceptions=True)
 
 
-async def _work(hand: Hand, owner: Owner, waiting: Iterator[Decision], done: "asyncio.Queue[Outcome | BaseException]") -> None:
+async def _work(
+    options: ExecuteOptions, owner: Owner, waiting: Iterator[Decision], done: "asyncio.Queue[Outcome | BaseException]"
+) -> None:
     try:
         for decision in waiting:
-            if hand.between is not None:
-                await hand.between()
-            done.put_nowait(await carry_out(hand, owner, decision))
+            if options.between is not None:
+                await options.between()
+            done.put_nowait(await execute_one(options, owner, decision))
     except Exception as error:  # a defect of ours: the pass fails loudly, in the task that waits for it
         done.put_nowait(error)
 
 
-async def carry_out(hand: Hand, owner: Owner, decision: Decision) -> Outcome:
+async def execute_one(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
     """One decision, with the recorded account as the second try when the present one may not take back."""
     try:
-        return await _act(hand, owner, decision)
+        return await _act(options, owner, decision)
     except Forbidden as problem:
         former = _former_account(owner, decision)
         if former is None:
@@ -120,25 +122,25 @@ async def carry_out(hand: Hand, owner: Owner, decision: Decision) -> Outcome:
     except Problem as problem:
         return _failed(owner, decision, problem)
     try:
-        return await _act(hand, replace(owner, account=former), decision)
+        return await _act(options, replace(owner, account=former), decision)
     except Problem as problem:
         return _failed(owner, decision, problem)
 
 
-async def _act(hand: Hand, owner: Owner, decision: Decision) -> Outcome:
+async def _act(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
     """The action of the verb. Taking back goes by any served version of the kind: the recorded one may be gone by now."""
     try:
-        return await ACTIONS[decision.verb](hand, owner, decision)
+        return await ACTIONS[decision.verb](options, owner, decision)
     except Gone as problem:
         if problem.what != "kind" or decision.item.desired is not None:
             raise
     except Stale as problem:
         if problem.reason == Reason.VERSION_GONE:
-            await _renew_entries(hand, owner, decision)
+            await _renew_entries(options, owner, decision)
         raise
     record, key = decision.item.record, decision.key
     try:
-        served = await hand.cluster.any_version(key.group, key.kind)
+        served = await options.cluster.any_version(key.group, key.kind)
     except Blocked as problem:
         if problem.reason == Reason.KIND_UNKNOWN:
             return Outcome(decision, None)
@@ -146,29 +148,29 @@ async def _act(hand: Hand, owner: Owner, decision: Decision) -> Outcome:
     if record is None or served.version == record.ref.version:
         raise Unavailable(f"{key}: {served.api_version} is served, and does not answer")
     elsewhere = replace(record, ref=replace(record.ref, version=served.version), resource=served.plural)
-    return await _act(hand, owner, replace(decision, item=replace(decision.item, record=elsewhere)))
+    return await _act(options, owner, replace(decision, item=replace(decision.item, record=elsewhere)))
 
 
-async def _renew_entries(hand: Hand, owner: Owner, decision: Decision) -> None:
+async def _renew_entries(options: ExecuteOptions, owner: Owner, decision: Decision) -> None:
     """Have the managedFields entries of versions that are not served any more speak of the present one, whoever wrote them.
 
     With one entry of such a version nobody can apply to a custom object. Dropping it would lose who holds what.
     """
     resource, key, actor = resource_for(decision), decision.key, actor_for(owner)
-    found = await read_metadata(hand.cluster, resource, key, actor)
+    found = await read_metadata(options.cluster, resource, key, actor)
     metadata = found["metadata"] if found is not None else {}
     operations = [{"op": "test", "path": "/metadata/resourceVersion", "value": metadata.get("resourceVersion")}]
     for index, entry in enumerate(metadata.get("managedFields") or []):
-        if not await _served(hand, entry["apiVersion"], key.kind):
+        if not await _served(options, entry["apiVersion"], key.kind):
             path = f"/metadata/managedFields/{index}/apiVersion"
             operations += [{"op": "replace", "path": path, "value": resource.api_version}]
     if len(operations) > 1:
-        await hand.cluster.json_patch(resource, key.namespace, key.name, operations, actor=actor)
+        await options.cluster.json_patch(resource, key.namespace, key.name, operations, actor=actor)
 
 
-async def _served(hand: Hand, api_version: str, kind: str) -> bool:
+async def _served(options: ExecuteOptions, api_version: str, kind: str) -> bool:
     try:
-        await hand.cluster.resource(api_version, kind)
+        await options.cluster.resource(api_version, kind)
     except Blocked as problem:
         if problem.reason == Reason.KIND_UNKNOWN:
             return False
@@ -193,42 +195,42 @@ def _proof(owner: Owner) -> str:
     return owner.parent if owner.itself else ""
 
 
-async def _apply(hand: Hand, owner: Owner, decision: Decision) -> Outcome:
+async def _apply(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
     desired, live = decision.item.desired, decision.item.live
     assert desired is not None  # noqa: S101 - the table applies only what is desired
-    if hand.until is not None and hand.now() >= hand.until:
+    if options.until is not None and options.now() >= options.until:
         raise Blocked(Reason.WAITING, f"{decision.key}: its time is over, so that it is not applied any more")
-    writing = await prepare(hand.cluster, owner, decision)
+    writing = await prepare(options.cluster, owner, decision)
     decision = writing.decision
     try:
-        applied = await send(hand.cluster, owner, writing)
+        applied = await send(options.cluster, owner, writing)
     except Conflict as problem:
         if live is not None and decision.joins:
-            return await _join(hand, owner, decision, problem)
+            return await _join(options, owner, decision, problem)
         if live is not None:
             raise
         # A create that finds other managers' fields found an object: whether it may be adopted comes before whose field it is.
         raise Stale(f"{decision.key} is there already") from problem
-    if applied.created and not hand.holds():
-        return await _undo(hand, owner, decision, observe(applied.object))
-    return _written(hand, owner, decision, observe(applied.object))
+    if applied.created and not options.holds():
+        return await _undo(options, owner, decision, observe(applied.object))
+    return _written(options, owner, decision, observe(applied.object))
 
 
-async def _join(hand: Hand, owner: Owner, decision: Decision, problem: Conflict) -> Outcome:
+async def _join(options: ExecuteOptions, owner: Owner, decision: Decision, problem: Conflict) -> Outcome:
     """Kin holds our fields with other values: our marks go on the object all the same, so that it outlives who leaves first."""
     desired, live = decision.item.desired, decision.item.live
     assert desired is not None  # noqa: S101 - see _apply
     assert live is not None  # noqa: S101 - what kin created is there
     body = marks_only(desired, owner.parent, owner.account, created=decision.created, uid=live.uid)
     ref, actor = desired.ref, actor_for(owner)
-    applied = await hand.cluster.apply(
+    applied = await options.cluster.apply(
         resource_for(decision), ref.namespace, ref.name, orjson.dumps(body), manager=field_manager(owner.manager), actor=actor
     )
     after = observe(applied.object)
-    return Outcome(decision, joined(decision, owner, problem, after), problem, live=after, wrote=True)
+    return Outcome(decision, joined_record(decision, owner, problem, after), problem, live=after, wrote=True)
 
 
-def _written(hand: Hand, owner: Owner, decision: Decision, live: Live) -> Outcome:
+def _written(options: ExecuteOptions, owner: Owner, decision: Decision, live: Live) -> Outcome:
     desired = decision.item.desired
     mine = live.held_by(owner.manager)
     assert desired is not None  # noqa: S101 - see _apply
@@ -244,19 +246,19 @@ def _written(hand: Hand, owner: Owner, decision: Decision, live: Live) -> Outcom
         created=decision.created,
         payload=desired.digest,
         fields=mine.fields if mine else "",
-        last_apply=stamp(hand.now()),
+        last_apply=format_time(options.now()),
         ok=True,
         reason=Reason.SUCCEEDED,
     )
     return Outcome(decision, record, live=live, wrote=True)
 
 
-async def _undo(hand: Hand, owner: Owner, decision: Decision, live: Live) -> Outcome:
+async def _undo(options: ExecuteOptions, owner: Owner, decision: Decision, live: Live) -> Outcome:
     """The answer came after our time: another replica decides now, so what we made goes unless somebody joined it."""
     problem = Unavailable("the lease ran out while the target was made", maybe_done=True)
     try:
         resource, ref = resource_for(decision), decision.key
-        await hand.cluster.delete(
+        await options.cluster.delete(
             resource, ref.namespace, ref.name, uid=live.uid, resource_version=live.version, actor=actor_for(owner), late=True
         )
     except Stale:
@@ -264,10 +266,10 @@ async def _undo(hand: Hand, owner: Owner, decision: Decision, live: Live) -> Out
     return _failed(owner, decision, problem)
 
 
-async def _remove(hand: Hand, owner: Owner, decision: Decision) -> Outcome:
+async def _remove(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
     live, key = decision.item.live, decision.key
     assert live is not None  # noqa: S101 - the table removes only what is there
-    gone = not live.terminating and await hand.cluster.delete(
+    gone = not live.terminating and await options.cluster.delete(
         resource_for(decision),
         key.namespace,
         key.name,
@@ -277,20 +279,20 @@ async def _remove(hand: Hand, owner: Owner, decision: Decision) -> Outcome:
         proof=_proof(owner),
     )
     if not gone and owner.finalizer:
-        gone = await let_loose(hand.cluster, owner, decision)
+        gone = await let_loose(options.cluster, owner, decision)
     if gone:
         return Outcome(decision, None, wrote=True)
     waiting = replace(decision, verb=Verb.SKIP, reason=Reason.TERMINATING, message="waiting until the object is gone")
     return Outcome(decision, settle(waiting, owner), live=replace(live, terminating=True), wrote=True)
 
 
-async def _release(hand: Hand, owner: Owner, decision: Decision) -> Outcome:
+async def _release(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
     live, record = decision.item.live, decision.item.record
     assert live is not None  # noqa: S101 - the table releases only what is there
     assert record is not None  # noqa: S101 - and only what is recorded
     body = identity_only(record.ref, live.uid, live.version)
     try:
-        applied = await hand.cluster.apply(
+        applied = await options.cluster.apply(
             resource_for(decision),
             record.ref.namespace,
             record.ref.name,
@@ -301,38 +303,38 @@ async def _release(hand: Hand, owner: Owner, decision: Decision) -> Outcome:
         )
     except Invalid:
         # What would remain without our fields is refused: the content stays, our marks go.
-        return await _orphan(hand, owner, decision)
+        return await _orphan(options, owner, decision)
     return Outcome(decision, None, live=observe(applied.object), wrote=True)
 
 
-async def _orphan(hand: Hand, owner: Owner, decision: Decision) -> Outcome:
+async def _orphan(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
     live, key, resource = decision.item.live, decision.key, resource_for(decision)
-    found = await read_metadata(hand.cluster, resource, key, actor_for(owner))
+    found = await read_metadata(options.cluster, resource, key, actor_for(owner))
     if found is None:
         return Outcome(decision, None)
     if live is not None and found["metadata"]["uid"] != live.uid:
         raise Stale(f"{key} was replaced while it was let go")
-    operations = orphan_patch(found, owner.manager, exists=hand.exists)
+    operations = orphan_patch(found, owner.manager, exists=options.exists)
     if len(operations) > 1:
-        found = await hand.cluster.json_patch(
+        found = await options.cluster.json_patch(
             resource, key.namespace, key.name, operations, actor=actor_for(owner), proof=_proof(owner)
         )
     return Outcome(decision, None, live=observe(found), wrote=len(operations) > 1)
 
 
-async def _skip(hand: Hand, owner: Owner, decision: Decision) -> Outcome:
+async def _skip(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
     if decision.remark:
-        return await _remark(hand, owner, decision)
+        return await _remark(options, owner, decision)
     return Outcome(decision, settle(decision, owner))
 
 
-async def _remark(hand: Hand, owner: Owner, decision: Decision) -> Outcome:
+async def _remark(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
     """The condition is false and the marks must follow the policy: what we own is applied again as it is, with other marks."""
     desired, live, key = decision.item.desired, decision.item.live, decision.key
     assert desired is not None  # noqa: S101 - only a desired target has a condition
     assert live is not None  # noqa: S101 - and only what is there bears marks
     resource, actor = resource_for(decision), actor_for(owner)
-    found = await hand.cluster.get(resource, key.namespace, key.name, actor=actor)
+    found = await options.cluster.get(resource, key.namespace, key.name, actor=actor)
     if found is None or found["metadata"]["uid"] != live.uid:
         raise Stale(f"{key} is not what it was")
     fields = entry_of(found, owner.manager)
@@ -350,7 +352,7 @@ async def _remark(hand: Hand, owner: Owner, decision: Decision) -> Outcome:
     }
     if key.namespace:
         kept["metadata"]["namespace"] = key.namespace
-    applied = await hand.cluster.apply(
+    applied = await options.cluster.apply(
         resource, key.namespace, key.name, orjson.dumps(kept), manager=field_manager(owner.manager), force=True, actor=actor
     )
     after = observe(applied.object)
@@ -365,7 +367,7 @@ def _unmarked(manifest: dict[str, dict[str, dict[str, str]]], place: str) -> dic
     return {key: value for key, value in manifest.get("metadata", {}).get(place, {}).items() if not is_mark(key)}
 
 
-ACTIONS: dict[Verb, Callable[[Hand, Owner, Decision], Awaitable[Outcome]]] = {
+ACTIONS: dict[Verb, Callable[[ExecuteOptions, Owner, Decision], Awaitable[Outcome]]] = {
     Verb.CREATE: _apply,
     Verb.ADOPT: _apply,
     Verb.APPLY: _apply,

@@ -4,30 +4,30 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 
 from apis.meta import Manifest
-from manager.reconcile.apply import take_back
-from manager.reconcile.context import Desk, Next
-from manager.reconcile.state import Tenure
-from manager.reconcile.status import Standing, report
+from manager.reconcile.apply import prune_all
+from manager.reconcile.context import ReconcileContext, Result
+from manager.reconcile.state import ParentState
+from manager.reconcile.status import StatusInput, report
 
-TakeDown = Callable[[Desk, Tenure, Next, Callable[[], Awaitable[None]]], Awaitable[None]]
+Finalize = Callable[[ReconcileContext, ParentState, Result, Callable[[], Awaitable[None]]], Awaitable[None]]
 """Gives back what a parent holds, from memory alone. What `tenure.records` has left afterwards is tried again later."""
 
-Inherit = Callable[[Desk, Tenure], Awaitable[None]]
+Adopt = Callable[[ReconcileContext, ParentState], Awaitable[None]]
 """Puts on record what others have made for a parent, before it is decided what becomes of that."""
 
 
-async def nothing(_desk: Desk, _tenure: Tenure) -> None:
+async def nothing(_ctx: ReconcileContext, _state: ParentState) -> None:
     """Nobody but us has ever made anything for a parent of this family."""
 
 
 @dataclass(frozen=True, slots=True)
-class Course:
+class Hooks:
     """`report` makes the status without the fields of memory; one of its conditions is Ready."""
 
-    report: Callable[[Standing], Manifest] = report
-    take_down: TakeDown = take_back
-    inherit: Inherit = nothing
+    report: Callable[[StatusInput], Manifest] = report
+    finalize: Finalize = prune_all
+    adopt: Adopt = nothing
 
 
-NATIVE = Course()
+NATIVE = Hooks()
 """The course of the native family."""

@@ -14,7 +14,7 @@ _MARKS = {"created": "c", "adopted": "a"}
 _WORDS = {short: word for word, short in _MARKS.items()}
 
 
-class Index:
+class TargetIndex:
     """Live metadata of managed objects by kind, namespace and name. Not synced means: nothing is known about the kind."""
 
     def __init__(self) -> None:

@@ -19,18 +19,18 @@ from apis.problems import Blocked, Gone, Stale
 from apis.reasons import Reason
 from apis.record import Record
 from manager.kube.interfaces import Cluster, Resource
-from policy.inventory import Part, Plan, Shard, Stored, decode, index_of, plan_write, records_of, unresolved
+from policy.inventory import Shard, StoredInventory, StoredShard, WritePlan, decode, index_of, plan_write, records_of, unreadable
 
 API_VERSION = f"{GROUP}/v1alpha1"
 KIND = "TargetRecord"
 RECORD_OF = f"{GROUP}/record-of"  # label on every shard: the UID of the parent
 
-OURS = frozenset({"size", "records", "processedItems"})  # the fields of a status that memory writes
+STATUS_FIELDS = frozenset({"size", "records", "processedItems"})  # the fields of a status that memory writes
 
 ATTEMPTS = 5  # at a status whose resourceVersion moves although nobody changes the status
 
 
-class Memory:
+class Inventory:
     """The records of one parent, and everything that is needed to write them: what is stored, under which resourceVersions.
 
     Guarantees: nothing is written when nothing differs; `records` changes only after all of it is written.
@@ -44,7 +44,7 @@ class Memory:
         self._record = record
         self._resource = resource
         self._inline = inline
-        self._stored = Stored()
+        self._stored = StoredInventory()
         self._shards: dict[str, Manifest] = {}  # each stored shard's metadata
         self._wanted = parent.status  # what we last read or asked for: the base of the next patch
         self._known = [parent.status]  # what the server may hold if nobody else wrote
@@ -63,7 +63,7 @@ class Memory:
         return changed(parent, object={**latest, "metadata": metadata, "status": self._known[0]})
 
     @classmethod
-    async def load(cls, cluster: Cluster, parent: Parent) -> "Memory":
+    async def load(cls, cluster: Cluster, parent: Parent) -> "Inventory":
         """The memory of `parent`. Beside the native family no status shows records: all of them are in shards.
 
         Raises Blocked (Unresolved) when a part of it is missing, and Gone when the parent is not there any more.
@@ -71,10 +71,10 @@ class Memory:
         record = await cluster.resource(API_VERSION, KIND)
         resource = await cluster.resource(parent.kind.api_version, parent.kind.kind)
         while True:
-            memory = cls(cluster, parent, record, resource, inline=parent.kind.family is Family.NATIVE)
+            inventory = cls(cluster, parent, record, resource, inline=parent.kind.family is Family.NATIVE)
             try:
-                await memory._read()
-                return memory
+                await inventory._read()
+                return inventory
             except Blocked as problem:
                 if problem.reason is not Reason.UNRESOLVED:
                     raise
@@ -115,7 +115,7 @@ class Memory:
         The status stops counting them first: what is counted and absent is a loss, and a crash in between would look like one.
         """
         if self._stored.layout.shards:
-            await self.write({}, {name: value for name, value in self._wanted.items() if name not in OURS})
+            await self.write({}, {name: value for name, value in self._wanted.items() if name not in STATUS_FIELDS})
 
     # Reading
 
@@ -124,21 +124,21 @@ class Memory:
         if not index.layout.shards:
             self.records = records_of(self._parent.status.get("processedItems") or [])
             return
-        parts: dict[str, Part] = {}
+        parts: dict[str, StoredShard] = {}
         for name in index.names:
             live = await self._cluster.get(self._record, "", name)
             if live is None:
-                raise unresolved(f"TargetRecord {name} is counted in the status of {self._parent} and is not there")
+                raise unreadable(f"TargetRecord {name} is counted in the status of {self._parent} and is not there")
             # Its digest may differ from the counted one: it was put, and then the status was not written. It is right.
             found = decode(_shard(live))
             self._shards[name] = live["metadata"]
-            parts[name] = Part(found, live["digest"])
+            parts[name] = StoredShard(found, live["digest"])
             self.records |= found
-        self._stored = Stored(index.layout, parts)
+        self._stored = StoredInventory(index.layout, parts)
 
     # Shards
 
-    async def _put(self, shard: Shard, plan: Plan) -> None:
+    async def _put(self, shard: Shard, plan: WritePlan) -> None:
         metadata = self._shards.get(shard.name)
         answer = await (self._replace(shard, metadata) if metadata else self._create(shard))
         self._shards[shard.name] = answer["metadata"]
@@ -276,7 +276,7 @@ def _shard(live: Manifest) -> Shard:
     try:
         return Shard(live["metadata"]["name"], live["shard"], live["count"], live["digest"], live["data"])
     except KeyError as error:
-        raise unresolved(f"TargetRecord {live['metadata']['name']} has no field {error}") from error
+        raise unreadable(f"TargetRecord {live['metadata']['name']} has no field {error}") from error
 
 
 async def _drop(cluster: Cluster, record: Resource, metadata: Manifest) -> None:

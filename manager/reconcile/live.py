@@ -8,34 +8,34 @@ from apis.meta import Key, Manifest, Ref
 from apis.problems import Blocked, Forbidden, Gone, Problem
 from apis.reasons import Reason
 from apis.record import Record
-from manager.kube.interfaces import NAMESPACES, Actor, Resource, World
-from manager.reconcile.index import Index
+from manager.kube.interfaces import NAMESPACES, Actor, ClusterReader, Resource
+from manager.reconcile.index import TargetIndex
 from policy.ssa.ownership import Holding, Live, observe
 from policy.ssa.payload import Desired
 from policy.tenancy import Tenancy, terminating
 
-RecordsSay = Callable[[str, Key], Awaitable[bool]]
+CreatedBy = Callable[[str, Key], Awaitable[bool]]
 """Does the parent with this UID record that it created this target? (Kin.)"""
 
 
 @dataclass(frozen=True, slots=True)
-class Sight:
+class LiveReader:
     """How targets are looked at in one pass.
 
     `optimistic`: what neither memory nor the watch knows is taken for absent; the create-only apply finds out if it is not.
     """
 
-    world: World
+    reader: ClusterReader
     actor: Actor
     tenancy: Tenancy
-    index: Index
+    index: TargetIndex
     exists: Callable[[str], bool]
-    records_say: RecordsSay
+    records_say: CreatedBy
     kin: frozenset[str]  # the houses (`Holding.house`) whose parents are kin
     optimistic: bool = True
     _absent: "dict[str, asyncio.Task[bool]]" = field(default_factory=dict, init=False)  # of namespaces that no watch shows
 
-    def glance(self, resource: Resource, key: Key, record: Record | None, *, fresh: bool = False) -> tuple[bool, Live | None]:
+    def cached(self, resource: Resource, key: Key, record: Record | None, *, fresh: bool = False) -> tuple[bool, Live | None]:
         """What can be told without asking the server: (told, live)."""
         if not resource.plural:
             return True, None
@@ -47,7 +47,7 @@ class Sight:
 
     async def live(self, resource: Resource, key: Key, record: Record | None, *, fresh: bool = False) -> Live | None:
         """The live target as far as deciding needs it. Raises the problems of reading; absence is only what a server said."""
-        told, known = self.glance(resource, key, record, fresh=fresh)
+        told, known = self.cached(resource, key, record, fresh=fresh)
         if told:
             return known
         found = None if await self._place_is_gone(key) else await self._metadata(resource, key)
@@ -56,11 +56,11 @@ class Sight:
     async def body(self, resource: Resource, key: Key) -> Manifest | None:
         """The whole live target, read as the parent's account. A refused read is a problem, never absence."""
         gone = await self._place_is_gone(key)
-        return None if gone else await self.world.get(resource, key.namespace, key.name, actor=self.actor)
+        return None if gone else await self.reader.get(resource, key.namespace, key.name, actor=self.actor)
 
     async def _metadata(self, resource: Resource, key: Key) -> Manifest | None:
         try:
-            return await read_metadata(self.world, resource, key, self.actor)
+            return await read_metadata(self.reader, resource, key, self.actor)
         except Gone as problem:
             if problem.what != "kind":
                 return None
@@ -69,14 +69,14 @@ class Sight:
     async def _elsewhere(self, resource: Resource, key: Key) -> Manifest | None:
         """The version is not served (any more): any other one will do; a kind that is gone takes its objects with it."""
         try:
-            served = await self.world.any_version(key.group, key.kind)
+            served = await self.reader.any_version(key.group, key.kind)
         except Blocked as problem:
             if problem.reason == Reason.KIND_UNKNOWN:
                 return None
             raise
         if served == resource:
             return None
-        return await read_metadata(self.world, served, key, self.actor)
+        return await read_metadata(self.reader, served, key, self.actor)
 
     def _knows_place(self, key: Key) -> bool:
         return not key.namespace or key.namespace in self.tenancy.namespaces
@@ -94,7 +94,7 @@ class Sight:
 
     async def _is_absent(self, namespace: str) -> bool:
         place = Key(NAMESPACES.group, NAMESPACES.kind, "", namespace)
-        return await read_metadata(self.world, NAMESPACES, place, self.actor) is None
+        return await read_metadata(self.reader, NAMESPACES, place, self.actor) is None
 
     def place_is_going(self, key: Key) -> bool:
         """True while the target's namespace is terminating: nothing is written or deleted there."""
@@ -112,12 +112,12 @@ class Sight:
         return False
 
 
-async def read_metadata(world: World, resource: Resource, key: Key, actor: Actor | None) -> Manifest | None:
+async def read_metadata(reader: ClusterReader, resource: Resource, key: Key, actor: Actor | None) -> Manifest | None:
     """As the manager, who may read the metadata of what it watches; as the account for a kind that it may not."""
     try:
-        return await world.get(resource, key.namespace, key.name, metadata=True)
+        return await reader.get(resource, key.namespace, key.name, metadata=True)
     except Forbidden:
-        return await world.get(resource, key.namespace, key.name, metadata=True, actor=actor)
+        return await reader.get(resource, key.namespace, key.name, metadata=True, actor=actor)
 
 
 def resource_of(source: Desired | Record) -> Resource:

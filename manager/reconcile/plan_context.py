@@ -7,9 +7,9 @@ from typing import TYPE_CHECKING
 
 from apis.meta import Key, Manifest, Ref
 from apis.problems import Problem
-from manager.kube.interfaces import World
-from manager.reconcile.index import Index
-from manager.reconcile.live import RecordsSay
+from manager.kube.interfaces import ClusterReader
+from manager.reconcile.index import TargetIndex
+from manager.reconcile.live import CreatedBy
 from manager.render.coercion import Schemas
 from manager.render.pool import Renderer
 from policy.account import Accounts
@@ -21,21 +21,21 @@ if TYPE_CHECKING:
 
 
 @dataclass(frozen=True, slots=True)
-class Surroundings:
+class PlanContext:
     """What a pass looks at beside its parent. The same type serves the controller, `plan` and tests.
 
     `templates` tells the Template by group, kind, namespace and name as the watches have shown it; None: it is not there.
     `catch_up` waits until that is as new as the server's; None where no watch can lag. Without `charts` no chart is rendered.
     """
 
-    world: World
+    reader: ClusterReader
     renderer: Renderer
     schemas: Schemas
     tenancy: Tenancy
     accounts: Accounts
-    index: Index
+    index: TargetIndex
     exists: Callable[[str], bool]
-    records_say: RecordsSay
+    records_say: CreatedBy
     optimistic: bool = True
     note: Callable[[str], None] = lambda _text: None
     templates: Callable[[Ref], Manifest | None] = lambda _ref: None
@@ -49,7 +49,7 @@ class Surroundings:
 
 
 @dataclass(frozen=True, slots=True)
-class Request:
+class PlanRequest:
     """What one pass is asked for. `units` None: all of them, `still`: those that are frozen. `fresh`: targets to be read anew."""
 
     now: datetime
@@ -61,7 +61,7 @@ class Request:
 
 
 @dataclass(frozen=True, slots=True)
-class Trouble:
+class UnitProblem:
     """Why something of a unit could not be made out: nothing of the parent is removed there."""
 
     unit: str

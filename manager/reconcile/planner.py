@@ -16,19 +16,19 @@ from apis.record import SHARED, Record
 from apis.stakater.marks import OUTPUT_FINALIZER
 from manager.kube.interfaces import Actor, Resource
 from manager.reconcile.desired import Rendering, render
-from manager.reconcile.live import Sight, resource_of
-from manager.reconcile.plan_context import Request, Surroundings, Trouble
-from manager.reconcile.rendered import Made
+from manager.reconcile.live import LiveReader, resource_of
+from manager.reconcile.plan_context import PlanContext, PlanRequest, UnitProblem
+from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Inputs, Source
 from policy.account import Accounts, account
 from policy.plan.apply_condition import uses_now
 from policy.plan.decide import Item, Owner, decide
 from policy.plan.gate import Open, gate
-from policy.plan.order import Plan, held_back, ordered
+from policy.plan.order import Plan, held_back, in_apply_order
 from policy.plan.prune_budget import budget
 from policy.ssa.ownership import Live, observe
 from policy.ssa.payload import Desired
-from policy.stakater.frozen import frozen, may_freeze
+from policy.stakater.frozen import frozen_namespaces, may_freeze
 from policy.tenancy import Selection, Unit, select, terminating
 
 CONDITION_PERIOD = 60.0
@@ -42,20 +42,20 @@ class Proposal:
     plan: Plan
     identity: Identity | None = None
     selection: Selection = field(default_factory=lambda: Selection({}))
-    troubles: tuple[Trouble, ...] = ()
+    problems: tuple[UnitProblem, ...] = ()
     noted: Mapping[Key, Record] = field(default_factory=dict)  # targets whose document is at fault: kept, and shown so
     sources: Mapping[Source, frozenset[str]] = field(default_factory=dict)
     kinds: frozenset[Resource] = frozenset()  # what is written: to be watched
     look_again: float | None = None  # seconds
     prune_message: str = ""
     narrow: bool = False  # a part of the parent was looked at, and turned out to concern others: look at all of it
-    made: Mapping[str, Made] = field(default_factory=dict)  # what instances of Templates came to, by unit
+    made: Mapping[str, RenderedInstance] = field(default_factory=dict)  # what instances of Templates came to, by unit
     failed: Mapping[str, Problem] = field(default_factory=dict)  # the units of which a whole stage failed
     frozen: frozenset[str] = frozenset()  # units that keep what they have: neither rendered nor decided
 
 
 async def propose(
-    around: Surroundings, parent: Parent, records: Mapping[Key, Record], request: Request, intent: Intent | None = None
+    plan_ctx: PlanContext, parent: Parent, records: Mapping[Key, Record], request: PlanRequest, intent: Intent | None = None
 ) -> Proposal:
     """What would be done for a parent, read-only. `plan` and the controller both call this.
 
@@ -64,26 +64,26 @@ async def propose(
     """
     intent = intent or parent.intent()
     if not isinstance(gate(intent.gate, request.now), Open):
-        return await propose_nothing(around, parent, records, request)
-    identity = account(intent, parent.namespace, around.accounts)
+        return await propose_nothing(plan_ctx, parent, records, request)
+    identity = account(intent, parent.namespace, plan_ctx.accounts)
     owner = replace(owner_of(parent, identity), final=may_freeze(parent, intent))
-    selection = select(intent, around.tenancy, reserved=around.reserved)
+    selection = select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved)
     actor = Actor(identity, parent.uid)
-    inputs = Inputs(around.world, around.renderer, parent, intent, around.tenancy, actor, around.note)
-    await _catch_up(around, parent, intent, selection, request)
-    still = frozen_units(around, parent, intent) & selection.units.keys()
-    rendering = await render(around, inputs, intent, owner, _wanted(selection, request.units, still), records, request.now)
+    inputs = Inputs(plan_ctx.reader, plan_ctx.renderer, parent, intent, plan_ctx.tenancy, actor, plan_ctx.note)
+    await _catch_up(plan_ctx, parent, intent, selection, request)
+    still = frozen_units(plan_ctx, parent, intent) & selection.units.keys()
+    rendering = await render(plan_ctx, inputs, intent, owner, _wanted(selection, request.units, still), records, request.now)
     rendering.desired = _as_shared(rendering.desired, records, still)
     final = rendering.desired.keys() & records.keys() if owner.final else set()
     request = replace(request, still=still, fresh=request.fresh | final)
-    items = await _items(around, parent, intent, rendering, records, request, actor)
-    decisions = ordered((decide(item, owner) for item in items), temporary=owner.temporary)
+    items = await _items(plan_ctx, parent, intent, rendering, records, request, actor)
+    decisions = in_apply_order((decide(item, owner) for item in items), temporary=owner.temporary)
     plan, message = _within_budget(Plan(owner, decisions), parent, records, request)
     return Proposal(
         plan=plan,
         identity=identity,
         selection=selection,
-        troubles=tuple(rendering.troubles),
+        problems=tuple(rendering.problems),
         noted=rendering.noted,
         sources={source: frozenset(units) for source, units in inputs.sources.items()},
         kinds=frozenset(resource_of(desired) for desired in rendering.desired.values()),
@@ -107,20 +107,20 @@ def owner_of(parent: Parent, identity: Identity | None) -> Owner:
     )
 
 
-def frozen_units(around: Surroundings, parent: Parent, intent: Intent) -> frozenset[str]:
+def frozen_units(plan_ctx: PlanContext, parent: Parent, intent: Intent) -> frozenset[str]:
     """The units that keep what they have."""
-    template = around.templates(intent.instance.template) if intent.instance is not None else None
-    return frozen(parent, intent, template, around.tenancy.namespaces)
+    template = plan_ctx.templates(intent.instance.template) if intent.instance is not None else None
+    return frozen_namespaces(parent, intent, template, plan_ctx.tenancy.namespaces)
 
 
-async def _catch_up(around: Surroundings, parent: Parent, intent: Intent, selection: Selection, request: Request) -> None:
+async def _catch_up(plan_ctx: PlanContext, parent: Parent, intent: Intent, selection: Selection, request: PlanRequest) -> None:
     """A Template is neither rendered for good nor said to be missing on the word of a watch alone (ADR 31)."""
-    if intent.instance is None or around.catch_up is None:
+    if intent.instance is None or plan_ctx.catch_up is None:
         return
     template = intent.instance.template
-    matters = may_freeze(parent, intent) or around.templates(template) is None
-    if matters and _wanted(selection, request.units, frozen_units(around, parent, intent)):
-        await around.catch_up(template)
+    matters = may_freeze(parent, intent) or plan_ctx.templates(template) is None
+    if matters and _wanted(selection, request.units, frozen_units(plan_ctx, parent, intent)):
+        await plan_ctx.catch_up(template)
 
 
 def _as_shared(desired: Mapping[Key, Desired], records: Mapping[Key, Record], still: frozenset[str]) -> dict[Key, Desired]:
@@ -131,21 +131,21 @@ def _as_shared(desired: Mapping[Key, Desired], records: Mapping[Key, Record], st
     return {key: replace(target, unit=SHARED) if key in both else target for key, target in desired.items()}
 
 
-async def check_templates(around: Surroundings, parent: Parent, intent: Intent) -> None:
+async def check_templates(plan_ctx: PlanContext, parent: Parent, intent: Intent) -> None:
     """Raise Invalid, naming every wrong template and condition of a spec. Once per generation is enough."""
-    problems = await around.renderer.check(intent.groups)
+    problems = await plan_ctx.renderer.check(intent.groups)
     if problems:
         raise Invalid(problems[0].reason, f"{parent}: " + "; ".join(str(problem) for problem in problems[:10]))
 
 
-async def propose_nothing(around: Surroundings, parent: Parent, records: Mapping[Key, Record], request: Request) -> Proposal:
+async def propose_nothing(plan_ctx: PlanContext, parent: Parent, records: Mapping[Key, Record], request: PlanRequest) -> Proposal:
     """The plan that takes everything back. It needs only memory: no template, no context, no condition, no discovery."""
-    identity = _last_account(parent, records, around.accounts)
+    identity = _last_account(parent, records, plan_ctx.accounts)
     owner = owner_of(parent, identity)
-    sight = _sight(around, parent, Actor(identity or Identity("", ""), parent.uid))
+    live_reader = _live_reader(plan_ctx, parent, Actor(identity or Identity("", ""), parent.uid))
     wanted = [record for key, record in records.items() if request.only is None or key in request.only]
-    items = await asyncio.gather(*(_leaving(sight, parent, record, known=True, request=request) for record in wanted))
-    decisions = ordered((decide(item, owner) for item in items), temporary=owner.temporary)
+    items = await asyncio.gather(*(_leaving(live_reader, parent, record, known=True, request=request) for record in wanted))
+    decisions = in_apply_order((decide(item, owner) for item in items), temporary=owner.temporary)
     return Proposal(Plan(owner, decisions), identity)
 
 
@@ -173,7 +173,7 @@ def _concerns_others(rendering: Rendering, records: Mapping[Key, Record], units:
     )
 
 
-def _within_budget(plan: Plan, parent: Parent, records: Mapping[Key, Record], request: Request) -> tuple[Plan, str]:
+def _within_budget(plan: Plan, parent: Parent, records: Mapping[Key, Record], request: PlanRequest) -> tuple[Plan, str]:
     if (
         request.only is not None or parent.kind.gated or parent.kind.family is not Family.NATIVE
     ):  # a second look at some targets of a judged plan; what was given for a time; or APIs that know no budget
@@ -183,7 +183,7 @@ def _within_budget(plan: Plan, parent: Parent, records: Mapping[Key, Record], re
     verdict = budget(plan.removals, total=total, recent=request.recent, confirmed=confirmed, now=request.now.timestamp())
     if verdict.allowed:
         return plan, ""
-    return replace(plan, decisions=ordered(held_back(plan.decisions, verdict.message))), verdict.message
+    return replace(plan, decisions=in_apply_order(held_back(plan.decisions, verdict.message))), verdict.message
 
 
 def _looks_at_the_clock(intent: Intent) -> bool:
@@ -194,95 +194,99 @@ def _looks_at_the_clock(intent: Intent) -> bool:
 
 
 async def _items(
-    around: Surroundings,
+    plan_ctx: PlanContext,
     parent: Parent,
     intent: Intent,
     rendering: Rendering,
     records: Mapping[Key, Record],
-    request: Request,
+    request: PlanRequest,
     actor: Actor,
 ) -> list[Item]:
-    sight = _sight(around, parent, actor)
+    live_reader = _live_reader(plan_ctx, parent, actor)
     desired = [target for key, target in rendering.desired.items() if request.only is None or key in request.only]
-    staying = await _staying(around, sight, parent, desired, records, request)
+    staying = await _staying(plan_ctx, live_reader, parent, desired, records, request)
     leaving = [
-        _leaving(sight, parent, record, known=_is_known(record, rendering, intent, around), request=request)
+        _leaving(live_reader, parent, record, known=_is_known(record, rendering, intent, plan_ctx), request=request)
         for key, record in records.items()
-        if key not in rendering.desired and key not in rendering.noted and _looked_at(record, request, around)
+        if key not in rendering.desired and key not in rendering.noted and _looked_at(record, request, plan_ctx)
     ]
     return staying + list(await asyncio.gather(*leaving))
 
 
-def _is_known(record: Record, rendering: Rendering, intent: Intent, around: Surroundings) -> bool:
+def _is_known(record: Record, rendering: Rendering, intent: Intent, plan_ctx: PlanContext) -> bool:
     """Is it known that nothing renders this target any more? Not while its unit, or who has which namespaces, is not known."""
-    if around.tenancy.unclear and intent.scope.kind in (ScopeKind.NAMESPACE, ScopeKind.TENANT):
+    if plan_ctx.tenancy.unclear and intent.scope.kind in (ScopeKind.NAMESPACE, ScopeKind.TENANT):
         return False
     return not rendering.unknown if record.unit == SHARED else record.unit not in rendering.unknown
 
 
-def _looked_at(record: Record, request: Request, around: Surroundings) -> bool:
+def _looked_at(record: Record, request: PlanRequest, plan_ctx: PlanContext) -> bool:
     if request.only is not None and record.key not in request.only:
         return False
     if request.still and record.unit in request.still | {SHARED}:
         # It stays as it is, unless nothing but our finalizer keeps its namespace from going.
-        return terminating(around.tenancy.namespaces.get(record.key.namespace))
+        return terminating(plan_ctx.tenancy.namespaces.get(record.key.namespace))
     return request.units is None or record.unit in request.units
 
 
-def _sight(around: Surroundings, parent: Parent, actor: Actor) -> Sight:
+def _live_reader(plan_ctx: PlanContext, parent: Parent, actor: Actor) -> LiveReader:
     kin = frozenset(f"{kind.field_manager}/{kind.kind.lower()}" for kind in parents(EVERY) if kind.kin == parent.kind.kin)
-    return Sight(around.world, actor, around.tenancy, around.index, around.exists, around.records_say, kin, around.optimistic)
+    return LiveReader(
+        plan_ctx.reader, actor, plan_ctx.tenancy, plan_ctx.index, plan_ctx.exists, plan_ctx.records_say, kin, plan_ctx.optimistic
+    )
 
 
 async def _staying(
-    around: Surroundings,
-    sight: Sight,
+    plan_ctx: PlanContext,
+    live_reader: LiveReader,
     parent: Parent,
     desired: Sequence[Desired],
     records: Mapping[Key, Record],
-    request: Request,
+    request: PlanRequest,
 ) -> list[Item]:
     """One item per desired target; conditions are evaluated in one batch, on bodies read as the account."""
     conditional = [target for target in desired if target.policy.condition]
-    bodies = dict(zip((target.key for target in conditional), await _bodies(sight, conditional), strict=True))
+    bodies = dict(zip((target.key for target in conditional), await _bodies(live_reader, conditional), strict=True))
     asked = [(target.policy.condition or "", bodies[target.key]) for target in conditional]
     readable = [(text, body) for text, body in asked if not isinstance(body, Problem)]
-    verdicts = iter(await around.renderer.conditions(readable, request.now) if readable else [])
+    verdicts = iter(await plan_ctx.renderer.conditions(readable, request.now) if readable else [])
     conditions: dict[Key, bool | Problem] = {}
     for target in conditional:
         body = bodies[target.key]
         conditions[target.key] = body if isinstance(body, Problem) else next(verdicts)
     at_once: dict[Key, Item] = {}
     for target in desired:
-        item = None if target.key in bodies else _glanced(sight, parent, target, records.get(target.key), request)
+        item = None if target.key in bodies else _glanced(live_reader, parent, target, records.get(target.key), request)
         if item is not None:
             at_once[target.key] = item
     asked_for = [target for target in desired if target.key not in at_once]
     read = await asyncio.gather(
         *(
-            _item(sight, parent, target, records.get(target.key), conditions.get(target.key, True), bodies, request)
+            _item(live_reader, parent, target, records.get(target.key), conditions.get(target.key, True), bodies, request)
             for target in asked_for
         )
     )
     return [*at_once.values(), *read]
 
 
-def _glanced(sight: Sight, parent: Parent, target: Desired, record: Record | None, request: Request) -> Item | None:
+def _glanced(
+    live_reader: LiveReader, parent: Parent, target: Desired, record: Record | None, request: PlanRequest
+) -> Item | None:
     """The item of a target that memory and watches tell enough of: most of them, most of the time, without a task for each."""
-    told, live = sight.glance(resource_of(target), target.key, record, fresh=target.key in request.fresh)
+    told, live = live_reader.cached(resource_of(target), target.key, record, fresh=target.key in request.fresh)
     if not told or (live is not None and live.held_by(parent.manager) is None):
         return None
-    held = sight.held(live, parent.manager)
-    return Item(target.key, target, live, record, held=held, namespace_terminating=sight.place_is_going(target.key))
+    held = live_reader.held(live, parent.manager)
+    return Item(target.key, target, live, record, held=held, namespace_terminating=live_reader.place_is_going(target.key))
 
 
-async def _bodies(sight: Sight, targets: Sequence[Desired]) -> list[Manifest | Problem | None]:
-    return list(await asyncio.gather(*(_body(sight, target) for target in targets)))
+async def _bodies(live_reader: LiveReader, targets: Sequence[Desired]) -> list[Manifest | Problem | None]:
+    return list(await asyncio.gather(*(_body(live_reader, target) for target in targets)))
 
 
-async def _body(sight: Sight, target: Desired) -> Manifest | Problem | None:
+async def _body(live_reader: LiveReader, target: Desired) -> Manifest | Problem | None:
     try:
-        return await sight.body(resource_of(target), target.key)
+        return await live_reader.body(resource_of(target), target.key)
     except Problem as problem:
         if isinstance(problem, Forbidden):
             return Forbidden(f"reading condition target: {problem}")
@@ -290,38 +294,38 @@ async def _body(sight: Sight, target: Desired) -> Manifest | Problem | None:
 
 
 async def _item(
-    sight: Sight,
+    live_reader: LiveReader,
     parent: Parent,
     target: Desired,
     record: Record | None,
     condition: bool | Problem,
     bodies: Mapping[Key, Manifest | Problem | None],
-    request: Request,
+    request: PlanRequest,
 ) -> Item:
     live: Live | None = None
     try:
         if target.key not in bodies:
-            live = await sight.live(resource_of(target), target.key, record, fresh=target.key in request.fresh)
+            live = await live_reader.live(resource_of(target), target.key, record, fresh=target.key in request.fresh)
         elif isinstance(body := bodies[target.key], dict):
             live = observe(body)
     except Problem as problem:
         condition = problem
-    held = sight.held(live, parent.manager)
-    kin = live is not None and live.held_by(parent.manager) is None and await sight.is_kin(target, held)
-    going = sight.place_is_going(target.key)
+    held = live_reader.held(live, parent.manager)
+    kin = live is not None and live.held_by(parent.manager) is None and await live_reader.is_kin(target, held)
+    going = live_reader.place_is_going(target.key)
     return Item(target.key, target, live, record, condition, kin=kin, held=held, namespace_terminating=going)
 
 
-async def _leaving(sight: Sight, parent: Parent, record: Record, *, known: bool, request: Request) -> Item:
+async def _leaving(live_reader: LiveReader, parent: Parent, record: Record, *, known: bool, request: PlanRequest) -> Item:
     """An item for a target that is recorded and not rendered."""
     live: Live | None = None
-    trouble: Problem | None = None
+    unit_problem: Problem | None = None
     if known or parent.kind.family is Family.V2:  # one that somebody else deleted is let go, wanted or not
         try:
-            live = await sight.live(resource_of(record), record.key, record, fresh=record.key in request.fresh)
+            live = await live_reader.live(resource_of(record), record.key, record, fresh=record.key in request.fresh)
         except Problem as problem:
             known = known and problem.reason == Reason.KIND_UNKNOWN
-            trouble = problem
-    held = sight.held(live, parent.manager)
-    going = sight.place_is_going(record.key)
-    return Item(record.key, None, live, record, trouble or True, known=known, held=held, namespace_terminating=going)
+            unit_problem = problem
+    held = live_reader.held(live, parent.manager)
+    going = live_reader.place_is_going(record.key)
+    return Item(record.key, None, live, record, unit_problem or True, known=known, held=held, namespace_terminating=going)

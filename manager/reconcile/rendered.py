@@ -10,7 +10,7 @@ from manager.render.documents import Document
 
 
 @dataclass(frozen=True, slots=True)
-class Resolved:
+class ResolvedParameter:
     """One parameter as resolved; `source` is its `valueFrom` as written. Its value is shown only where that is asked for."""
 
     name: str
@@ -19,7 +19,7 @@ class Resolved:
 
 
 @dataclass(frozen=True, slots=True)
-class Mapped:
+class MappedObject:
     """A Secret or ConfigMap that is copied, and what kept it from being read."""
 
     kind: str
@@ -28,7 +28,7 @@ class Mapped:
 
 
 @dataclass(frozen=True, slots=True)
-class Made:
+class RenderedInstance:
     """One unit's share. `problems` are those of single sources: what could be rendered is applied, and nothing is removed.
 
     `space` is the UID of the namespace that it was rendered for. `unserved`: a kind that it should have read is not served, and
@@ -37,8 +37,8 @@ class Made:
 
     template: Manifest
     documents: Sequence[Document] = ()
-    parameters: Sequence[Resolved] = ()
-    mapped: Sequence[Mapped] = ()
+    parameters: Sequence[ResolvedParameter] = ()
+    mapped: Sequence[MappedObject] = ()
     problems: Sequence[Problem] = ()
     space: str = ""
     unserved: bool = False

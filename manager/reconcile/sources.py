@@ -9,7 +9,7 @@ from apis.kind import Parent
 from apis.meta import Manifest
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
-from manager.kube.interfaces import Actor, Resource, World
+from manager.kube.interfaces import Actor, ClusterReader, Resource
 from manager.render.documents import Copy, Job, visible
 from manager.render.pool import Renderer
 from policy.tenancy import Tenancy, Unit, check_reference
@@ -29,7 +29,7 @@ class Source:
 class Inputs:
     """The reader of one pass. `sources` collects what was read, and for which units ("" in the set: for all)."""
 
-    world: World
+    reader: ClusterReader
     renderer: Renderer
     parent: Parent
     intent: Intent
@@ -85,7 +85,7 @@ class Inputs:
         return [answer for answer in answers if isinstance(answer, Query)]
 
     async def _read(self, unit: Unit, query: Query, default: str, place: str, *, copied: bool = False) -> list[Manifest]:
-        resource = await self.world.resource(query.api_version, query.kind)
+        resource = await self.reader.resource(query.api_version, query.kind)
         if copied and not resource.namespaced:
             message = (
                 f"spec.{place}: cluster-scoped kind {query.api_version}/{query.kind} is not allowed: copies go into namespaces"
@@ -111,7 +111,7 @@ class Inputs:
     async def resource(self, api_version: str, kind: str) -> Resource:
         """Where a kind is served. Raises the problems of discovery; that it is not served is noted."""
         try:
-            return await self.world.resource(api_version, kind)
+            return await self.reader.resource(api_version, kind)
         except Blocked as problem:
             self.unserved = self.unserved or problem.reason == Reason.KIND_UNKNOWN
             raise
@@ -125,9 +125,9 @@ class Inputs:
 
     async def _fetch(self, source: Source) -> list[Manifest]:
         if source.name:
-            found = await self.world.get(source.resource, source.namespace, source.name, actor=self.actor)
+            found = await self.reader.get(source.resource, source.namespace, source.name, actor=self.actor)
             return [] if found is None else [found]
-        listing = await self.world.list(source.resource, source.namespace, labels=source.selector, actor=self.actor)
+        listing = await self.reader.list(source.resource, source.namespace, labels=source.selector, actor=self.actor)
         return sorted(listing.items, key=lambda item: (item["metadata"].get("namespace", ""), item["metadata"]["name"]))
 
 

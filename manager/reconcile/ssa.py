@@ -9,7 +9,7 @@ from apis.problems import Stale
 from manager.kube.interfaces import Actor, Applied, Cluster, Resource
 from manager.reconcile.live import read_metadata, resource_of
 from policy.plan.decide import Decision, Owner, to_apply
-from policy.plan.write_options import Writing, looks, written
+from policy.plan.write_options import PreparedApply, looks, prepare_apply
 from policy.ssa.ownership import field_manager, without_finalizer
 
 
@@ -28,21 +28,21 @@ def resource_for(decision: Decision) -> Resource:
     return resource_of(source)
 
 
-async def prepare(cluster: Cluster, owner: Owner, decision: Decision) -> Writing:
+async def prepare(cluster: Cluster, owner: Owner, decision: Decision) -> PreparedApply:
     """What is sent for a Create, Adopt or Apply; the object is read, as the account, only where its manner needs that.
 
     Raises Blocked (ControllerTaken), Stale when the object is not the one that was decided on, and the problems of reading.
     """
     if not looks(decision):
-        return Writing(decision, to_apply(decision, owner, pinned=True))
+        return PreparedApply(decision, to_apply(decision, owner, pinned=True))
     key, live = decision.key, decision.item.live
     found = await cluster.get(resource_for(decision), key.namespace, key.name, actor=actor_for(owner))
     if found is None or live is None or found["metadata"]["uid"] != live.uid:
         raise Stale(f"{key} is not what it was")
-    return written(decision, owner, found)
+    return prepare_apply(decision, owner, found)
 
 
-async def send(cluster: Cluster, owner: Owner, writing: Writing) -> Applied:
+async def send(cluster: Cluster, owner: Owner, writing: PreparedApply) -> Applied:
     """Clear the way, then apply. Raises what `Cluster.apply` raises."""
     body, key = writing.body, writing.decision.key
     if writing.before:
@@ -53,12 +53,12 @@ async def send(cluster: Cluster, owner: Owner, writing: Writing) -> Applied:
     return await _apply(cluster, owner, replace(writing, body=body), dry_run=False)
 
 
-async def rehearse(cluster: Cluster, owner: Owner, decision: Decision) -> None:
+async def dry_run(cluster: Cluster, owner: Owner, decision: Decision) -> None:
     """The same apply as a dry run, without what goes before it. Raises what it would raise."""
     await _apply(cluster, owner, await prepare(cluster, owner, decision), dry_run=True)
 
 
-async def _apply(cluster: Cluster, owner: Owner, writing: Writing, *, dry_run: bool) -> Applied:
+async def _apply(cluster: Cluster, owner: Owner, writing: PreparedApply, *, dry_run: bool) -> Applied:
     desired = writing.decision.item.desired
     assert desired is not None  # noqa: S101 - the table applies only what is desired
     return await cluster.apply(
@@ -70,7 +70,7 @@ async def _apply(cluster: Cluster, owner: Owner, writing: Writing, *, dry_run: b
         force=desired.policy.force,
         actor=actor_for(owner),
         dry_run=dry_run,
-        sensitive=desired.manner.secret,
+        sensitive=desired.write_options.secret,
     )
 
 

@@ -8,9 +8,9 @@ from apis.kind import Parent
 from apis.meta import Key
 from apis.reasons import Reason
 from apis.record import SHARED, Record
-from manager.reconcile.inventory import Memory
-from manager.reconcile.plan_context import Trouble
-from manager.reconcile.rendered import Made
+from manager.reconcile.inventory import Inventory
+from manager.reconcile.plan_context import UnitProblem
+from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Source
 from policy.plan.backoff import FIGHT_CAP, FIGHT_WINDOW
 from policy.plan.prune_budget import WINDOW, Pruned
@@ -22,13 +22,13 @@ MINUTE = 60.0
 
 
 @dataclass(slots=True)
-class Tenure:
+class ParentState:
     """One parent in the hands of this replica. `records` is ahead of memory while a pass runs."""
 
     parent: Parent
-    memory: Memory
+    inventory: Inventory
     records: dict[Key, Record]
-    troubles: dict[str, tuple[Trouble, ...]] = field(default_factory=dict)
+    problems: dict[str, tuple[UnitProblem, ...]] = field(default_factory=dict)
     sources: dict[Source, frozenset[str]] = field(default_factory=dict)
     units: frozenset[str] | None = None  # what the scope selects; None: it was not made out yet
     tenants: tuple[str, ...] | None = None
@@ -39,7 +39,7 @@ class Tenure:
     in_flight: set[Key] = field(default_factory=set)
     vanished: set[str] = field(default_factory=set)  # UIDs that the watch saw go while a write to them was under way
     wanted: set[Key] = field(default_factory=set)
-    made: dict[str, Made] = field(default_factory=dict)  # what instances of Templates last came to, by unit
+    made: dict[str, RenderedInstance] = field(default_factory=dict)  # what instances of Templates last came to, by unit
     pruned: tuple[Pruned, ...] = ()
     blocked: str = ""  # what the delete budget says while it holds removals
     nested: bool = False  # a pass over some units runs in the middle of another
@@ -52,10 +52,10 @@ class Tenure:
         """True when several units render a target: a look at one cannot tell whether it is still wanted, or still disputed."""
         return any(record.unit == SHARED or record.reason == Reason.DUPLICATE_TARGET for record in self.records.values())
 
-    def all_troubles(self) -> Iterator[Trouble]:
+    def all_troubles(self) -> Iterator[UnitProblem]:
         """What could not be made out, over all units."""
-        for troubles in self.troubles.values():
-            yield from troubles
+        for problems in self.problems.values():
+            yield from problems
 
     def attempt(self, unit: str) -> int:
         """Count a failure of a unit; answers how many were before it."""
@@ -83,7 +83,7 @@ def pruned_of(parent: Parent) -> tuple[Pruned, ...]:
     return tuple(Pruned(float(entry["at"]), int(entry["count"])) for entry in parent.status.get("pruned") or ())
 
 
-def told_of(parent: Parent) -> tuple[str, str]:
+def ready_of(parent: Parent) -> tuple[str, str]:
     """The Ready condition as it stands: an Event is told when it changes, not when a replica starts."""
     for condition in parent.status.get("conditions") or ():
         if condition["type"] == "Ready":

@@ -13,17 +13,17 @@ from apis.meta import Key, Manifest
 from apis.problems import Invalid, Problem
 from apis.reasons import AUTHOR, Reason
 from apis.record import Record
-from manager.reconcile.plan_context import Trouble
-from manager.reconcile.rendered import Made
+from manager.reconcile.plan_context import UnitProblem
+from manager.reconcile.rendered import RenderedInstance
 from policy.kube.conditions import condition as told_so
 from policy.plan.prune_budget import Pruned
 
-SHOWN = 3
+MAX_LISTED_FAILURES = 3
 """How many single failures a message spells out."""
 
 
 @dataclass(frozen=True, slots=True)
-class Standing:
+class StatusInput:
     """All that the status of a parent is made from."""
 
     parent: Parent
@@ -32,107 +32,107 @@ class Standing:
     hold: Problem | None = None  # what holds the whole parent
     cordoned: bool = False
     working: bool = False
-    troubles: Sequence[Trouble] = ()
+    problems: Sequence[UnitProblem] = ()
     identity: Identity | None = None
     tenants: tuple[str, ...] | None = None
     pruned: tuple[Pruned, ...] = ()
     warnings: tuple[tuple[Reason, str], ...] = ()
     leaving: frozenset[Key] = field(default_factory=frozenset)  # what is recorded and no longer wanted
     units: frozenset[str] | None = None  # what the scope selects; None: it was not made out yet
-    made: Mapping[str, Made] = field(default_factory=dict)  # what instances of Templates last came to, by unit
+    made: Mapping[str, RenderedInstance] = field(default_factory=dict)  # what instances of Templates last came to, by unit
     spaces: Mapping[str, Manifest] = field(default_factory=dict)  # the namespaces that there are
 
 
-def report(standing: Standing) -> Manifest:
+def report(status_input: StatusInput) -> Manifest:
     """The status, without the fields that memory writes."""
-    before = standing.parent.status
+    before = status_input.parent.status
     status: Manifest = {
-        "observedGeneration": standing.parent.generation,
-        "conditions": conditions(standing, before.get("conditions") or []),
+        "observedGeneration": status_input.parent.generation,
+        "conditions": conditions(status_input, before.get("conditions") or []),
     }
-    if standing.identity is not None:
-        status["serviceAccount"] = {"namespace": standing.identity.namespace, "name": standing.identity.name}
+    if status_input.identity is not None:
+        status["serviceAccount"] = {"namespace": status_input.identity.namespace, "name": status_input.identity.name}
     elif "serviceAccount" in before:
         status["serviceAccount"] = before["serviceAccount"]
-    if standing.tenants is not None and not standing.parent.kind.namespaced:
-        status["selectedTenants"] = list(standing.tenants)
-    if standing.pruned:
-        status["pruned"] = [{"at": int(entry.at), "count": entry.count} for entry in standing.pruned]
+    if status_input.tenants is not None and not status_input.parent.kind.namespaced:
+        status["selectedTenants"] = list(status_input.tenants)
+    if status_input.pruned:
+        status["pruned"] = [{"at": int(entry.at), "count": entry.count} for entry in status_input.pruned]
     return status
 
 
-def conditions(standing: Standing, before: Iterable[Mapping[str, Any]]) -> list[Manifest]:
+def conditions(status_input: StatusInput, before: Iterable[Mapping[str, Any]]) -> list[Manifest]:
     """Ready, Reconciling, Stalled and Cordoned, each with the time at which its status last changed."""
     known = {condition["type"]: condition for condition in before}
-    ready, reason, message = _ready(standing)
-    stalled = _stalled(standing)
+    ready, reason, message = _ready(status_input)
+    stalled = _stalled(status_input)
     told: list[tuple[str, str, Reason, str]] = [
         ("Ready", ready, reason, message),
-        ("Reconciling", _word(standing.working), Reason.PROGRESSING if standing.working else Reason.SUCCEEDED, ""),
+        ("Reconciling", _word(status_input.working), Reason.PROGRESSING if status_input.working else Reason.SUCCEEDED, ""),
         ("Stalled", _word(stalled is not None), stalled[0] if stalled else Reason.SUCCEEDED, stalled[1] if stalled else ""),
         (
             "Cordoned",
-            _word(standing.cordoned),
-            Reason.CORDONED if standing.cordoned else Reason.ACTIVE,
-            "is cordoned: nothing is applied and nothing is taken back" if standing.cordoned else "not cordoned",
+            _word(status_input.cordoned),
+            Reason.CORDONED if status_input.cordoned else Reason.ACTIVE,
+            "is cordoned: nothing is applied and nothing is taken back" if status_input.cordoned else "not cordoned",
         ),
     ]
-    told += [(str(word), "True", word, text) for word, text in standing.warnings]
-    return [condition(standing, known.get(row[0]), *row) for row in told]
+    told += [(str(word), "True", word, text) for word, text in status_input.warnings]
+    return [condition(status_input, known.get(row[0]), *row) for row in told]
 
 
 def condition(
-    standing: Standing, before: Mapping[str, Any] | None, type_: str, status: str, reason: Reason, message: str
+    status_input: StatusInput, before: Mapping[str, Any] | None, type_: str, status: str, reason: Reason, message: str
 ) -> Manifest:
     """One condition of this moment."""
-    return told_so(before, type_, status, reason, message, generation=standing.parent.generation, now=standing.now)
+    return told_so(before, type_, status, reason, message, generation=status_input.parent.generation, now=status_input.now)
 
 
 def _word(value: bool) -> str:
     return "True" if value else "False"
 
 
-def _ready(standing: Standing) -> tuple[str, Reason, str]:
-    if standing.hold is not None:
-        return "False", standing.hold.reason, str(standing.hold)
-    if standing.cordoned:
-        return _kept(standing)
-    if standing.working and not _fails_still(standing):
+def _ready(status_input: StatusInput) -> tuple[str, Reason, str]:
+    if status_input.hold is not None:
+        return "False", status_input.hold.reason, str(status_input.hold)
+    if status_input.cordoned:
+        return _kept(status_input)
+    if status_input.working and not _fails_still(status_input):
         return "Unknown", Reason.PROGRESSING, "processing"
-    texts = _failures(standing)
+    texts = _failures(status_input)
     if texts:
         return "False", Reason.FAILED, "; ".join(texts)
-    return "True", Reason.SUCCEEDED, f"reconciled {len(standing.records)} targets"
+    return "True", Reason.SUCCEEDED, f"reconciled {len(status_input.records)} targets"
 
 
-def _fails_still(standing: Standing) -> bool:
+def _fails_still(status_input: StatusInput) -> bool:
     """Was a failure told of this generation, and is a target not mended? Then to try again is no transition of Ready."""
-    status = standing.parent.status
+    status = status_input.parent.status
     told = any((one["type"], one.get("reason")) == ("Ready", Reason.FAILED) for one in status.get("conditions") or ())
-    unmended = (not record.ok and record.reason != Reason.PROGRESSING for record in standing.records.values())
-    return told and status.get("observedGeneration") == standing.parent.generation and any(unmended)
+    unmended = (not record.ok and record.reason != Reason.PROGRESSING for record in status_input.records.values())
+    return told and status.get("observedGeneration") == status_input.parent.generation and any(unmended)
 
 
-def _kept(standing: Standing) -> tuple[str, Reason, str]:
+def _kept(status_input: StatusInput) -> tuple[str, Reason, str]:
     """A cordoned parent says what it said before."""
-    for condition in standing.parent.status.get("conditions") or ():
+    for condition in status_input.parent.status.get("conditions") or ():
         if condition["type"] == "Ready" and condition["status"] in ("True", "False"):
             return condition["status"], Reason(condition["reason"]), condition["message"]
     return "True", Reason.SUCCEEDED, "reconciled"
 
 
-def _failures(standing: Standing) -> list[str]:
+def _failures(status_input: StatusInput) -> list[str]:
     texts = []
-    spoken = {str(trouble.problem) for trouble in standing.troubles}
-    if standing.troubles:
-        texts.append(spelled(f"{len(standing.troubles)} sources failed", sorted(spoken)))
-    failed = [record for record in standing.records.values() if not record.ok and record.message not in spoken]
-    pruning = [record for record in failed if record.key in standing.leaving]
-    applying = [record for record in failed if record.key not in standing.leaving]
+    spoken = {str(unit_problem.problem) for unit_problem in status_input.problems}
+    if status_input.problems:
+        texts.append(summarize(f"{len(status_input.problems)} sources failed", sorted(spoken)))
+    failed = [record for record in status_input.records.values() if not record.ok and record.message not in spoken]
+    pruning = [record for record in failed if record.key in status_input.leaving]
+    applying = [record for record in failed if record.key not in status_input.leaving]
     if pruning:
-        texts.append(spelled(f"pruning of {len(pruning)} resources failed", [line(record) for record in pruning]))
+        texts.append(summarize(f"pruning of {len(pruning)} resources failed", [line(record) for record in pruning]))
     if applying:
-        texts.append(spelled(f"applying of {len(applying)} resources failed", [line(record) for record in applying]))
+        texts.append(summarize(f"applying of {len(applying)} resources failed", [line(record) for record in applying]))
     return texts
 
 
@@ -141,20 +141,22 @@ def line(record: Record) -> str:
     return f"{record.ref}: {record.reason}: {record.message}" if record.message else f"{record.ref}: {record.reason}"
 
 
-def spelled(head: str, lines: Sequence[str]) -> str:
+def summarize(head: str, lines: Sequence[str]) -> str:
     """A count, and the first few of what was counted."""
-    rest = f" (and {len(lines) - SHOWN} more)" if len(lines) > SHOWN else ""
-    return f"{head}: {'; '.join(lines[:SHOWN])}{rest}"
+    rest = f" (and {len(lines) - MAX_LISTED_FAILURES} more)" if len(lines) > MAX_LISTED_FAILURES else ""
+    return f"{head}: {'; '.join(lines[:MAX_LISTED_FAILURES])}{rest}"
 
 
-def _stalled(standing: Standing) -> tuple[Reason, str] | None:
+def _stalled(status_input: StatusInput) -> tuple[Reason, str] | None:
     """Only the author can go on: the first mistake, by name."""
-    if isinstance(standing.hold, Invalid):
-        return standing.hold.reason, str(standing.hold)
-    for trouble in standing.troubles:
-        if isinstance(trouble.problem, Invalid):
-            return trouble.problem.reason, f"{trouble.source}: {trouble.problem}" if trouble.source else str(trouble.problem)
-    for record in standing.records.values():
+    if isinstance(status_input.hold, Invalid):
+        return status_input.hold.reason, str(status_input.hold)
+    for unit_problem in status_input.problems:
+        if isinstance(unit_problem.problem, Invalid):
+            return unit_problem.problem.reason, f"{unit_problem.source}: {unit_problem.problem}" if unit_problem.source else str(
+                unit_problem.problem
+            )
+    for record in status_input.records.values():
         if record.reason in AUTHOR:
             return record.reason, line(record)
     return None

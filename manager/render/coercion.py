@@ -90,7 +90,7 @@ class Schemas:
         known, tree = self._trees.get(place, ("", _NOTHING))
         if known != url:
             try:
-                tree = await boiled(await self._fetch(url), place)
+                tree = await reduce_in_child(await self._fetch(url), place)
             except Problem:
                 self._read_at = float("-inf")  # the index may be older than the document
                 raise
@@ -118,7 +118,7 @@ class Schemas:
 _NOTHING: Tree = {"kinds": {}, "definitions": {}}
 
 
-async def boiled(document: bytes, place: str) -> Tree:
+async def reduce_in_child(document: bytes, place: str) -> Tree:
     """What `boil` makes of it, made in a child process. Raises Unavailable when that fails."""
     process = await processes.start(
         *(sys.executable, "-s", "-P", "-m", "manager.render.coercion", place),

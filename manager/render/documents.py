@@ -4,9 +4,9 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from apis.intent import Group, Manner
+from apis.intent import Group, WriteOptions
 from apis.meta import GROUP, Manifest
-from manager.render.output import Output
+from manager.render.output import RenderedText
 from policy.substitution import Values
 
 Path = tuple[str | int, ...]
@@ -100,7 +100,7 @@ class ChartJob:
 class Origin:
     """The text of a Go template that a document was read from, and which of its documents it is."""
 
-    text: Output
+    text: RenderedText
     position: int
 
 
@@ -117,7 +117,7 @@ class Document:
     manifest: Manifest
     source: str
     scalars: tuple[Path, ...] = field(default=())
-    manner: Manner = field(default=Manner())
+    write_options: WriteOptions = field(default=WriteOptions())
     origin: Origin | None = field(default=None, compare=False, repr=False)
 
 
@@ -130,7 +130,7 @@ def visible(manifest: Manifest) -> Manifest:
     return seen
 
 
-def copied(manifest: Manifest, selected: frozenset[str] = frozenset()) -> Manifest:
+def copy_of(manifest: Manifest, selected: frozenset[str] = frozenset()) -> Manifest:
     """The object as it is copied: content and meaning, without what belongs to the original.
 
     `selected` are the label keys of the query that found it; they go, so that a copy is not found by it.

@@ -19,7 +19,7 @@ from jinja2.utils import Cycler, Joiner, Namespace
 
 from manager.render import text
 from manager.render.age import age_key
-from manager.render.taint import Checked
+from manager.render.taint import CheckedText
 
 LONGEST = 4 << 20  # characters of a value that an operator or a function makes
 ITEMS = 10_000  # of a range
@@ -34,11 +34,11 @@ _UUIDS = uuid.UUID("6f3b2c1e-6d0f-5f0e-9d55-3c0b6f2f7a11")  # fixed for ever: th
 _NOT_YAML = re.compile("[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]")
 
 
-class Refused(Exception):
+class BadArguments(Exception):
     """A function does not take its arguments. The message holds no value of them."""
 
 
-def tojson(value: Any) -> Checked:
+def tojson(value: Any) -> CheckedText:
     """JSON on one line that YAML reads as the same value; no HTML escapes, maps in their own order."""
     if isinstance(value, Undefined):
         raise UndefinedError(str(value))  # str() raises already; it names what is missing
@@ -46,8 +46,8 @@ def tojson(value: Any) -> Checked:
         # Keys that are marked strings count as keys of another type.
         written = orjson.dumps(value, default=_listed, option=orjson.OPT_NON_STR_KEYS).decode()
     except orjson.JSONEncodeError:
-        raise Refused("tojson: not a value that JSON can hold") from None
-    return Checked(_NOT_YAML.sub(lambda found: f"\\u{ord(found[0]):04x}", written))
+        raise BadArguments("tojson: not a value that JSON can hold") from None
+    return CheckedText(_NOT_YAML.sub(lambda found: f"\\u{ord(found[0]):04x}", written))
 
 
 def fromjson(value: str) -> Any:
@@ -55,7 +55,7 @@ def fromjson(value: str) -> Any:
     try:
         return orjson.loads(str.__str__(value))  # it takes no subclass
     except (TypeError, orjson.JSONDecodeError):
-        raise Refused("fromjson: not a JSON text") from None
+        raise BadArguments("fromjson: not a JSON text") from None
 
 
 def toyaml(value: Any) -> str:
@@ -81,7 +81,7 @@ def fromyaml(value: str) -> Any:
     try:
         return text.document(value, LONGEST)
     except text.Unreadable as error:
-        raise Refused(f"fromyaml: line {error.line} of the text: {error.message}") from None
+        raise BadArguments(f"fromyaml: line {error.line} of the text: {error.message}") from None
 
 
 def b64encode(value: str) -> str:
@@ -94,7 +94,7 @@ def b64decode(value: str) -> str:
     try:
         return base64.b64decode(value, validate=True).decode()
     except ValueError:  # binascii.Error and UnicodeDecodeError are among them
-        raise Refused("b64decode: not Base64 of a UTF-8 text") from None
+        raise BadArguments("b64decode: not Base64 of a UTF-8 text") from None
 
 
 def sha256sum(value: str) -> str:
@@ -107,21 +107,21 @@ def deterministic_uuid(*parts: Any) -> str:
     try:
         return str(uuid.uuid5(_UUIDS, json.dumps(parts, sort_keys=True)))
     except (TypeError, ValueError):
-        raise Refused("deterministic_uuid: takes strings, numbers, lists and maps") from None
+        raise BadArguments("deterministic_uuid: takes strings, numbers, lists and maps") from None
 
 
 def bounded_range(*bounds: int) -> range:
     """`range`, of at most 10000 numbers."""
     numbers = range(*bounds)
     if len(numbers) > ITEMS:
-        raise Refused(f"range: more than {ITEMS} numbers")
+        raise BadArguments(f"range: more than {ITEMS} numbers")
     return numbers
 
 
 def random_string(length: int = 32, alphabet: str = string.ascii_letters + string.digits) -> str:
     """Characters drawn from the alphabet by the kernel's generator."""
     if not 0 <= length <= ITEMS or not alphabet:
-        raise Refused(f"random_string: takes a length from 0 to {ITEMS} and an alphabet")
+        raise BadArguments(f"random_string: takes a length from 0 to {ITEMS} and an alphabet")
     return "".join(secrets.choice(alphabet) for _ in range(length))
 
 

@@ -12,11 +12,11 @@ from apis.problems import Invalid
 from apis.reasons import Reason
 from manager.render import text, wire
 from manager.render.gotemplate import sprig
-from manager.render.gotemplate.bounds import Budget
+from manager.render.gotemplate.bounds import ExecutionBudget
 from manager.render.gotemplate.errors import TemplateError
 from manager.render.gotemplate.function import Functions
 from manager.render.gotemplate.functions import FUNCTIONS
-from manager.render.gotemplate.template import Template, parse
+from manager.render.gotemplate.template import GoTemplate, parse
 from manager.render.gotemplate.value import decoded
 from manager.render.group import expand
 from manager.render.tree import Tree
@@ -33,10 +33,10 @@ class Parsed:
     """Templates that were parsed before, the latest used last. The oldest go when all have more than `most` characters."""
 
     most: int = KEPT
-    _known: OrderedDict[tuple[str, str], Template] = field(default_factory=OrderedDict)
+    _known: OrderedDict[tuple[str, str], GoTemplate] = field(default_factory=OrderedDict)
     _size: int = 0
 
-    def template(self, name: str, source: str) -> Template:
+    def template(self, name: str, source: str) -> GoTemplate:
         """The template of this text. Raises Invalid."""
         known = self._known.get((name, source))
         if known is not None:
@@ -58,7 +58,7 @@ class Parsed:
 PARSED = Parsed()
 
 
-def execute(job: Tree, now: datetime, limits: wire.Limits) -> Tree:
+def execute(job: Tree, now: datetime, limits: wire.WorkerLimits) -> Tree:
     """The text of one job as {"text", "lines"} (`output.Output`).
 
     Raises Invalid, which names the template's line and quotes no secret data.
@@ -68,7 +68,7 @@ def execute(job: Tree, now: datetime, limits: wire.Limits) -> Tree:
         made = template.execute(
             decoded(job["data"]),
             missingkey="error" if job["missing_error"] else "default",
-            budget=Budget(output=limits.job),
+            budget=ExecutionBudget(output=limits.job),
             now=now,
             random=os.urandom,
         )
@@ -77,7 +77,7 @@ def execute(job: Tree, now: datetime, limits: wire.Limits) -> Tree:
     return {"text": str(made), "lines": list(made.lines)}
 
 
-def read(source: str, title: str, limits: wire.Limits, lines: Sequence[int] = ()) -> list[Tree]:
+def read(source: str, title: str, limits: wire.WorkerLimits, lines: Sequence[int] = ()) -> list[Tree]:
     """The documents of a text as {"manifest": JSON, "source", "scalars", "position"}; nulls stay. Raises Invalid.
 
     Their sources name the line of the text, or that of `lines` which it comes from.
@@ -101,7 +101,7 @@ def read(source: str, title: str, limits: wire.Limits, lines: Sequence[int] = ()
     return answers
 
 
-def check_mapping(source: str, title: str, limits: wire.Limits) -> None:
+def check_mapping(source: str, title: str, limits: wire.WorkerLimits) -> None:
     """Is the text one YAML map, or nothing? Raises Invalid."""
     try:
         value = text.document(source, limits.document)
@@ -117,7 +117,7 @@ def _unreadable(error: text.Unreadable, title: str) -> Invalid:
     return Invalid(Reason.RENDER_FAILED, f"{title}{where}: {error.message}")
 
 
-def _check_size(total: int, document: int, place: str, title: str, limits: wire.Limits) -> None:
+def _check_size(total: int, document: int, place: str, title: str, limits: wire.WorkerLimits) -> None:
     if document > limits.document:
         raise Invalid(Reason.RENDER_FAILED, f"{place}: the document has more than {limits.document} bytes: make it smaller")
     if total > limits.answer:

@@ -10,7 +10,7 @@ import orjson
 from apis.problems import Invalid
 from apis.reasons import Reason
 from manager.render import functions, jinja, text, wire
-from manager.render.jinja import Compiled, Failed
+from manager.render.jinja import CompiledTemplate, Failed
 from manager.render.taint import taint
 from manager.render.tree import Node, Path, Run, Tree, compile_tree, invalid, leaf_of, leaves
 
@@ -19,25 +19,25 @@ KNOWN = FOREIGN | {"tenant", "parent"}
 
 
 @dataclass(frozen=True, slots=True)
-class Plan:
+class CompiledGroup:
     """A group, compiled."""
 
     prefix: str
     targets: tuple[Node, ...]
-    template: Compiled | None
+    template: CompiledTemplate | None
     labels: Node
     annotations: Node
     clocked: bool
 
 
-def compile_group(group: Tree) -> Plan:
+def compile_group(group: Tree) -> CompiledGroup:
     """The group's templates, compiled. Raises Invalid."""
     prefix = f"group {group['name']!r}, " if group["name"] else ""
     try:
-        template = jinja.compiled(group["template"], text=True) if group["template"] else None
+        template = jinja.compile_template(group["template"], text=True) if group["template"] else None
     except Failed as failure:
         raise invalid(f"{prefix}template", failure) from None
-    plan = Plan(
+    plan = CompiledGroup(
         prefix,
         tuple(compile_tree(target, f"{prefix}targets[{index}]") for index, target in enumerate(group["targets"])),
         template,
@@ -51,7 +51,7 @@ def compile_group(group: Tree) -> Plan:
     return plan
 
 
-def _templates(plan: Plan) -> Iterator[tuple[str, Compiled]]:
+def _templates(plan: CompiledGroup) -> Iterator[tuple[str, CompiledTemplate]]:
     for node in (*plan.targets, plan.labels, plan.annotations):
         for leaf in leaves(node):
             yield leaf.place, leaf.template
@@ -59,14 +59,14 @@ def _templates(plan: Plan) -> Iterator[tuple[str, Compiled]]:
         yield f"{plan.prefix}template", plan.template
 
 
-def _unclocked(place: str, template: Compiled) -> None:
-    name = jinja.clocked(template.names)
+def _unclocked(place: str, template: CompiledTemplate) -> None:
+    name = jinja.first_clock_name(template.names)
     if name:
         message = f"`{name}` is only there in groups with a policy.condition, which decides when a new value is written"
         raise Invalid(Reason.RENDER_FAILED, f"{place}: {message}")
 
 
-class Inputs:
+class BatchVariables:
     """The variables of a batch: objects that several jobs share are decoded, and marked, once."""
 
     def __init__(self, objects: list[Any], now: str) -> None:
@@ -90,7 +90,7 @@ class Inputs:
         return self._marked[reference]
 
 
-def render_job(plan: Plan, job: Tree, inputs: Inputs, limits: wire.Limits) -> list[Tree]:
+def render_job(plan: CompiledGroup, job: Tree, inputs: BatchVariables, limits: wire.WorkerLimits) -> list[Tree]:
     """The documents of one job as {"manifest": JSON, "source", "scalars"}. Raises Invalid."""
     variables = inputs.variables(job["variables"], clocked=plan.clocked, marked=False)
     labels, annotations = (_strings(node, variables, limits) for node in (plan.labels, plan.annotations))
@@ -106,7 +106,7 @@ def render_job(plan: Plan, job: Tree, inputs: Inputs, limits: wire.Limits) -> li
 
 
 def _manifests(
-    plan: Plan, job: Tree, inputs: Inputs, variables: Tree, limits: wire.Limits
+    plan: CompiledGroup, job: Tree, inputs: BatchVariables, variables: Tree, limits: wire.WorkerLimits
 ) -> Iterator[tuple[Any, str, list[Path]]]:
     """(manifest, source, scalars) from all three kinds of sources."""
     for index, node in enumerate(plan.targets):
@@ -119,7 +119,9 @@ def _manifests(
         yield manifest, source, []
 
 
-def _texts(template: Compiled, prefix: str, variables: Tree, limits: wire.Limits) -> Iterator[tuple[Any, str, list[Path]]]:
+def _texts(
+    template: CompiledTemplate, prefix: str, variables: Tree, limits: wire.WorkerLimits
+) -> Iterator[tuple[Any, str, list[Path]]]:
     try:
         rendered = template.value(variables)
     except Failed as failure:
@@ -137,12 +139,12 @@ def _texts(template: Compiled, prefix: str, variables: Tree, limits: wire.Limits
         raise Invalid(Reason.RENDER_FAILED, f"{prefix}template{where}: {error.message}") from None
 
 
-def _strings(node: Node, variables: Tree, limits: wire.Limits) -> dict[str, str]:
+def _strings(node: Node, variables: Tree, limits: wire.WorkerLimits) -> dict[str, str]:
     """Rendered labels or annotations. Raises Invalid where a value is no scalar."""
     rendered = Run(variables, limits.document).render(node)
     try:
-        return {key: str(jinja.printed(value)) for key, value in rendered.items()}
-    except functions.Refused:
+        return {key: str(jinja.to_text(value)) for key, value in rendered.items()}
+    except functions.BadArguments:
         raise Invalid(Reason.RENDER_FAILED, "additionalMetadata: a map or a list cannot stand where a string has to") from None
 
 
@@ -195,7 +197,7 @@ def _weight(paths: list[Path]) -> int:
     return sum(len(part) + 3 if isinstance(part, str) else 6 for path in paths for part in path)
 
 
-def _written(document: Tree, plan: Plan, source: str, limits: wire.Limits) -> bytes:
+def _written(document: Tree, plan: CompiledGroup, source: str, limits: wire.WorkerLimits) -> bytes:
     try:
         written = orjson.dumps(document)
     except orjson.JSONEncodeError:
@@ -234,7 +236,7 @@ def check_group(group: Tree) -> list[Invalid]:
     used = [(leaf.place, leaf.template) for node in nodes for leaf in leaves(node)]
     if group["template"]:
         try:
-            used.append((f"{root}.template", jinja.compiled(group["template"], text=True)))
+            used.append((f"{root}.template", jinja.compile_template(group["template"], text=True)))
         except Failed as failure:
             problems.append(invalid(f"{root}.template", failure))
     in_queries = [leaf for place, source in group["queries"] for leaf in leaves(compile_tree(source, place, problems))]
@@ -243,7 +245,7 @@ def check_group(group: Tree) -> list[Invalid]:
     return problems + _condition_problems(group["condition"], f"{root}.policy.condition")
 
 
-def _name_problems(used: Sequence[tuple[str, Compiled]], *, clocked: bool) -> Iterator[Invalid]:
+def _name_problems(used: Sequence[tuple[str, CompiledTemplate]], *, clocked: bool) -> Iterator[Invalid]:
     known = KNOWN | functions.CLOCKED
     for place, template in used:
         if not clocked:

@@ -19,8 +19,8 @@ from jinja2.runtime import BlockReference, Context, LoopContext, Macro, StrictUn
 from jinja2.sandbox import ImmutableSandboxedEnvironment
 from jinja2.visitor import NodeTransformer
 
-from manager.render.functions import CLOCKED, DECODERS, FILTERS, GLOBALS, LONGEST, SPACERS, Refused
-from manager.render.taint import Checked, Tainted, refused, taint, tainted
+from manager.render.functions import CLOCKED, DECODERS, FILTERS, GLOBALS, LONGEST, SPACERS, BadArguments
+from manager.render.taint import CheckedText, Tainted, is_tainted, is_unsafe, taint
 
 CACHED = 2048
 SOURCE = 1 << 20  # characters of one template
@@ -44,7 +44,7 @@ class Failed(Exception):
         self.unsafe = unsafe
 
 
-class Missing(StrictUndefined):
+class MissingValue(StrictUndefined):
     """What is not there. Its message is the bare name, so that `_reason` can leave out one that was computed."""
 
     @property
@@ -58,7 +58,7 @@ class ValueEnvironment(ImmutableSandboxedEnvironment):
     intercepted_binops = frozenset({"+", "*", "**", "%"})
 
     def __init__(self) -> None:
-        super().__init__(undefined=Missing, finalize=printed, keep_trailing_newline=True, cache_size=0, auto_reload=False)
+        super().__init__(undefined=MissingValue, finalize=to_text, keep_trailing_newline=True, cache_size=0, auto_reload=False)
         self.filters = {**FILTERS, _JOINED: _join, _CHECKED: str}
         self.globals = dict(GLOBALS)
         self.binop_table.update({"*": _times, "**": _power, "+": _plus})
@@ -72,7 +72,7 @@ class ValueEnvironment(ImmutableSandboxedEnvironment):
     def call(self, context: Context, function: Any, /, *args: Any, **kwargs: Any) -> Any:
         """Calls, of which `{% call %}` may only meet macros: its output is not looked at again."""
         if "caller" in kwargs and not isinstance(function, Macro):
-            raise Refused("`call` needs a macro")
+            raise BadArguments("`call` needs a macro")
         return super().call(context, function, *args, **kwargs)
 
     def _parse(self, source: str, name: str | None, filename: str | None) -> nodes.Template:
@@ -89,21 +89,21 @@ class TextEnvironment(ValueEnvironment):
         super().__init__()
         self.finalize = harmless
         self.filters = {name: _marking(name, filter) for name, filter in self.filters.items()}
-        self.filters[_CHECKED] = Checked
+        self.filters[_CHECKED] = CheckedText
 
     def call_binop(self, context: Context, operator: str, left: Any, right: Any) -> Any:
         """`left operator right`."""
         result = super().call_binop(context, operator, left, right)
-        return taint(result) if tainted(left) or tainted(right) else result
+        return taint(result) if is_tainted(left) or is_tainted(right) else result
 
     def call(self, context: Context, function: Any, /, *args: Any, **kwargs: Any) -> Any:
         """A macro's output was checked piece by piece; anything else is as tainted as what it works on."""
         result = super().call(context, function, *args, **kwargs)
         if isinstance(function, Macro | LoopContext | BlockReference):
-            return Checked(result)
-        if isinstance(result, Checked):  # `format` answers in the class of its pattern
+            return CheckedText(result)
+        if isinstance(result, CheckedText):  # `format` answers in the class of its pattern
             return Tainted(result)
-        return taint(result) if tainted((getattr(function, "__self__", None), args, kwargs)) else result
+        return taint(result) if is_tainted((getattr(function, "__self__", None), args, kwargs)) else result
 
 
 # No template can write these names of filters.
@@ -166,11 +166,11 @@ def _marking(name: str, filter: Callable[..., Any]) -> Callable[..., Any]:
     def marked(*args: Any, **kwargs: Any) -> Any:
         args = tuple(list(arg) if isinstance(arg, Iterator) else arg for arg in args)
         result = filter(*args, **kwargs)
-        if isinstance(result, Checked):  # tojson
+        if isinstance(result, CheckedText):  # tojson
             return result
-        sources = [arg for arg in (*args, *kwargs.values()) if tainted(arg)]
-        if name in SPACERS and all(isinstance(source, Checked) for source in sources):
-            return Checked(result)
+        sources = [arg for arg in (*args, *kwargs.values()) if is_tainted(arg)]
+        if name in SPACERS and all(isinstance(source, CheckedText) for source in sources):
+            return CheckedText(result)
         return taint(result) if sources or name in DECODERS else result
 
     return marked
@@ -193,7 +193,7 @@ _UNSUPPORTED = (
 )
 
 
-def printed(value: Any) -> Any:
+def to_text(value: Any) -> Any:
     """What a value is as text: strings as they are, the words of JSON for the rest; maps and lists have no text."""
     if isinstance(value, str):
         return value
@@ -207,14 +207,14 @@ def printed(value: Any) -> Any:
         return str(value)
     if isinstance(value, float):
         return repr(value)
-    raise Refused("a map, a list or a function has no text: use `tojson`")
+    raise BadArguments("a map, a list or a function has no text: use `tojson`")
 
 
 def harmless(value: Any) -> Any:
     """`printed`, which refuses what would not stay one string. Raises Failed(unsafe)."""
-    if isinstance(value, Tainted) and refused(value):
+    if isinstance(value, Tainted) and is_unsafe(value):
         raise Failed(_UNSAFE, unsafe=True)
-    return printed(value)
+    return to_text(value)
 
 
 _UNSAFE = (
@@ -225,35 +225,35 @@ _UNSAFE = (
 
 def _join(values: list[Any]) -> str:
     """The operator `~`."""
-    texts = [printed(value) for value in values]
+    texts = [to_text(value) for value in values]
     if sum(map(len, texts)) > LONGEST:
-        raise Refused(f"`~` would make more than {LONGEST} characters")
+        raise BadArguments(f"`~` would make more than {LONGEST} characters")
     return "".join(texts)
 
 
 def _times(left: Any, right: Any) -> Any:
     for some, count in ((left, right), (right, left)):
         if isinstance(some, str | list | tuple) and isinstance(count, int) and len(some) * count > LONGEST:
-            raise Refused(f"`*` would make more than {LONGEST} characters")
+            raise BadArguments(f"`*` would make more than {LONGEST} characters")
     if isinstance(left, int) and isinstance(right, int) and left.bit_length() + right.bit_length() > POWER:
-        raise Refused(f"`*` would make a number of more than {POWER} bits")
+        raise BadArguments(f"`*` would make a number of more than {POWER} bits")
     return left * right
 
 
 def _power(left: Any, right: Any) -> Any:
     if isinstance(left, int) and isinstance(right, int) and left.bit_length() * abs(right) > POWER:
-        raise Refused(f"`**` would make a number of more than {POWER} bits")
+        raise BadArguments(f"`**` would make a number of more than {POWER} bits")
     return left**right
 
 
 def _plus(left: Any, right: Any) -> Any:
     if isinstance(left, str | list | tuple) and isinstance(right, str | list | tuple) and len(left) + len(right) > LONGEST:
-        raise Refused(f"`+` would make more than {LONGEST} characters")
+        raise BadArguments(f"`+` would make more than {LONGEST} characters")
     return operator.add(left, right)
 
 
 @dataclass(frozen=True, slots=True)
-class Compiled:
+class CompiledTemplate:
     """One template string. `whole` is true when it is one expression with nothing around it; `names` are those it reads."""
 
     source: str
@@ -299,10 +299,10 @@ class Compiled:
 VALUES = ValueEnvironment()
 TEXTS = TextEnvironment()
 
-_compiled: OrderedDict[tuple[bool, str], Compiled] = OrderedDict()
+_compiled: OrderedDict[tuple[bool, str], CompiledTemplate] = OrderedDict()
 
 
-def compiled(source: str, *, text: bool = False) -> Compiled:
+def compile_template(source: str, *, text: bool = False) -> CompiledTemplate:
     """The template, from the cache or compiled now. Raises Failed."""
     key = (text, source)
     if key in _compiled:
@@ -319,7 +319,7 @@ def is_template(text: str) -> bool:
     return "{{" in text or "{%" in text or "{#" in text
 
 
-def _compile(source: str, environment: ValueEnvironment, *, typed: bool) -> Compiled:
+def _compile(source: str, environment: ValueEnvironment, *, typed: bool) -> CompiledTemplate:
     if len(source) > SOURCE:
         raise Failed(f"the template has more than {SOURCE} characters")
     try:
@@ -332,13 +332,13 @@ def _compile(source: str, environment: ValueEnvironment, *, typed: bool) -> Comp
         template = Template.from_code(environment, environment.compile(tree), {})
     except TemplateSyntaxError as error:
         raise Failed(error.message or "the syntax is wrong", error.lineno) from None
-    except Refused as error:
+    except BadArguments as error:
         raise Failed(str(error)) from None
     except (RecursionError, SyntaxError, MemoryError):
         raise Failed("the template is nested too deeply") from None  # SyntaxError: Python's own limit of nested blocks
     except AssertionError:
         raise Failed("a construct that the template engine does not compile") from None
-    return Compiled(source, expression is not None, frozenset(names), template)
+    return CompiledTemplate(source, expression is not None, frozenset(names), template)
 
 
 def _assigned(tree: nodes.Template) -> set[str]:
@@ -356,7 +356,7 @@ def _sole_expression(tree: nodes.Template) -> nodes.Expr | None:
 
 def _reason(error: Exception, source: str) -> str:
     """Why it failed, without a value."""
-    if isinstance(error, Refused):
+    if isinstance(error, BadArguments):
         return str(error)
     if isinstance(error, SecurityError):
         return "an attribute or a call that the sandbox does not allow"
@@ -370,9 +370,9 @@ def _reason(error: Exception, source: str) -> str:
     return f"an operation does not fit its values ({type(error).__name__})"
 
 
-def clocked(names: frozenset[str]) -> str:
+def first_clock_name(names: frozenset[str]) -> str:
     """The first name that only groups with a condition have; empty when there is none."""
     return min(names & CLOCKED, default="")
 
 
-__all__ = ["GLOBALS", "Compiled", "Failed", "Variables", "clocked", "compiled", "is_template"]
+__all__ = ["GLOBALS", "CompiledTemplate", "Failed", "Variables", "compile_template", "first_clock_name", "is_template"]

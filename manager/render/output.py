@@ -8,19 +8,19 @@ MOST = 20_000
 """Lines of a text of which that is told: beyond, nobody looks for one."""
 
 
-class Output(str):
+class RenderedText(str):
     """A text. `lines[n]` is the line of the template, from 1, where line n of the text begins; empty where that is not known."""
 
     lines: Sequence[int]
 
-    def __new__(cls, text: str, lines: Sequence[int] = ()) -> "Output":
+    def __new__(cls, text: str, lines: Sequence[int] = ()) -> "RenderedText":
         """As `str`."""
         made = super().__new__(cls, text)
         made.lines = lines
         return made
 
 
-def output(source: str, pieces: Iterable[tuple[int, str]]) -> Output:
+def output(source: str, pieces: Iterable[tuple[int, str]]) -> RenderedText:
     """The text of what a template wrote: from where in its source, and what. Pure.
 
     A piece is either a part of the source, or what an action made: all lines of that come from the action's.
@@ -38,7 +38,7 @@ def output(source: str, pieces: Iterable[tuple[int, str]]) -> Output:
         starts += [place + 1 for place in _breaks(piece[:-1])]
         lines += [bisect_left(breaks, at + start if literal else at) + 1 for start in starts]
         fresh = piece.endswith("\n")
-    return Output("".join(written), lines if len(lines) <= MOST else ())
+    return RenderedText("".join(written), lines if len(lines) <= MOST else ())
 
 
 def _breaks(text: str) -> list[int]:

@@ -19,11 +19,11 @@ from apis.problems import Blocked, Invalid, Problem, Unavailable
 from apis.reasons import Reason
 from manager.render import wire
 from manager.render.documents import ChartJob, ChartTexts, Document, GoJob, Job, Origin, SubstitutionJob
-from manager.render.output import Output
+from manager.render.output import RenderedText
 from manager.render.process import Ended, Overran, Worker
 from manager.render.requests import (
+    BatchObjects,
     Numbers,
-    Shared,
     copies_of,
     gojob_as_sent,
     group_as_sent,
@@ -47,12 +47,12 @@ class Renderer:
         self,
         *,
         workers: int = 1,
-        limits: wire.Limits | None = None,
+        limits: wire.WorkerLimits | None = None,
         rendered: Callable[[str, float], None] = lambda _result, _seconds: None,
         restarted: Callable[[str], None] = lambda _cause: None,
     ) -> None:
         """`rendered` is told of each job, ok or invalid, and its share of the seconds; `restarted` why a process was replaced."""
-        self._limits = limits or wire.Limits()
+        self._limits = limits or wire.WorkerLimits()
         self._slots = asyncio.Semaphore(workers)
         self._idle: list[Worker] = []
         self._closed = False
@@ -63,7 +63,7 @@ class Renderer:
         """The documents of each job, in order, or the problem that kept them. `now` is what templates with a clock see."""
 
         def request(batch: Sequence[Job]) -> Manifest:
-            shared = Shared()
+            shared = BatchObjects()
             groups = Numbers(group_as_sent)
             entries = [
                 {"group": groups.number(job.group), "variables": shared.variables(job.variables), "copies": copies_of(job)}
@@ -97,7 +97,7 @@ class Renderer:
         """Each query with its strings rendered over its variables, or the problem that kept it."""
 
         def request(batch: Sequence[tuple[Query, Manifest]]) -> Manifest:
-            shared = Shared()
+            shared = BatchObjects()
             entries = [
                 {"variables": shared.variables(variables), "texts": query_texts(query, f"query {query.index or query.kind!r}")}
                 for query, variables in batch
@@ -114,13 +114,13 @@ class Renderer:
         """The verdict of each (condition, live object or None)."""
 
         def request(batch: Sequence[tuple[str, Manifest | None]]) -> Manifest:
-            shared = Shared()
+            shared = BatchObjects()
             entries = [(text, None if live is None else shared.number(live)) for text, live in batch]
             return {"op": "conditions", "now": now.isoformat(), "objects": shared.values, "items": entries}
 
         return [_verdict(answer) for answer in await self._answers(items, request, lambda item: item[0], needs=wire.CEL)]
 
-    async def gotemplates(self, jobs: Sequence[GoJob], now: datetime) -> list[Output | Problem]:
+    async def gotemplates(self, jobs: Sequence[GoJob], now: datetime) -> list[RenderedText | Problem]:
         """The text of each Go template over its data, or Invalid, which names the template's line.
 
         `now` is what its functions see as the time.
@@ -132,7 +132,7 @@ class Renderer:
         started = monotonic()
         answers = await self._answers(jobs, request, lambda job: job.text, needs=wire.GOTEMPLATE)
         self._tell(answers, started)
-        return [answer if isinstance(answer, Problem) else Output(answer["text"], answer["lines"]) for answer in answers]
+        return [answer if isinstance(answer, Problem) else RenderedText(answer["text"], answer["lines"]) for answer in answers]
 
     async def goparse(self, items: Sequence[tuple[str, str]]) -> list[Problem | None]:
         """For each (name, text): None, or Invalid where that text is no Go template."""
@@ -147,7 +147,7 @@ class Renderer:
         """
 
         def request(batch: Sequence[str]) -> Manifest:
-            sent = [(str(one), one.lines if isinstance(one, Output) else ()) for one in batch]
+            sent = [(str(one), one.lines if isinstance(one, RenderedText) else ()) for one in batch]
             return {"op": "manifests", "texts": sent, "title": title}
 
         answers = await self._answers(texts, request, lambda source: source, needs=wire.GOTEMPLATE)
@@ -300,7 +300,7 @@ def _texts(answer: Manifest) -> ChartTexts:
 
 def _document(item: Manifest, text: str = "") -> Document:
     scalars = tuple(tuple(path) for path in item["scalars"])
-    origin = Origin(text, item["position"]) if isinstance(text, Output) else None
+    origin = Origin(text, item["position"]) if isinstance(text, RenderedText) else None
     return Document(item["manifest"], item["source"], scalars, origin=origin)
 
 
@@ -331,13 +331,13 @@ def _cause(reason: Exception) -> str:
     return "time" if isinstance(reason, Overran) else "died"
 
 
-def _guilty(reason: Exception, limits: wire.Limits) -> Invalid:
+def _guilty(reason: Exception, limits: wire.WorkerLimits) -> Invalid:
     if isinstance(reason, Overran):
         return Invalid(Reason.RENDER_FAILED, f"took longer than {reason.bound:.2g} s twice: make the templates do less")
     memory = limits.memory // wire.MIB
     return Invalid(Reason.RENDER_FAILED, f"the process that renders it ended twice: it may not need more than {memory} MiB")
 
 
-def _too_large(limits: wire.Limits) -> Invalid:
+def _too_large(limits: wire.WorkerLimits) -> Invalid:
     most = limits.largest // wire.MIB
     return Invalid(Reason.RENDER_FAILED, f"its inputs have more than {most} MiB: select fewer or smaller objects")

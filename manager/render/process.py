@@ -36,7 +36,7 @@ class Worker:
         self.knows: set[str] = set()  # what was loaded before it was needed (`wire.CEL`, ...)
 
     @classmethod
-    async def start(cls, limits: wire.Limits) -> "Worker":
+    async def start(cls, limits: wire.WorkerLimits) -> "Worker":
         """A process that is ready. Raises OSError, Ended, Overran."""
         process = await processes.start(
             sys.executable,
@@ -57,7 +57,7 @@ class Worker:
         """Has it not ended?"""
         return self._process.returncode is None
 
-    async def ask(self, frame: bytes, limits: wire.Limits, bound: float) -> Any:
+    async def ask(self, frame: bytes, limits: wire.WorkerLimits, bound: float) -> Any:
         """The decoded answer, within `bound` seconds. Raises Overran and Ended."""
         return await self._bounded(self._exchange(frame, limits), bound)
 
@@ -86,7 +86,7 @@ class Worker:
             await self._kill()
             raise
 
-    async def _exchange(self, frame: bytes, limits: wire.Limits) -> Any:
+    async def _exchange(self, frame: bytes, limits: wire.WorkerLimits) -> Any:
         stdin = self._process.stdin
         if stdin is None or not self.alive:
             raise EOFError
@@ -94,7 +94,7 @@ class Worker:
         await stdin.drain()
         return await self._receive(limits)
 
-    async def _receive(self, limits: wire.Limits) -> Any:
+    async def _receive(self, limits: wire.WorkerLimits) -> Any:
         stdout = self._process.stdout
         if stdout is None:
             raise EOFError

@@ -8,7 +8,7 @@ from typing import Any
 from apis.intent import Group, Query
 from apis.meta import Manifest
 from apis.selector import Requirement, Selector
-from manager.render.documents import GoJob, Job, copied
+from manager.render.documents import GoJob, Job, copy_of
 
 
 class Numbers:
@@ -30,7 +30,7 @@ class Numbers:
         return known
 
 
-class Shared(Numbers):
+class BatchObjects(Numbers):
     """The objects of a batch."""
 
     def variables(self, variables: Manifest) -> Manifest:
@@ -82,7 +82,7 @@ def copies_of(job: Job) -> list[tuple[Manifest, str]]:
         query = job.group.copies[copy.query]
         selected = query.selector.keys if query.selector else frozenset()
         name = (copy.manifest.get("metadata") or {}).get("name", "")
-        copies.append((copied(copy.manifest, selected), f"namespacedItems[{copy.query}]/{name}"))
+        copies.append((copy_of(copy.manifest, selected), f"namespacedItems[{copy.query}]/{name}"))
     return copies
 
 

@@ -160,7 +160,7 @@ class Substitution:
             raise Invalid(Reason.PARAMETERS_UNRESOLVED, message)
 
 
-def manifests(sources: list[Tree], values: Values, limits: wire.Limits) -> list[Tree]:
+def manifests(sources: list[Tree], values: Values, limits: wire.WorkerLimits) -> list[Tree]:
     """The documents of `resources.manifests` as {"manifest": JSON, "source", "scalars"}; nulls stay. Raises Invalid, Blocked."""
     substitution = Substitution(values, limits.job)
     answers: list[Tree] = []
@@ -186,7 +186,7 @@ def _written(manifest: Tree, place: str) -> bytes:
         raise Invalid(Reason.PARAMETERS_UNRESOLVED, f"{place}: nested too deeply: make it flatter") from None
 
 
-def chart(texts: Tree, values: Values, limits: wire.Limits) -> Tree:
+def chart(texts: Tree, values: Values, limits: wire.WorkerLimits) -> Tree:
     """The texts of a chart (`manager.render.documents.ChartTexts`), replaced. Raises Invalid, Blocked, naming the field."""
     substitution = Substitution(values, limits.job)
     predefined = Substitution(replace(values, given={}), limits.job)

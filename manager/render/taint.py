@@ -49,7 +49,7 @@ class Tainted(str):
         return Tainted(str.__mod__(self, values))
 
 
-class Checked(Tainted):
+class CheckedText(Tainted):
     """Text whose parts were checked when they were put out, and JSON. Any change to it makes it Tainted again."""
 
     __slots__ = ()
@@ -88,25 +88,25 @@ def taint(value: Any) -> Any:
 _PLAIN = frozenset({"builtins", "collections.abc", "_collections_abc"})
 
 
-def tainted(value: Any) -> bool:
+def is_tainted(value: Any) -> bool:
     """Is a mark anywhere in it? Iterators have to be listed before."""
     if isinstance(value, Tainted | TaintedMap | TaintedList):
         return True
     if isinstance(value, str):
         return False
     if isinstance(value, Mapping):
-        return any(tainted(key) or tainted(item) for key, item in value.items())
+        return any(is_tainted(key) or is_tainted(item) for key, item in value.items())
     if isinstance(value, list | tuple | set | frozenset) or type(value).__name__ in _VIEWS:
-        return any(map(tainted, value))
+        return any(map(is_tainted, value))
     return False
 
 
 _VIEWS = frozenset({"dict_keys", "dict_values", "dict_items"})
 
 
-def refused(value: Tainted) -> bool:
+def is_unsafe(value: Tainted) -> bool:
     """May this text not stand in a text template as it is?"""
-    if isinstance(value, Checked):
+    if isinstance(value, CheckedText):
         return False
     text = str.__str__(value)
     return _HARMLESS.fullmatch(text) is None or not reads_back(text)

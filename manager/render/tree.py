@@ -9,7 +9,7 @@ from typing import Any
 from apis.problems import Invalid
 from apis.reasons import Reason
 from manager.render import functions, jinja
-from manager.render.jinja import Compiled, Failed
+from manager.render.jinja import CompiledTemplate, Failed
 
 Tree = dict[str, Any]
 Path = tuple[str | int, ...]
@@ -29,7 +29,7 @@ class Static:
 class Leaf:
     """A string that is a template."""
 
-    template: Compiled
+    template: CompiledTemplate
     place: str
 
 
@@ -42,13 +42,13 @@ class Fields:
 
 
 @dataclass(frozen=True, slots=True)
-class Items:
+class ListNode:
     """A list of which an item is a template."""
 
     items: tuple["Node", ...]
 
 
-Node = Static | Leaf | Fields | Items
+Node = Static | Leaf | Fields | ListNode
 
 
 def compile_tree(value: Any, place: str, problems: list[Invalid] | None = None) -> Node:
@@ -67,7 +67,7 @@ def compile_tree(value: Any, place: str, problems: list[Invalid] | None = None) 
         return Static(value) if static else Fields(tuple((k, n) for k, n in entries if not isinstance(k, Static)), place)
     if isinstance(value, list):
         items = tuple(compile_tree(item, f"{place}[{index}]", problems) for index, item in enumerate(value))
-        return Static(value) if all(isinstance(node, Static) for node in items) else Items(items)
+        return Static(value) if all(isinstance(node, Static) for node in items) else ListNode(items)
     return Static(value)
 
 
@@ -79,7 +79,7 @@ def step(key: str) -> str:
 def leaf_of(source: str, place: str, problems: list[Invalid] | None) -> Any:
     """The template, or the string as it is when it does not compile and `problems` takes that. Raises Invalid."""
     try:
-        return Leaf(jinja.compiled(source), place)
+        return Leaf(jinja.compile_template(source), place)
     except Failed as failure:
         problem = invalid(place, failure)
         if problems is None:
@@ -109,7 +109,7 @@ class Run:
             return node.value
         if isinstance(node, Leaf):
             return self._value(node, path)
-        if isinstance(node, Items):
+        if isinstance(node, ListNode):
             return [self.render(item, (*path, index)) for index, item in enumerate(node.items)]
         made: Tree = {}
         for key, item in node.entries:
@@ -122,8 +122,8 @@ class Run:
     def string(self, leaf: Leaf) -> str:
         """The text of a leaf, in the words of JSON where it is none. Raises Invalid."""
         try:
-            return str.__str__(jinja.printed(self._evaluate(leaf)))
-        except functions.Refused:
+            return str.__str__(jinja.to_text(self._evaluate(leaf)))
+        except functions.BadArguments:
             raise Invalid(Reason.RENDER_FAILED, f"{leaf.place}: a map or a list cannot stand where a string has to") from None
 
     def _evaluate(self, leaf: Leaf) -> Any:
@@ -173,7 +173,7 @@ def leaves(node: Node) -> Iterator[Leaf]:
     """All templates of a tree."""
     if isinstance(node, Leaf):
         yield node
-    elif isinstance(node, Items):
+    elif isinstance(node, ListNode):
         for item in node.items:
             yield from leaves(item)
     elif isinstance(node, Fields):

@@ -18,7 +18,7 @@ CEL, GOTEMPLATE = "cel", "gotemplate"
 
 
 @dataclass(frozen=True, slots=True)
-class Limits:
+class WorkerLimits:
     """The bounds of one worker. Sizes are in bytes, times in seconds."""
 
     wall: float = 5.0  # per batch; the parent kills
@@ -35,7 +35,7 @@ class Limits:
     start: float = 60.0  # until a new process is ready
 
 
-def patience(limits: Limits, size: int) -> float:
+def patience(limits: WorkerLimits, size: int) -> float:
     """Seconds until a batch of `size` bytes counts as hanging."""
     return limits.wall + limits.reading * size / MIB
 

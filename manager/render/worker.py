@@ -28,15 +28,15 @@ from apis.problems import Invalid, Problem
 from apis.reasons import Reason
 from manager.render import substitute as substitution
 from manager.render import wire
-from manager.render.group import Inputs, Plan, check_group, compile_group, query_text, render_job
+from manager.render.group import BatchVariables, CompiledGroup, check_group, compile_group, query_text, render_job
 from manager.render.tree import Run, Tree
 from policy.substitution import Values
 
 
-def render(request: Tree, limits: wire.Limits) -> Iterator[Any]:
+def render(request: Tree, limits: wire.WorkerLimits) -> Iterator[Any]:
     """One answer per job: its documents."""
-    inputs = Inputs(request["objects"], request["now"])
-    plans: dict[int, Plan | Problem] = {}
+    inputs = BatchVariables(request["objects"], request["now"])
+    plans: dict[int, CompiledGroup | Problem] = {}
     for job in request["jobs"]:
         index = job["group"]
         if index not in plans:
@@ -45,16 +45,16 @@ def render(request: Tree, limits: wire.Limits) -> Iterator[Any]:
         yield plan if isinstance(plan, Problem) else _attempt(lambda plan=plan, job=job: render_job(plan, job, inputs, limits))  # type: ignore[misc]
 
 
-def queries(request: Tree, limits: wire.Limits) -> Iterator[Any]:
+def queries(request: Tree, limits: wire.WorkerLimits) -> Iterator[Any]:
     """One answer per query: its strings, rendered."""
-    inputs = Inputs(request["objects"], request["now"])
+    inputs = BatchVariables(request["objects"], request["now"])
     for item in request["queries"]:
         variables = inputs.variables(item["variables"], clocked=False, marked=False)
         run = Run(variables, limits.document)
         yield _attempt(lambda run=run, item=item: [query_text(run, *part) for part in item["texts"]])  # type: ignore[misc]
 
 
-def conditions(request: Tree, _: wire.Limits) -> Iterator[Any]:
+def conditions(request: Tree, _: wire.WorkerLimits) -> Iterator[Any]:
     """One answer per (text, object): true or false."""
     from policy.plan.apply_condition import holds
 
@@ -64,13 +64,13 @@ def conditions(request: Tree, _: wire.Limits) -> Iterator[Any]:
         yield _attempt(lambda source=source, live=live: holds(source, live, now))  # type: ignore[misc]
 
 
-def check(request: Tree, _: wire.Limits) -> Iterator[Any]:
+def check(request: Tree, _: wire.WorkerLimits) -> Iterator[Any]:
     """One answer per group: its problems as [reason, message]."""
     for group in request["groups"]:
         yield [[problem.reason, problem.message] for problem in check_group(group)]
 
 
-def gotemplates(request: Tree, limits: wire.Limits) -> Iterator[Any]:
+def gotemplates(request: Tree, limits: wire.WorkerLimits) -> Iterator[Any]:
     """One answer per job: its text, and where its lines come from."""
     from manager.render import gotexts
 
@@ -79,7 +79,7 @@ def gotemplates(request: Tree, limits: wire.Limits) -> Iterator[Any]:
         yield _attempt(lambda job=job: gotexts.execute(job, now, limits))  # type: ignore[misc]
 
 
-def goparse(request: Tree, _: wire.Limits) -> Iterator[Any]:
+def goparse(request: Tree, _: wire.WorkerLimits) -> Iterator[Any]:
     """One answer per (name, text): null, or the problem that keeps it from being a template."""
     from manager.render import gotexts
 
@@ -87,7 +87,7 @@ def goparse(request: Tree, _: wire.Limits) -> Iterator[Any]:
         yield _attempt(lambda name=name, source=source: gotexts.PARSED.template(name, source) and None)  # type: ignore[misc]
 
 
-def manifests(request: Tree, limits: wire.Limits) -> Iterator[Any]:
+def manifests(request: Tree, limits: wire.WorkerLimits) -> Iterator[Any]:
     """One answer per text: its documents."""
     from manager.render import gotexts
 
@@ -95,21 +95,21 @@ def manifests(request: Tree, limits: wire.Limits) -> Iterator[Any]:
         yield _attempt(lambda source=source, lines=lines: gotexts.read(source, request["title"], limits, lines))  # type: ignore[misc]
 
 
-def substitute(request: Tree, limits: wire.Limits) -> Iterator[Any]:
+def substitute(request: Tree, limits: wire.WorkerLimits) -> Iterator[Any]:
     """One answer per job: the documents of its manifests."""
     for job in request["jobs"]:
         sources, values = request["templates"][job["template"]], Values(**job["values"])
         yield _attempt(lambda sources=sources, values=values: substitution.manifests(sources, values, limits))  # type: ignore[misc]
 
 
-def charts(request: Tree, limits: wire.Limits) -> Iterator[Any]:
+def charts(request: Tree, limits: wire.WorkerLimits) -> Iterator[Any]:
     """One answer per job: the texts of its chart."""
     for job in request["jobs"]:
         texts, values = request["templates"][job["template"]], Values(**job["values"])
         yield _attempt(lambda texts=texts, values=values: substitution.chart(texts, values, limits))  # type: ignore[misc]
 
 
-def mappings(request: Tree, limits: wire.Limits) -> Iterator[Any]:
+def mappings(request: Tree, limits: wire.WorkerLimits) -> Iterator[Any]:
     """One answer per text: null, or the problem that keeps it from being the values of a chart."""
     from manager.render import gotexts
 
@@ -117,7 +117,7 @@ def mappings(request: Tree, limits: wire.Limits) -> Iterator[Any]:
         yield _attempt(lambda source=source: gotexts.check_mapping(source, request["title"], limits))  # type: ignore[misc]
 
 
-def prepare(request: Tree, _: wire.Limits) -> Iterator[Any]:
+def prepare(request: Tree, _: wire.WorkerLimits) -> Iterator[Any]:
     """Load what evaluates CEL or executes Go templates, outside of any bound on time."""
     if request["what"] == wire.CEL:
         from policy import cel
@@ -130,7 +130,7 @@ def prepare(request: Tree, _: wire.Limits) -> Iterator[Any]:
     return iter(())
 
 
-OPERATIONS: dict[str, Callable[[Tree, wire.Limits], Iterator[Any]]] = {
+OPERATIONS: dict[str, Callable[[Tree, wire.WorkerLimits], Iterator[Any]]] = {
     "render": render,
     "queries": queries,
     "conditions": conditions,
@@ -161,7 +161,7 @@ def _attempt(work: Callable[[], Any]) -> Any:
 class Answers:
     """The answers to one request, written until they are too many for one frame."""
 
-    limits: wire.Limits
+    limits: wire.WorkerLimits
     written: list[bytes] = field(default_factory=list)
     size: int = 0
 
@@ -179,7 +179,7 @@ class Answers:
         return b'{"answers":[' + b",".join(self.written) + b'],"worn":' + worn + b"}"
 
 
-def answer(request: bytes, limits: wire.Limits) -> bytes:
+def answer(request: bytes, limits: wire.WorkerLimits) -> bytes:
     """One request's answer."""
     decoded = orjson.loads(request)
     answers = Answers(limits)
@@ -190,7 +190,7 @@ def answer(request: bytes, limits: wire.Limits) -> bytes:
 
 def main() -> None:
     """Serve until stdin ends."""
-    limits = wire.Limits(**orjson.loads(sys.argv[1]))
+    limits = wire.WorkerLimits(**orjson.loads(sys.argv[1]))
     confine(limits, int(sys.argv[2]))
     source, sink = sys.stdin.buffer, sys.stdout.buffer
     _send(sink, b"{}")  # ready: from here on the parent's clock runs
@@ -200,7 +200,7 @@ def main() -> None:
         _send(sink, answer(request, limits))
 
 
-def confine(limits: wire.Limits, parent: int) -> None:
+def confine(limits: wire.WorkerLimits, parent: int) -> None:
     """Take from this process what rendering does not need. Linux's own means are used where the C library has them."""
     sys.setrecursionlimit(1500)
     with contextlib.suppress(OSError):  # no such file where the system has no such killer

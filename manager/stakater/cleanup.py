@@ -22,7 +22,7 @@ async def unhold(cluster: Cluster, now: Callable[[], datetime], families: frozen
     for kind in kinds(families):
         if kind.lower is not None or kind.family is Family.NATIVE:
             continue
-        resource = await served(cluster, kind)
+        resource = await find_resource(cluster, kind)
         if resource is None:
             continue
         try:
@@ -48,7 +48,7 @@ async def let_go(cluster: Cluster, kind: Kind, resource: Resource) -> list[tuple
     return failures
 
 
-async def served(cluster: Cluster, kind: Kind) -> Resource | None:
+async def find_resource(cluster: Cluster, kind: Kind) -> Resource | None:
     """A kind as the server has it; None when it has not."""
     try:
         return await cluster.resource(kind.api_version, kind.kind)

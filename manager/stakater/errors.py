@@ -4,7 +4,7 @@ from apis.problems import Blocked, Forbidden, Invalid, Problem, Unavailable
 from apis.reasons import Reason
 
 
-def told(problem: Problem, reason: Reason, message: str = "") -> Problem:
+def with_reason(problem: Problem, reason: Reason, message: str = "") -> Problem:
     """The same trouble with another reason, and with another message where one is given. Who must act stays the same."""
     text = message or problem.message
     match problem:

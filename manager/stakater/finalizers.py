@@ -5,7 +5,7 @@ from apis.meta import Manifest
 from manager.kube.interfaces import Cluster
 
 
-def wanted(template: Manifest, finalizer: str, *, used: bool) -> list[str] | None:
+def desired_finalizers(template: Manifest, finalizer: str, *, used: bool) -> list[str] | None:
     """The finalizers that a Template should have; None when it has them. Pure."""
     metadata = template["metadata"]
     present: list[str] = metadata.get("finalizers") or []

@@ -21,7 +21,7 @@ from manager.admission.fallback import kind_of
 from manager.admission.policies import VALIDATING
 from manager.kube.interfaces import Cluster
 from manager.stakater.admission.hooks import name_of
-from manager.stakater.cleanup import let_go, served
+from manager.stakater.cleanup import find_resource, let_go
 
 
 async def hand_over(cluster: Cluster, families: frozenset[Family]) -> list[tuple[str, Problem]]:
@@ -31,7 +31,7 @@ async def hand_over(cluster: Cluster, families: frozenset[Family]) -> list[tuple
             await _drop(cluster, admission, name)
     failures: list[tuple[str, Problem]] = []
     for kind in parents(families):
-        resource = await served(cluster, kind) if kind.finalizer == FINALIZER else None
+        resource = await find_resource(cluster, kind) if kind.finalizer == FINALIZER else None
         failures += await let_go(cluster, kind, resource) if resource is not None else []
     return failures
 

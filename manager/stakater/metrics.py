@@ -20,7 +20,7 @@ from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram
 from apis.intent import Family
 from apis.kind import Parent, find
 from apis.meta import Key, Manifest
-from manager.reconcile.state import Tenure
+from manager.reconcile.state import ParentState
 
 PREFIXES = {Family.V1: "template_operator_", Family.LEGACY: "multi_tenant_operator_"}
 
@@ -67,10 +67,10 @@ class _Published:
         self._sum = series("reconcile_seconds_total", "Duration of all passes over an instance", "kind", "name")
         self._passes: dict[str, tuple[int, float]] = {}
 
-    def passed(self, tenure: Tenure, status: Manifest, seconds: float) -> None:
-        parent = tenure.parent
+    def passed(self, state: ParentState, status: Manifest, seconds: float) -> None:
+        parent = state.parent
         instance = (parent.kind.kind, parent.name, parent.namespace)
-        deployed = Counts(record.ref.kind for record in tenure.records.values() if record.ok)
+        deployed = Counts(record.ref.kind for record in state.records.values() if record.ok)
         self._total.put(parent.uid, {instance: deployed.total()})
         self._by_type.put(parent.uid, {(*instance, kind): number for kind, number in deployed.items()})
         self._error.put(parent.uid, {(*instance, *said): 1.0 for said in _errors(status)})
@@ -101,8 +101,8 @@ class _Runtime:
             f"{name}_time_seconds", "Duration of a pass", ["controller"], buckets=BUCKETS, registry=registry
         )
 
-    def passed(self, tenure: Tenure, status: Manifest, seconds: float) -> None:
-        self._counted(tenure.parent.kind.kind, bool(_errors(status)), seconds)
+    def passed(self, state: ParentState, status: Manifest, seconds: float) -> None:
+        self._counted(state.parent.kind.kind, bool(_errors(status)), seconds)
 
     def kept(self, template: Key, failed: bool, seconds: float) -> None:
         self._counted(template.kind, failed, seconds)
@@ -127,11 +127,11 @@ class TemplateMetrics:
             if family is not Family.NATIVE
         }
 
-    def passed(self, tenure: Tenure, seconds: float) -> None:
+    def passed(self, state: ParentState, seconds: float) -> None:
         """A pass over a parent of any family is over; its status is the one that was written."""
-        metrics = self._of.get(tenure.parent.kind.family)
+        metrics = self._of.get(state.parent.kind.family)
         if metrics is not None:
-            metrics.passed(tenure, tenure.memory.after(tenure.parent).status, seconds)
+            metrics.passed(state, state.inventory.after(state.parent).status, seconds)
 
     def kept(self, template: Key, failed: bool, seconds: float) -> None:
         """A Template was looked after; did that fail?"""

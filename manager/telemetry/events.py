@@ -51,14 +51,14 @@ NAME_BOUND = 253
 log = structlog.get_logger()
 
 
-class Type(StrEnum):
+class EventType(StrEnum):
     """The two types that the API knows."""
 
     NORMAL = "Normal"
     WARNING = "Warning"
 
 
-class Result(StrEnum):
+class EventResult(StrEnum):
     """What became of a notice: the values of the metric `copyhold_events_total`."""
 
     CREATED = "created"
@@ -78,7 +78,7 @@ class Notice:
 
     parent: Ref
     uid: str
-    type: Type
+    type: EventType
     reason: Reason
     action: str
     note: str
@@ -162,12 +162,12 @@ class Recorder:
         known = self._series.get(notice)
         if known is not None and now - known.last <= SERIES_GAP:
             self._keep(notice, replace(known, last=now, count=known.count + 1))
-            self._count(Result.FOLDED)
+            self._count(EventResult.FOLDED)
             self._wake.set()
         elif len(self._queue) >= QUEUE_BOUND:
-            self._count(Result.QUEUE_FULL)
+            self._count(EventResult.QUEUE_FULL)
         elif not self._take(notice.uid, now):
-            self._count(Result.THROTTLED)
+            self._count(EventResult.THROTTLED)
         else:
             self._begin(notice, now)
 
@@ -211,7 +211,7 @@ class Recorder:
         if known is None or known.name != name:
             return
         if done:
-            self._count(Result.CREATED)
+            self._count(EventResult.CREATED)
             self._keep(notice, replace(known, created=True))
         else:
             # Nothing is there that a count could be written to: the next time is told anew.
@@ -221,7 +221,7 @@ class Recorder:
         series = self._series[notice]
         body: Manifest = {"series": {"count": series.count, "lastObservedTime": _micro(series.last)}}
         if await self._try(notice, lambda: self._cluster.merge_patch(EVENTS, series.namespace, series.name, body)):
-            self._count(Result.PATCHED)
+            self._count(EventResult.PATCHED)
             now = self._clock()
             if (known := self._series.get(notice)) is not None and known.name == series.name:
                 self._keep(notice, replace(known, written=series.count, written_at=now))
@@ -248,7 +248,7 @@ class Recorder:
         return self._lost(notice, None)
 
     def _lost(self, notice: Notice, problem: Problem | None) -> bool:
-        self._count(Result.FAILED)
+        self._count(EventResult.FAILED)
         log.warning("event_lost", parent=notice.parent, reason=notice.reason, problem=problem)
         return False
 
@@ -283,7 +283,7 @@ class Recorder:
     def _next_due(self) -> datetime | None:
         return min((self._due(notice) for notice in self._dirty), default=None)
 
-    def _count(self, result: Result) -> None:
+    def _count(self, result: EventResult) -> None:
         self._metrics.event(result.value)
 
 

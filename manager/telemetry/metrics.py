@@ -251,7 +251,7 @@ class Metrics:
         self._templates_ready.remove(template.kind, template.namespace, template.name)
 
     def event(self, result: str) -> None:
-        """Count a Kubernetes Event; `result` is one of those that `manager.telemetry.events.Result` names."""
+        """Count a Kubernetes Event; `result` is one of those that `manager.telemetry.events.EventResult` names."""
         self._events.labels(result).inc()
 
     def text(self) -> bytes:

@@ -65,7 +65,7 @@ def authority(name: str, now: datetime, lifetime: timedelta) -> Pair:
     return Pair(_pem(made), _key_pem(key))
 
 
-def issued(ca: Pair, name: str, hosts: Sequence[str], now: datetime, lifetime: timedelta) -> Pair:
+def issue(ca: Pair, name: str, hosts: Sequence[str], now: datetime, lifetime: timedelta) -> Pair:
     """Make what a server needs: a fresh P-256 key, and a certificate of this CA for these DNS names and IP addresses."""
     signer = serialization.load_pem_private_key(ca.key.encode(), None)
     issuer = x509.load_pem_x509_certificate(ca.certificate.encode())

@@ -5,7 +5,7 @@ from operator import is_
 from typing import Any
 
 from policy.cel.error import CelError
-from policy.cel.frame import BUDGET, Closure, Frame, Source
+from policy.cel.frame import BUDGET, Closure, Frame, SourceText
 from policy.cel.library import Overload
 from policy.cel.types import Type
 from policy.cel.values import INT_MAX, INT_MIN, name_of, normal
@@ -14,7 +14,7 @@ MISMATCH = "no such overload: the function does not take values of these types"
 OPEN = frozenset({"dyn"})  # types of which any value is
 
 
-def fixed(overload: Overload, arguments: Sequence[Closure], source: Source, at: int) -> Closure:
+def fixed(overload: Overload, arguments: Sequence[Closure], source: SourceText, at: int) -> Closure:
     """A call whose overload is known."""
     call = overload.call
 
@@ -67,7 +67,7 @@ def fixed(overload: Overload, arguments: Sequence[Closure], source: Source, at: 
     return several
 
 
-def chosen(name: str, overloads: Sequence[Overload], arguments: Sequence[Closure], source: Source, at: int) -> Closure:
+def chosen(name: str, overloads: Sequence[Overload], arguments: Sequence[Closure], source: SourceText, at: int) -> Closure:
     """A call whose overload depends on the values. Values of a binding are brought to the types of CEL first."""
     known: dict[Any, Overload] = {}
 

@@ -29,7 +29,7 @@ from policy.cel.syntax import (
     Name,
     Node,
     OptionalMap,
-    Refused,
+    ParseError,
     Select,
     Unary,
     children,
@@ -56,7 +56,7 @@ def check(tree: Node, text: str, environment: Environment) -> Checked:
     return checked
 
 
-def _refuse(refused: Iterable[Refused], text: str) -> None:
+def _refuse(refused: Iterable[ParseError], text: str) -> None:
     """Raise one error for all mistakes, if there are any."""
     ordered = sorted(refused, key=lambda each: each.at)[:MISTAKES]
     errors = [CelError(each.message, *place(text, each.at)) for each in ordered]

@@ -8,7 +8,7 @@ from policy.cel import types, unify
 from policy.cel.environment import Environment
 from policy.cel.library import Signature
 from policy.cel.meaning import FIRST_SLOT, Checked, Variable
-from policy.cel.syntax import Node, Refused
+from policy.cel.syntax import Node, ParseError
 from policy.cel.types import DYN, Type
 
 SHOWN = 6  # overloads in a message
@@ -21,7 +21,7 @@ class Checker:
         self.environment = environment
         self._visitors = visitors
         self.checked = Checked()
-        self.refused: list[Refused] = []
+        self.refused: list[ParseError] = []
         self.bound: unify.Bindings = {}
         self._scopes: list[tuple[str, int, Type]] = []
         self._fresh = 0
@@ -46,7 +46,7 @@ class Checker:
         """The text is wrong here, and what stands here may be anything; where it is not checked, the evaluation will tell."""
         if not self.environment.checked:
             return DYN
-        self.refused.append(Refused(message, at))
+        self.refused.append(ParseError(message, at))
         return types.ERROR
 
     def matches(self, actual: Type, expected: Type) -> bool:

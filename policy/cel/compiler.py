@@ -12,8 +12,8 @@ from policy.cel import operators, regex, types
 from policy.cel.budget import FAILURE, Budget
 from policy.cel.calls import certain, chosen, fixed
 from policy.cel.error import CelError, Exhausted
-from policy.cel.frame import BUDGET, Closure, Frame, Source
-from policy.cel.library import Constant as Named
+from policy.cel.frame import BUDGET, Closure, Frame, SourceText
+from policy.cel.library import NamedConstant as Named
 from policy.cel.loops import LOOPS, Parts
 from policy.cel.meaning import Candidates, Checked, Local, Unknown, Variable
 from policy.cel.pairs import BINARY, pair
@@ -61,7 +61,7 @@ class Compiled:
 
 def compiled(tree: Node, text: str, checked: Checked, *, strict: bool) -> Compiled:
     """The closure of a checked tree; `strict` as in Environment. Raises CelError for a malformed literal."""
-    compiler = Compiler(Source(text), checked, strict=strict)
+    compiler = Compiler(SourceText(text), checked, strict=strict)
     run = compiler.visit(tree)
     return Compiled(run, compiler.nodes, compiler.budgeted)
 
@@ -69,7 +69,7 @@ def compiled(tree: Node, text: str, checked: Checked, *, strict: bool) -> Compil
 class Compiler:
     """One walk over one checked tree."""
 
-    def __init__(self, source: Source, checked: Checked, *, strict: bool) -> None:
+    def __init__(self, source: SourceText, checked: Checked, *, strict: bool) -> None:
         self.strict = strict
         self.source = source
         self.checked = checked
@@ -401,7 +401,7 @@ def _map(compiler: Compiler, node: MapOf) -> Closure:
     return run
 
 
-def _key(value: Any, source: Source, at: int) -> Any:
+def _key(value: Any, source: SourceText, at: int) -> Any:
     """The key of an entry that is made: no double, unlike where one is looked up."""
     try:
         key = as_key(value)

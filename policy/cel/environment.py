@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from functools import cache
 
 from policy.cel import types
-from policy.cel.library import Constant, Library, Macro, Overload
+from policy.cel.library import Library, Macro, NamedConstant, Overload
 from policy.cel.parse import Limits
 from policy.cel.types import Type
 from policy.cel.values import TypeValue
@@ -19,7 +19,7 @@ class Vocabulary:
 
     functions: Mapping[str, tuple[Overload, ...]]
     methods: Mapping[str, tuple[Overload, ...]]
-    constants: Mapping[str, Constant]
+    constants: Mapping[str, NamedConstant]
     macros: Mapping[tuple[str, bool], Macro]
 
 
@@ -51,14 +51,14 @@ def vocabulary(libraries: Iterable[Library]) -> Vocabulary:
     """The libraries joined: overloads of the same name are added up, constants and macros must differ."""
     functions: dict[str, tuple[Overload, ...]] = {}
     methods: dict[str, tuple[Overload, ...]] = {}
-    constants: dict[str, Constant] = {}
+    constants: dict[str, NamedConstant] = {}
     macros: dict[tuple[str, bool], Macro] = {}
     for library in libraries:
         for function in library.functions:
             for overload in function.overloads:
                 table = methods if overload.member else functions
                 table[function.name] = (*table.get(function.name, ()), overload)
-        constants |= {kind.name: Constant(types.type_of(kind), TypeValue(kind.name)) for kind in library.types}
+        constants |= {kind.name: NamedConstant(types.type_of(kind), TypeValue(kind.name)) for kind in library.types}
         constants |= library.constants
         macros |= {(macro.name, macro.member): macro for macro in library.macros}
     return Vocabulary(functions, methods, constants, macros)

@@ -16,7 +16,7 @@ BUDGET = 0
 BINDINGS = 1
 
 
-class Source:
+class SourceText:
     """A text, for the line and column of an offset."""
 
     __slots__ = ("_starts", "text")

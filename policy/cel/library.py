@@ -67,7 +67,7 @@ class Function:
 
 
 @dataclass(frozen=True, slots=True)
-class Constant:
+class NamedConstant:
     """A name with a value, such as a type that is denoted by its name."""
 
     type: Type
@@ -90,7 +90,7 @@ class Library:
 
     name: str
     functions: tuple[Function, ...] = ()
-    constants: Mapping[str, Constant] = field(default_factory=lambda: MappingProxyType({}))
+    constants: Mapping[str, NamedConstant] = field(default_factory=lambda: MappingProxyType({}))
     macros: tuple[Macro, ...] = ()
     types: tuple[Type, ...] = ()
 

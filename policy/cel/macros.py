@@ -3,7 +3,7 @@
 from collections.abc import Callable
 
 from policy.cel.library import Macro
-from policy.cel.syntax import Bind, Call, Has, Loop, LoopKind, Name, Node, OptionalMap, Refused, Select
+from policy.cel.syntax import Bind, Call, Has, Loop, LoopKind, Name, Node, OptionalMap, ParseError, Select
 
 Fresh = Callable[[], int]
 Expander = Callable[[Call, Fresh], Node | None]  # None: the call is no use of the macro
@@ -11,20 +11,20 @@ Expander = Callable[[Call, Fresh], Node | None]  # None: the call is no use of t
 
 def _variable(macro: str, node: Node) -> str:
     if not isinstance(node, Name) or node.name.startswith("."):
-        raise Refused(f"`{macro}` takes a variable here: a name without a dot", node.at)
+        raise ParseError(f"`{macro}` takes a variable here: a name without a dot", node.at)
     return node.name
 
 
 def _target(call: Call) -> Node:
     if call.target is None:
-        raise Refused(f"`{call.name}` is called on a value", call.at)
+        raise ParseError(f"`{call.name}` is called on a value", call.at)
     return call.target
 
 
 def _has(call: Call, fresh: Fresh) -> Node:
     selection = call.arguments[0]
     if not isinstance(selection, Select) or selection.optional:
-        raise Refused("`has` takes the selection of a field, as in `has(object.spec)`", call.at)
+        raise ParseError("`has` takes the selection of a field, as in `has(object.spec)`", call.at)
     return Has(fresh(), call.at, selection.operand, selection.field)
 
 
@@ -35,7 +35,7 @@ def _loop(kind: LoopKind, variables: int, tested: int = 0) -> Expander:
         arguments = call.arguments
         names = tuple(_variable(call.name, argument) for argument in arguments[:variables])
         if len(set(names)) != len(names):
-            raise Refused(f"`{call.name}` takes two different variables", arguments[1].at)
+            raise ParseError(f"`{call.name}` takes two different variables", arguments[1].at)
         test = arguments[-2] if len(arguments) == tested else None
         return Loop(fresh(), call.at, kind, _target(call), names, test, arguments[-1])
 

@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass, field
 
-from policy.cel.library import Constant as Named
+from policy.cel.library import NamedConstant as Named
 from policy.cel.library import Overload
 from policy.cel.types import DYN, Type
 

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Any
 from policy.cel import operators
 from policy.cel.budget import Budget
 from policy.cel.error import CelError
-from policy.cel.frame import BUDGET, Closure, Frame, Source
+from policy.cel.frame import BUDGET, Closure, Frame, SourceText
 from policy.cel.times import EARLIEST, LATEST, Duration, Timestamp
 from policy.cel.values import INT_MAX, INT_MIN, equal
 
@@ -104,7 +104,7 @@ def pair(compiler: "Compiler", operator: str, left: Closure, right: Closure, at:
     return run
 
 
-def _slow(operation: Binary, source: Source, at: int) -> Binary:
+def _slow(operation: Binary, source: SourceText, at: int) -> Binary:
     def run(a: Any, b: Any, budget: Budget) -> Any:
         try:
             return operation(a, b, budget)

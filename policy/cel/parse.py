@@ -18,13 +18,13 @@ from policy.cel.syntax import (
     Constant,
     Entry,
     Index,
-    Item,
+    ListItem,
     ListOf,
     Logic,
     MapOf,
     Name,
     Node,
-    Refused,
+    ParseError,
     Select,
     Step,
     Unary,
@@ -70,7 +70,7 @@ def parse(text: str, macros: Macros, limits: Limits) -> Node:
     try:
         tree = Parser(tokens(text, limits.words), macros, limits.depth).whole()
         _bound(tree, limits.depth)
-    except Refused as refused:
+    except ParseError as refused:
         raise CelError(refused.message, *place(text, refused.at)) from None
     except RecursionError as error:
         raise CelError("the expression is nested too deeply") from error
@@ -84,7 +84,7 @@ def _bound(tree: Node, deepest: int) -> None:
         level = [child for node in level for child in children(node)]
         if not level:
             return
-    raise Refused("the expression is nested too deeply", level[0].at)
+    raise ParseError("the expression is nested too deeply", level[0].at)
 
 
 class Parser:
@@ -130,16 +130,16 @@ class Parser:
             raise self._unexpected(wanted or f"`{kind}`")
         return self._take()
 
-    def _unexpected(self, wanted: str) -> Refused:
+    def _unexpected(self, wanted: str) -> ParseError:
         token = self._ahead
         found = "the end" if token.kind == END else f"`{token.text[:40]}`"
-        return Refused(f"the syntax is wrong here: expected {wanted}, found {found}", token.at)
+        return ParseError(f"the syntax is wrong here: expected {wanted}, found {found}", token.at)
 
     def _expression(self) -> Node:
         """A conditional, or what stands between its signs."""
         self._depth += 1
         if self._depth > self._deepest:
-            raise Refused("the expression is nested too deeply", self._ahead.at)
+            raise ParseError("the expression is nested too deeply", self._ahead.at)
         start = self._ahead.at
         value = self._binary()
         branches: list[Branch] = []
@@ -184,7 +184,7 @@ class Parser:
                 break  # the minus belongs to the literal: the smallest integer has no positive twin
             operators.append(self._take())
             if operators[-1].kind != operators[0].kind:
-                raise Refused("the syntax is wrong here: `!` and `-` need parentheses between them", operators[-1].at)
+                raise ParseError("the syntax is wrong here: `!` and `-` need parentheses between them", operators[-1].at)
         value = self._members(self._primary())
         if len(operators) % 2:
             return Unary(self.fresh(), operators[0].at, operators[0].kind, value)
@@ -205,7 +205,7 @@ class Parser:
                 self._expect("]")
                 value = Index(self.fresh(), token.at, value, index, optional)
             elif token.kind == "{" and _names(value):
-                raise Refused("message literals are not available: write a map, `{'field': value}`", token.at)
+                raise ParseError("message literals are not available: write a map, `{'field': value}`", token.at)
             else:
                 return value
 
@@ -262,7 +262,7 @@ class Parser:
             value, kind = LITERALS[token.text]
             return Constant(self.fresh(), token.at, value, kind)
         if token.text in RESERVED:
-            raise Refused(f"`{token.text}` is a reserved word and no name", token.at)
+            raise ParseError(f"`{token.text}` is a reserved word and no name", token.at)
         if self._ahead.kind == "(":
             return self._call(token, None)
         return Name(self.fresh(), token.at, token.text)
@@ -282,10 +282,10 @@ class Parser:
         return macro.expand(call, self.fresh) or call
 
     def _list(self, bracket: Token) -> Node:
-        items: list[Item] = []
+        items: list[ListItem] = []
         while self._ahead.kind != "]":
             optional = self._accept("?")
-            items.append(Item(self._expression(), optional))
+            items.append(ListItem(self._expression(), optional))
             if not self._accept(","):
                 break
         self._expect("]", "`,` or `]`")

@@ -5,14 +5,14 @@ from typing import Any
 
 from policy.cel import operators
 from policy.cel.error import CelError
-from policy.cel.frame import BINDINGS, Closure, Frame, Source
+from policy.cel.frame import BINDINGS, Closure, Frame, SourceText
 from policy.cel.times import from_datetime
 from policy.cel.values import normal
 
 _FAILURES = (KeyError, TypeError, IndexError)  # of a subscription that the slow way has to look at
 
 
-def converted(name: str, source: Source, at: int) -> Closure:
+def converted(name: str, source: SourceText, at: int) -> Closure:
     """A variable of a type that a binding may hold in Python's own: a datetime, a timedelta."""
 
     def run(frame: Frame) -> Any:
@@ -25,7 +25,7 @@ def converted(name: str, source: Source, at: int) -> Closure:
     return run
 
 
-def path(root: "Closure | str | int", fields: tuple[str, ...], source: Source, at: int) -> Closure:
+def path(root: "Closure | str | int", fields: tuple[str, ...], source: SourceText, at: int) -> Closure:
     """The subscriptions of a path, unrolled for the lengths that are met."""
 
     def slow(frame: Frame) -> Any:
@@ -44,7 +44,7 @@ def path(root: "Closure | str | int", fields: tuple[str, ...], source: Source, a
     return _path_of_value(root, fields, source, at)
 
 
-def _rooted(root: "Closure | str | int", frame: Frame, source: Source, at: int) -> Any:
+def _rooted(root: "Closure | str | int", frame: Frame, source: SourceText, at: int) -> Any:
     if isinstance(root, int):
         return frame[root]
     if isinstance(root, str):
@@ -140,7 +140,7 @@ def _path_of_slot(slot: int, fields: tuple[str, ...], slow: Closure) -> Closure:
     return run
 
 
-def _path_of_value(root: Closure, fields: tuple[str, ...], source: Source, at: int) -> Closure:
+def _path_of_value(root: Closure, fields: tuple[str, ...], source: SourceText, at: int) -> Closure:
     def run(frame: Frame) -> Any:
         value = root(frame)
         try:

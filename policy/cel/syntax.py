@@ -11,7 +11,7 @@ from policy.cel.types import Type
 LoopKind = Literal["all", "exists", "exists_one", "map", "filter", "transformMap", "transformMapEntry"]
 
 
-class Refused(Exception):
+class ParseError(Exception):
     """A text that is not accepted, and the offset at which; the parser and the checker turn it into a CelError."""
 
     def __init__(self, message: str, at: int) -> None:
@@ -130,7 +130,7 @@ class Choice(Node):
 
 
 @dataclass(frozen=True, slots=True)
-class Item:
+class ListItem:
     """An element of a list; one that is optional and absent is left out."""
 
     value: Node
@@ -141,7 +141,7 @@ class Item:
 class ListOf(Node):
     """`[a, ?b]`."""
 
-    items: tuple[Item, ...]
+    items: tuple[ListItem, ...]
 
 
 @dataclass(frozen=True, slots=True)

@@ -3,7 +3,7 @@
 import re
 from dataclasses import dataclass
 
-from policy.cel.syntax import Refused
+from policy.cel.syntax import ParseError
 from policy.cel.values import UINT_MAX, UInt
 
 _PATTERN = re.compile(
@@ -44,13 +44,13 @@ def tokens(text: str, most: int) -> list[Token]:
     while at < len(text):
         piece = match(text, at)
         if piece is None:
-            raise Refused(_unreadable(text, at), at)
+            raise ParseError(_unreadable(text, at), at)
         kind = piece.lastgroup or ""
         if kind != "blank":
             word = piece.group()
             found.append(Token(word if kind == "operator" or word == "in" else kind, word, at))
             if len(found) > most:
-                raise Refused(f"the expression has more than {most} words and signs", at)
+                raise ParseError(f"the expression has more than {most} words and signs", at)
         at = piece.end()
     found.append(Token(END, "", len(text)))
     return found
@@ -71,14 +71,14 @@ def number(token: Token, *, negative: bool = False) -> int | UInt | float:
         return sign * float(token.text)
     digits = token.text.rstrip("uU")
     if len(digits) > 30:  # no 64 bits have more digits, and Python takes its time for thousands
-        raise Refused("the number does not fit in 64 bits", token.at)
+        raise ParseError("the number does not fit in 64 bits", token.at)
     value = int(digits, 16 if digits.startswith("0x") else 10)
     if token.kind == "uint":
         if value > UINT_MAX:
-            raise Refused("the number does not fit in an unsigned integer of 64 bits", token.at)
+            raise ParseError("the number does not fit in an unsigned integer of 64 bits", token.at)
         return UInt(value)
     if value > 2**63 - (not negative):
-        raise Refused("the number does not fit in a signed integer of 64 bits", token.at)
+        raise ParseError("the number does not fit in a signed integer of 64 bits", token.at)
     return sign * value
 
 
@@ -109,11 +109,11 @@ def _character(found: re.Match[str], at: int) -> str:
     octal, hexadecimal, short, long, simple = found.groups()
     if simple is not None:
         if simple not in _SIMPLE:
-            raise Refused(f"there is no escape `\\{simple}` in a string", at)
+            raise ParseError(f"there is no escape `\\{simple}` in a string", at)
         return _SIMPLE[simple]
     code = int(octal, 8) if octal else int(hexadecimal or short or long, 16)
     if code > 0x10FFFF or 0xD800 <= code < 0xE000:
-        raise Refused("an escape of a string stands for no character", at)
+        raise ParseError("an escape of a string stands for no character", at)
     return chr(code)
 
 
@@ -124,7 +124,7 @@ def _bytes(body: str, at: int) -> bytes:
         made += body[end : found.start()].encode("utf-8", "surrogatepass")
         octal, hexadecimal, short, long, _ = found.groups()
         if short or long:
-            raise Refused("bytes have no escapes `\\u` and `\\U`", at)
+            raise ParseError("bytes have no escapes `\\u` and `\\U`", at)
         if octal or hexadecimal:
             made.append(int(octal, 8) if octal else int(hexadecimal, 16))
         else:

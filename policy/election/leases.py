@@ -59,7 +59,7 @@ class Lease:
 
 
 @dataclass(frozen=True, slots=True)
-class Seen:
+class ObservedLease:
     """A Lease and since when this replica knows it in this version.
 
     `stale`: a write found another version, so wait for the next look. A Lease without version was there and is not any more.
@@ -71,7 +71,7 @@ class Seen:
     stale: bool = False
 
 
-class Phase(Enum):
+class TenurePhase(Enum):
     """Where a tenure is: `DRAINING` still renews, so that what was begun can end; `DRAINED` has closed the fence."""
 
     HOLDING = auto()
@@ -80,18 +80,18 @@ class Phase(Enum):
 
 
 @dataclass(frozen=True, slots=True)
-class Tenure:
+class LeaseTerm:
     """One uninterrupted time for which this replica has a shard."""
 
     acquired: float
     renewed: float  # start of the last request that was answered
     tried: float  # start of the last request
-    phase: Phase = Phase.HOLDING
+    phase: TenurePhase = TenurePhase.HOLDING
     drain_by: float = 0.0
     inherited: bool = False  # the holder before us did not give it back: its last write may still be under way
 
 
-class Do(Enum):
+class LeaseVerb(Enum):
     """What one replica can do about a Lease: requests to the server, all but the last."""
 
     HEARTBEAT = auto()  # write our member Lease
@@ -103,24 +103,24 @@ class Do(Enum):
 
 
 @dataclass(frozen=True, slots=True)
-class Action:
+class LeaseAction:
     """One thing to do. `lease` is the Lease to be replaced or deleted, None when it must be created; `shard` -1 for members."""
 
-    do: Do
+    do: LeaseVerb
     name: str
     shard: int = -1
     lease: Lease | None = None
 
 
 @dataclass(frozen=True, slots=True)
-class View:
+class ElectionState:
     """All that one replica knows: who it is, what it has seen and what it has."""
 
     me: str
     shards: int = 4
     terms: Terms = field(default_factory=Terms)
-    seen: Mapping[str, Seen] = field(default_factory=dict)
-    tenures: Mapping[int, Tenure] = field(default_factory=dict)
+    seen: Mapping[str, ObservedLease] = field(default_factory=dict)
+    tenures: Mapping[int, LeaseTerm] = field(default_factory=dict)
     beaten: float | None = None  # start of the last heartbeat
     looked: bool = False  # the Leases have been listed at least once
     stopping: bool = False
@@ -136,15 +136,15 @@ def member_name(identity: str) -> str:
     return f"{MEMBER_PREFIX}{identity}"
 
 
-def open_until(view: View, shard: int) -> float | None:
+def open_until(view: ElectionState, shard: int) -> float | None:
     """When the fence of a shard closes, or None when it is not open: not ours, or already given up."""
     tenure = view.tenures.get(shard)
-    if tenure is None or tenure.phase is Phase.DRAINED:
+    if tenure is None or tenure.phase is TenurePhase.DRAINED:
         return None
     return tenure.renewed + view.terms.fence
 
 
-def members(view: View, now: float) -> list[str]:
+def members(view: ElectionState, now: float) -> list[str]:
     """The members that live, as far as we have seen: those whose Lease changed within its duration, and ourselves."""
     others = {
         seen.lease.holder for name, seen in view.seen.items() if name.startswith(MEMBER_PREFIX) and not _expired(view, seen, now)
@@ -155,7 +155,7 @@ def members(view: View, now: float) -> list[str]:
 # Learning
 
 
-def observe(view: View, leases: Iterable[Lease], asked: float, now: float) -> View:
+def observe(view: ElectionState, leases: Iterable[Lease], asked: float, now: float) -> ElectionState:
     """The view after a list that was asked for at `asked` and answered at `now`; what we wrote since is newer than the list."""
     seen = {name: known for name, known in view.seen.items() if known.written is not None and known.written >= asked}
     for lease in leases:
@@ -165,66 +165,66 @@ def observe(view: View, leases: Iterable[Lease], asked: float, now: float) -> Vi
         if known is not None and known.lease.version == lease.version:
             seen[lease.name] = replace(known, stale=False)
         else:
-            seen[lease.name] = Seen(lease, now)
+            seen[lease.name] = ObservedLease(lease, now)
     for name, known in view.seen.items():
         if name not in seen and known.lease.holder and name.startswith(SHARD_PREFIX):
             # Somebody deleted it, and its holder does not know: it is not free before the holder's fence has closed.
             gone = replace(known.lease, version="", uid="")
-            seen[name] = Seen(gone, known.since if not known.lease.version else now)
+            seen[name] = ObservedLease(gone, known.since if not known.lease.version else now)
     return replace(view, seen=seen, looked=True)
 
 
-def sent(view: View, action: Action, now: float) -> View:
+def sent(view: ElectionState, action: LeaseAction, now: float) -> ElectionState:
     """The view when the request of `action` is about to be sent."""
-    if action.do is Do.HEARTBEAT:
+    if action.do is LeaseVerb.HEARTBEAT:
         return replace(view, beaten=now)
     tenure = view.tenures.get(action.shard)
     return _with(view, action.shard, replace(tenure, tried=now)) if tenure is not None else view
 
 
-def answered(view: View, action: Action, lease: Lease | None, asked: float, now: float) -> View:
+def on_response(view: ElectionState, action: LeaseAction, lease: Lease | None, asked: float, now: float) -> ElectionState:
     """The view after a request was carried out: `lease` is what the server stores now, None when it was deleted."""
     seen = {name: known for name, known in view.seen.items() if name != action.name}
     if lease is not None:
-        seen[action.name] = Seen(lease, now, written=now)
+        seen[action.name] = ObservedLease(lease, now, written=now)
     view = replace(view, seen=seen)
-    if action.do is Do.ACQUIRE:
+    if action.do is LeaseVerb.ACQUIRE:
         # Whoever is leaving by now has it only to release it.
-        phase = Phase.DRAINED if view.stopping else Phase.HOLDING
+        phase = TenurePhase.DRAINED if view.stopping else TenurePhase.HOLDING
         inherited = action.lease is not None and action.lease.holder != ""
-        return _with(view, action.shard, Tenure(acquired=now, renewed=asked, tried=asked, phase=phase, inherited=inherited))
-    if action.do is Do.RELEASE:
+        return _with(view, action.shard, LeaseTerm(acquired=now, renewed=asked, tried=asked, phase=phase, inherited=inherited))
+    if action.do is LeaseVerb.RELEASE:
         return _without(view, action.shard)
     tenure = view.tenures.get(action.shard)
-    if action.do is Do.RENEW and tenure is not None and now < tenure.renewed + view.terms.fence:
+    if action.do is LeaseVerb.RENEW and tenure is not None and now < tenure.renewed + view.terms.fence:
         return _with(view, action.shard, replace(tenure, renewed=asked))
     return view  # too late for this tenure: the next step ends it
 
 
-def refused(view: View, action: Action, *, stale: bool) -> View:
+def on_failure(view: ElectionState, action: LeaseAction, *, stale: bool) -> ElectionState:
     """The view after a request failed. `stale`: the Lease is not what we believed, so it is left alone until it is seen again."""
     known = view.seen.get(action.name)
     if not stale:
         return view
     if known is None:
-        known = Seen(Lease(action.name, "", ""), 0.0)
+        known = ObservedLease(Lease(action.name, "", ""), 0.0)
     return replace(view, seen=dict(view.seen) | {action.name: replace(known, stale=True, written=None)})
 
 
-def drained(view: View, shard: int) -> View:
+def on_drained(view: ElectionState, shard: int) -> ElectionState:
     """The view when the work of a shard that is being drained has ended."""
     tenure = view.tenures.get(shard)
-    if tenure is None or tenure.phase is not Phase.DRAINING:
+    if tenure is None or tenure.phase is not TenurePhase.DRAINING:
         return view
-    return _with(view, shard, replace(tenure, phase=Phase.DRAINED))
+    return _with(view, shard, replace(tenure, phase=TenurePhase.DRAINED))
 
 
-def stopping(view: View) -> View:
+def stopping(view: ElectionState) -> ElectionState:
     """The view from the moment on that this replica wants to leave."""
     return replace(view, stopping=True)
 
 
-def left(view: View) -> bool:
+def is_released(view: ElectionState) -> bool:
     """True when a replica that is stopping has nothing left to give back."""
     mine = view.seen.get(member_name(view.me))
     return view.stopping and not view.tenures and (mine is None or mine.stale)
@@ -233,7 +233,7 @@ def left(view: View) -> bool:
 # Deciding
 
 
-def step(view: View, now: float) -> tuple[View, tuple[Action, ...]]:
+def step(view: ElectionState, now: float) -> tuple[ElectionState, tuple[LeaseAction, ...]]:
     """What to do now, at most one request for each Lease, and the view with what was decided in it."""
     view = _close(view, now)
     living = members(view, now)
@@ -246,7 +246,7 @@ def step(view: View, now: float) -> tuple[View, tuple[Action, ...]]:
     return view, tuple(actions)
 
 
-def _close(view: View, now: float) -> View:
+def _close(view: ElectionState, now: float) -> ElectionState:
     """End the tenures whose fence has closed, and those whose Lease somebody else has."""
     for shard, tenure in view.tenures.items():
         known = view.seen.get(shard_name(shard))
@@ -256,34 +256,34 @@ def _close(view: View, now: float) -> View:
     return view
 
 
-def _drain(view: View, living: list[str], now: float) -> tuple[View, list[Action]]:
+def _drain(view: ElectionState, living: list[str], now: float) -> tuple[ElectionState, list[LeaseAction]]:
     """Tenures that another member should have begin to drain; those whose time to drain is over count as drained."""
-    begun: list[Action] = []
+    begun: list[LeaseAction] = []
     for shard, tenure in view.tenures.items():
-        if tenure.phase is Phase.HOLDING and owner(shard, living, view.shards) != view.me:
-            view = _with(view, shard, replace(tenure, phase=Phase.DRAINING, drain_by=now + view.terms.drain))
-            begun.append(Action(Do.DRAIN, shard_name(shard), shard))
-        elif tenure.phase is Phase.DRAINING and now >= tenure.drain_by:
-            view = _with(view, shard, replace(tenure, phase=Phase.DRAINED))
+        if tenure.phase is TenurePhase.HOLDING and owner(shard, living, view.shards) != view.me:
+            view = _with(view, shard, replace(tenure, phase=TenurePhase.DRAINING, drain_by=now + view.terms.drain))
+            begun.append(LeaseAction(LeaseVerb.DRAIN, shard_name(shard), shard))
+        elif tenure.phase is TenurePhase.DRAINING and now >= tenure.drain_by:
+            view = _with(view, shard, replace(tenure, phase=TenurePhase.DRAINED))
     return view, begun
 
 
-def _member(view: View, now: float) -> list[Action]:
+def _member(view: ElectionState, now: float) -> list[LeaseAction]:
     mine = view.seen.get(member_name(view.me))
     name = member_name(view.me)
     if view.stopping:
-        return [Action(Do.DELETE, name, lease=mine.lease)] if mine is not None and not mine.stale else []
-    actions: list[Action] = []
+        return [LeaseAction(LeaseVerb.DELETE, name, lease=mine.lease)] if mine is not None and not mine.stale else []
+    actions: list[LeaseAction] = []
     due = view.beaten is None or now >= view.beaten + (view.terms.renew if mine is not None else view.terms.retry)
     if view.looked and due and not (mine is not None and mine.stale):
-        actions.append(Action(Do.HEARTBEAT, name, lease=mine.lease if mine is not None else None))
+        actions.append(LeaseAction(LeaseVerb.HEARTBEAT, name, lease=mine.lease if mine is not None else None))
     for other, seen in view.seen.items():
         if other.startswith(MEMBER_PREFIX) and other != name and not seen.stale and now >= seen.since + view.terms.forget:
-            actions.append(Action(Do.DELETE, other, lease=seen.lease))
+            actions.append(LeaseAction(LeaseVerb.DELETE, other, lease=seen.lease))
     return actions
 
 
-def _shard(view: View, shard: int, living: list[str], now: float) -> Action | None:
+def _shard(view: ElectionState, shard: int, living: list[str], now: float) -> LeaseAction | None:
     name = shard_name(shard)
     known, tenure = view.seen.get(name), view.tenures.get(shard)
     if not view.looked or (known is not None and known.stale):
@@ -291,26 +291,26 @@ def _shard(view: View, shard: int, living: list[str], now: float) -> Action | No
     lease = known.lease if known is not None and known.lease.version else None
     if tenure is None:
         wanted = not view.stopping and owner(shard, living, view.shards) == view.me
-        return Action(Do.ACQUIRE, name, shard, lease) if wanted and _free(view, known, now) else None
-    if tenure.phase is Phase.DRAINED:
-        return Action(Do.RELEASE, name, shard, lease)
+        return LeaseAction(LeaseVerb.ACQUIRE, name, shard, lease) if wanted and _free(view, known, now) else None
+    if tenure.phase is TenurePhase.DRAINED:
+        return LeaseAction(LeaseVerb.RELEASE, name, shard, lease)
     # Once tried and not answered, again after `retry`.
     due = tenure.renewed + view.terms.renew if tenure.tried == tenure.renewed else tenure.tried + view.terms.retry
-    return Action(Do.RENEW, name, shard, lease) if now >= due else None
+    return LeaseAction(LeaseVerb.RENEW, name, shard, lease) if now >= due else None
 
 
-def _free(view: View, seen: Seen | None, now: float) -> bool:
+def _free(view: ElectionState, seen: ObservedLease | None, now: float) -> bool:
     # Held in our name without a tenure: the answer to our own acquisition was lost, or our fence closed before anybody took it.
     return seen is None or seen.lease.holder in ("", view.me) or _expired(view, seen, now)
 
 
-def _expired(view: View, seen: Seen, now: float) -> bool:
+def _expired(view: ElectionState, seen: ObservedLease, now: float) -> bool:
     return now >= seen.since + max(seen.lease.duration, view.terms.lease)
 
 
-def _with(view: View, shard: int, tenure: Tenure) -> View:
+def _with(view: ElectionState, shard: int, tenure: LeaseTerm) -> ElectionState:
     return replace(view, tenures=dict(view.tenures) | {shard: tenure})
 
 
-def _without(view: View, shard: int) -> View:
+def _without(view: ElectionState, shard: int) -> ElectionState:
     return replace(view, tenures={number: tenure for number, tenure in view.tenures.items() if number != shard})

@@ -20,7 +20,7 @@ LONGEST = 2048
 BRACKETS = 64
 """Brackets of a path, which may stand within each other."""
 
-LOOKS = 1_000_000
+MAX_VISITS = 1_000_000
 """Values that following a path looks at."""
 
 
@@ -29,7 +29,7 @@ class BadPath(ValueError):
 
 
 class TooMuch(ValueError):
-    """A path that looks at more than `LOOKS` values."""
+    """A path that looks at more than `MAX_VISITS` values."""
 
 
 class NotFound(LookupError):
@@ -37,23 +37,23 @@ class NotFound(LookupError):
 
 
 @dataclass(slots=True)
-class Budget:
+class VisitBudget:
     """How many values may still be looked at, over all steps of a path and of its filters."""
 
-    left: int = LOOKS
+    left: int = MAX_VISITS
 
     def look(self, count: int) -> None:
         """`count` more values. Raises TooMuch."""
         self.left -= count
         if self.left < 0:
-            raise TooMuch(f"it looks at more than {LOOKS} values: name the fields on the way, or select fewer objects")
+            raise TooMuch(f"it looks at more than {MAX_VISITS} values: name the fields on the way, or select fewer objects")
 
 
-Step: TypeAlias = Callable[[list[Any], Budget], list[Any]]
+Step: TypeAlias = Callable[[list[Any], VisitBudget], list[Any]]
 
 
 @dataclass(frozen=True, slots=True)
-class Path:
+class JsonPath:
     """A path, ready to be followed. `filters`: it chooses elements by a condition, so that none may be right as well."""
 
     steps: tuple[Step, ...]
@@ -61,16 +61,16 @@ class Path:
 
     def find(self, root: Any) -> list[Any]:
         """The values at the path, in order; none when there are none, or where Go would fail. Raises TooMuch."""
-        return self.found(root, Budget())
+        return self.found(root, VisitBudget())
 
-    def found(self, root: Any, budget: Budget) -> list[Any]:
+    def found(self, root: Any, budget: VisitBudget) -> list[Any]:
         """The same within what is left of a budget."""
         try:
             return self.follow([root], budget)
         except NotFound:
             return []
 
-    def follow(self, values: list[Any], budget: Budget) -> list[Any]:
+    def follow(self, values: list[Any], budget: VisitBudget) -> list[Any]:
         """The values at the path from each of these. Raises NotFound, TooMuch."""
         for step in self.steps:
             budget.look(len(values))
@@ -79,14 +79,14 @@ class Path:
 
 
 @lru_cache(maxsize=4096)
-def parse(text: str) -> Path:
+def parse(text: str) -> JsonPath:
     """Read a path, with or without braces and `$`. Raises BadPath."""
     text = text.strip()
     if len(text) > LONGEST or text.count("[") > BRACKETS:
         raise BadPath(f"a path has at most {LONGEST} characters and {BRACKETS} brackets")
     if text.startswith("{") and text.endswith("}"):
         text = text[1:-1]
-    return Path(tuple(_steps(text.removeprefix("$"))), filters="?(" in text)
+    return JsonPath(tuple(_steps(text.removeprefix("$"))), filters="?(" in text)
 
 
 _NAME = re.compile(r"(?:\\.|[^.\[\]\\])+")
@@ -153,12 +153,12 @@ def _of_bracket(inside: str) -> Step:
     raise BadPath(f"nobody knows what [{inside}] means")
 
 
-def _inner(path: Path) -> Step:
+def _inner(path: JsonPath) -> Step:
     return path.follow
 
 
 def _union(steps: list[Step]) -> Step:
-    def join(values: list[Any], budget: Budget) -> list[Any]:
+    def join(values: list[Any], budget: VisitBudget) -> list[Any]:
         found: list[Any] = []
         for step in steps:
             budget.look(len(values))
@@ -172,7 +172,7 @@ def _field(name: str) -> Step:
     return lambda values, _: [value[name] for value in values if isinstance(value, dict) and name in value]
 
 
-def _all(values: list[Any], budget: Budget) -> list[Any]:
+def _all(values: list[Any], budget: VisitBudget) -> list[Any]:
     found: list[Any] = []
     for value in values:
         inside = _inside(value)
@@ -191,7 +191,7 @@ def _recursive(name: str) -> Step:
     return lambda values, budget: [found for value in values for found in _below(value, name, budget)]
 
 
-def _below(root: Any, name: str, budget: Budget) -> Iterator[Any]:
+def _below(root: Any, name: str, budget: VisitBudget) -> Iterator[Any]:
     """From the outside in, and in the order of the text; without recursion, since objects may be deep."""
     waiting = [root]
     while waiting:
@@ -204,7 +204,7 @@ def _below(root: Any, name: str, budget: Budget) -> Iterator[Any]:
 
 
 def _slice(start: int | None, end: int | None, step: int | None, *, single: bool) -> Step:
-    def take(values: list[Any], budget: Budget) -> list[Any]:
+    def take(values: list[Any], budget: VisitBudget) -> list[Any]:
         found: list[Any] = []
         for value in values:
             if value is None:
@@ -243,7 +243,7 @@ def _filter(condition: str) -> Step:
     comparison = _COMPARISON.fullmatch(condition)
     keep = _exists(parse(_local(condition))) if comparison is None else _compares(*comparison.groups())
 
-    def choose(values: list[Any], budget: Budget) -> list[Any]:
+    def choose(values: list[Any], budget: VisitBudget) -> list[Any]:
         if not all(isinstance(value, list) for value in values):
             raise NotFound
         return [each for value in values for each in value if keep(each, budget)]
@@ -255,16 +255,16 @@ def _local(text: str) -> str:
     return text.strip().removeprefix("@")
 
 
-def _exists(path: Path) -> Callable[[Any, Budget], bool]:
+def _exists(path: JsonPath) -> Callable[[Any, VisitBudget], bool]:
     return lambda each, budget: bool(path.found(each, budget))
 
 
-def _compares(left: str, operator: str, right: str) -> Callable[[Any, Budget], bool]:
+def _compares(left: str, operator: str, right: str) -> Callable[[Any, VisitBudget], bool]:
     if operator not in _OPERATORS:
         raise BadPath(f"{operator} is no operator")
     test, first, second = _OPERATORS[operator], _operand(left), _operand(right)
 
-    def keep(each: Any, budget: Budget) -> bool:
+    def keep(each: Any, budget: VisitBudget) -> bool:
         sides = first(each, budget), second(each, budget)
         if any(len(side) > 1 for side in sides):
             raise NotFound
@@ -287,7 +287,7 @@ def _numbers(left: Any, right: Any) -> bool:
     return type(left) in (int, float) and type(right) in (int, float)
 
 
-def _operand(text: str) -> Callable[[Any, Budget], list[Any]]:
+def _operand(text: str) -> Callable[[Any, VisitBudget], list[Any]]:
     text = text.strip()
     if text.startswith("@"):
         return parse(_local(text)).found

@@ -31,7 +31,7 @@ class NotAQuantity(ValueError):
     """A text that is no quantity, or a result that would have more than `LONGEST` digits. The message never shows the text."""
 
 
-class Format(StrEnum):
+class QuantityFormat(StrEnum):
     """How a quantity is written; it remembers how it was read."""
 
     DECIMAL = "DecimalSI"
@@ -54,7 +54,7 @@ class Quantity:
 
     unscaled: int
     exponent: int = 0
-    format: Format = Format.DECIMAL
+    format: QuantityFormat = QuantityFormat.DECIMAL
     big: bool = False
     text: str = ""
 
@@ -124,7 +124,7 @@ class Quantity:
         return Quantity(_shortened(self, exponent), exponent, self.format, self.big)
 
 
-def of(number: int, format_: Format = Format.DECIMAL) -> Quantity:
+def of(number: int, format_: QuantityFormat = QuantityFormat.DECIMAL) -> Quantity:
     """The quantity of an int64."""
     return Quantity(number, 0, format_)
 
@@ -160,25 +160,25 @@ def _end_of(text: str, start: int, allowed: frozenset[str]) -> int:
     return end
 
 
-def _meaning(suffix: str) -> tuple[int, Format]:
+def _meaning(suffix: str) -> tuple[int, QuantityFormat]:
     """The power (of two for binary suffixes, else of ten) and the format that a suffix stands for."""
     if suffix in _DECIMAL:
-        return _DECIMAL[suffix], Format.DECIMAL
+        return _DECIMAL[suffix], QuantityFormat.DECIMAL
     if suffix in _BINARY:
-        return _BINARY[suffix], Format.BINARY
+        return _BINARY[suffix], QuantityFormat.BINARY
     digits = suffix[1:].removeprefix("-").removeprefix("+") if suffix[:1] in ("e", "E") else ""
     if digits and len(suffix) - len(digits) <= 2 and _end_of(digits, 0, _DIGITS) == len(digits):
         power = int(suffix[1:])
         if abs(power) < 2**31 - LONGEST:
-            return power, Format.EXPONENT
+            return power, QuantityFormat.EXPONENT
     raise NotAQuantity("a quantity's suffix is one of n u m k M G T P E, Ki Mi Gi Ti Pi Ei, or an exponent like e3")
 
 
-def _small(text: str, negative: bool, whole: str, fraction: str, power: int, format_: Format) -> Quantity | None:
+def _small(text: str, negative: bool, whole: str, fraction: str, power: int, format_: QuantityFormat) -> Quantity | None:
     """The number in the server's small form, or None where it takes the other one."""
     whole = whole.lstrip("0") or "0"
     exponent, factor, room = power, 1, _SMALL_DIGITS - len(whole) - len(fraction)
-    if format_ is Format.BINARY:
+    if format_ is QuantityFormat.BINARY:
         # Three tenths of the power of two are about its decimal digits.
         exponent, factor, room = 0, 1 << power, -1 if fraction else _BINARY_DIGITS - len(whole) - power * 3 // 10 - 1
     exponent -= len(fraction)
@@ -189,13 +189,15 @@ def _small(text: str, negative: bool, whole: str, fraction: str, power: int, for
     if value * factor > INT64_MAX:
         return None
     canonical = (
-        value & 7 != 0 if format_ is Format.BINARY else exponent % 3 == 0 and digits[0] != "0" and not digits.endswith("000")
+        value & 7 != 0
+        if format_ is QuantityFormat.BINARY
+        else exponent % 3 == 0 and digits[0] != "0" and not digits.endswith("000")
     )
     # The server takes the text over as it is by this rough test: "+5" and "1.500" stay.
     return Quantity((-value if negative else value) * factor, exponent, format_, text=text if canonical else "")
 
 
-def _big(negative: bool, whole: str, fraction: str, power: int, format_: Format) -> Quantity:
+def _big(negative: bool, whole: str, fraction: str, power: int, format_: QuantityFormat) -> Quantity:
     """The number in the big form: a multiple of nano; binary ones end at the largest int64.
 
     A suffix without digits is none here (`Ei`), although it is a zero in the small form (`Mi`).
@@ -203,16 +205,16 @@ def _big(negative: bool, whole: str, fraction: str, power: int, format_: Format)
     if not whole + fraction:
         raise NotAQuantity("a quantity has digits")
     value = int(whole + fraction)
-    if format_ is Format.BINARY:
+    if format_ is QuantityFormat.BINARY:
         value, power = value << power, 0
     exact = Quantity(value, power - len(fraction))
     if value:
         exact = Quantity(_shortened(exact, NANO), NANO)
-    if format_ is Format.BINARY:
+    if format_ is QuantityFormat.BINARY:
         if exact.compare(Quantity(INT64_MAX)) > 0:
             exact = Quantity(INT64_MAX)
         elif value and exact.compare(Quantity(1)) < 0:
-            format_ = Format.DECIMAL
+            format_ = QuantityFormat.DECIMAL
     return Quantity(-exact.unscaled if negative else exact.unscaled, exact.exponent, format_, big=True)
 
 
@@ -297,13 +299,13 @@ def _written(quantity: Quantity) -> str:
     """
     if quantity.unscaled == 0:
         return "0"
-    if quantity.format is Format.BINARY:
+    if quantity.format is QuantityFormat.BINARY:
         whole = Quantity(_shortened(quantity, 0))
         if abs(whole.unscaled) >= 1024 and whole.compare(quantity) == 0:
             number, power = _reduced(whole.unscaled, 0, 1024)
             return f"{number}{_BINARY_OF.get(power * 10, '')}"
     number, power = _reduced(quantity.unscaled, quantity.exponent)
     number, power = number * int(10 ** (power % 3)), power - power % 3
-    if quantity.format is Format.EXPONENT:
+    if quantity.format is QuantityFormat.EXPONENT:
         return f"{number}e{power}" if power else str(number)
     return f"{number}{_DECIMAL_OF.get(power, '')}"

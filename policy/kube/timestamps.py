@@ -8,7 +8,7 @@ LATEST = datetime.max.replace(tzinfo=UTC)
 EARLIEST = datetime.min.replace(tzinfo=UTC)
 
 
-def moment(text: str) -> datetime:
+def parse_time(text: str) -> datetime:
     """The point in time, in UTC. Raises ValueError, with an example, for what is not RFC 3339."""
     try:
         if not _RFC3339.fullmatch(text):
@@ -18,7 +18,7 @@ def moment(text: str) -> datetime:
         raise ValueError("must be a time with its zone, such as 2026-08-31T10:00:00Z") from None
 
 
-def stamp(at: datetime) -> str:
+def format_time(at: datetime) -> str:
     """The text of a point in time; a begun second counts as its beginning."""
     return at.astimezone(UTC).isoformat(timespec="seconds").removesuffix("+00:00") + "Z"
 

@@ -148,11 +148,11 @@ def recheck(permit: Manifest) -> None:
             check_reviewer(rules, reviewer, requester_of(permit), template)
             demand(rules, permit, reviewer, given, template)
         reviewers.append(reviewer)
-    if len(reviewers) < required(rules):
-        raise Refused(409, f"{len(reviewers)} of {required(rules)} approvals: the permit must be reviewed again")
+    if len(reviewers) < required_approvals(rules):
+        raise Refused(409, f"{len(reviewers)} of {required_approvals(rules)} approvals: the permit must be reviewed again")
 
 
-def required(approvals: Manifest) -> int:
+def required_approvals(approvals: Manifest) -> int:
     """How many different reviewers must approve."""
     return int(approvals.get("required") or 1)
 

@@ -6,11 +6,11 @@ from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from apis.reasons import Reason
 from policy.kube.conditions import condition
-from policy.kube.timestamps import stamp
+from policy.kube.timestamps import format_time
 
 _GENERATION = 1  # the spec of a permit never changes
 
-SAYS: dict[Phase, tuple[str, str, str]] = {
+READY_BY_PHASE: dict[Phase, tuple[str, str, str]] = {
     Phase.CREATED: ("False", Reason.PROGRESSING, "request is being prepared"),
     Phase.REQUESTED: ("True", Reason.SUCCEEDED, "rendered resources are ready for review"),
     Phase.PENDING: ("True", Reason.SUCCEEDED, "rendered resources are ready for review"),
@@ -32,14 +32,14 @@ def ready_of(status: Manifest) -> Manifest:
     return next((each for each in status.get("conditions") or () if each.get("type") == "Ready"), {})
 
 
-def told(status: Manifest, now: datetime, value: str, reason: str, message: str) -> Manifest:
+def with_ready(status: Manifest, now: datetime, value: str, reason: str, message: str) -> Manifest:
     """The status with this as its condition Ready; the time of the last change moves only when the value does."""
     before = ready_of(status)
-    ready = condition(before, "Ready", value, reason, message, generation=_GENERATION, now=stamp(now))
+    ready = condition(before, "Ready", value, reason, message, generation=_GENERATION, now=format_time(now))
     others = [each for each in status.get("conditions") or () if each.get("type") != "Ready"]
     return status | {"observedGeneration": _GENERATION, "conditions": [ready, *others]}
 
 
-def entered(status: Manifest, phase: Phase, now: datetime) -> Manifest:
+def enter_phase(status: Manifest, phase: Phase, now: datetime) -> Manifest:
     """The status in another phase, saying of itself what that phase says."""
-    return told(status | {"phase": str(phase)}, now, *SAYS[phase])
+    return with_ready(status | {"phase": str(phase)}, now, *READY_BY_PHASE[phase])

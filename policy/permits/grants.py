@@ -42,7 +42,7 @@ _POWERS: Final = (
 """Verbs, groups and resources by any of which one gets every other right."""
 
 
-def granted(subject: str, rule: Mapping[str, Any], *, namespace: str = "", via: str = "") -> Manifest | None:
+def grant_of(subject: str, rule: Mapping[str, Any], *, namespace: str = "", via: str = "") -> Manifest | None:
     """The row of one rule of a role; None when it gives nothing there, as URLs within a namespace."""
     parts = {name: words(rule.get(name)) for name in LISTS}
     if namespace:
@@ -62,7 +62,7 @@ def unresolved(subject: str, why: str, *, namespace: str = "", via: str = "") ->
     return _filled({"subject": subject, "namespace": namespace, "via": via, "unresolved": why})
 
 
-def ordered(rows: Iterable[Manifest]) -> list[Manifest]:
+def sort_grants(rows: Iterable[Manifest]) -> list[Manifest]:
     """The rows once each, sorted. Beyond `MOST` or `LARGEST` none is looked at: one that counts as everything stands for them."""
     kept: dict[tuple[str, str, str, bytes], Manifest] = {}
     size = 0

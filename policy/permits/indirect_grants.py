@@ -59,7 +59,7 @@ _ROLE: Final = re.compile(r"Role(?![a-z])")
 
 
 @dataclass(frozen=True, slots=True)
-class Lent:
+class IndirectGrant:
     """The rights of an account, lent by an object."""
 
     namespace: str
@@ -83,11 +83,11 @@ def needs_live(target: Manifest) -> bool:
     return _workload(target) and not _pod_spec(target).get("serviceAccountName")
 
 
-def lent(target: Manifest, live: Manifest | None) -> tuple[Lent, ...]:
+def indirect_grants(target: Manifest, live: Manifest | None) -> tuple[IndirectGrant, ...]:
     """The accounts whose rights a target lends, sorted. `live` is what is there, where `needs_live`."""
     ref = Ref.of(target)
     names = {str(name) for name in _accounts(target, live) if name}
-    return tuple(Lent(ref.namespace, name, named(ref)) for name in sorted(names) if ref.namespace)
+    return tuple(IndirectGrant(ref.namespace, name, display_name(ref)) for name in sorted(names) if ref.namespace)
 
 
 def otherwise(target: Manifest) -> Manifest | None:
@@ -97,10 +97,10 @@ def otherwise(target: Manifest) -> Manifest | None:
     """
     ref = Ref.of(target)
     why = _why(target, ref)
-    return unresolved(ANYBODY, f"{ref.kind}: {why}", namespace=ref.namespace, via=named(ref)) if why else None
+    return unresolved(ANYBODY, f"{ref.kind}: {why}", namespace=ref.namespace, via=display_name(ref)) if why else None
 
 
-def named(ref: Ref) -> str:
+def display_name(ref: Ref) -> str:
     """How grants name an object: `Pod solar/debug`."""
     return f"{ref.kind} {ref.namespace}/{ref.name}" if ref.namespace else f"{ref.kind} {ref.name}"
 

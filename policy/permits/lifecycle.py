@@ -34,52 +34,52 @@ from typing import Any
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from policy.kube.canonical import canonical
-from policy.kube.timestamps import moment
+from policy.kube.timestamps import parse_time
 from policy.permits import reasons
-from policy.permits.conditions import entered
+from policy.permits.conditions import enter_phase
 from policy.permits.errors import Refused
 from policy.permits.manager_steps import (
-    activated,
-    auto_approved,
-    begun,
-    created,
-    expired,
-    failed,
-    prepared,
-    retried,
-    sent_back,
-    stuck,
+    activate,
+    auto_approve,
+    await_review,
+    begin,
+    block,
+    create,
+    expire,
+    fail,
+    retry,
+    send_back,
 )
-from policy.permits.request import Ask, illegal, unsupported
+from policy.permits.request import UserRequest, illegal, unsupported
 from policy.permits.review import approve, deny
 from policy.permits.schedule import phase_of
-from policy.permits.status_patch import Wish
-from policy.permits.transition import Change, Step
+from policy.permits.status_patch import StatusPatch
+from policy.permits.transition import Change, Transition
 
 __all__ = [
     "Change",
-    "Step",
-    "activated",
-    "asked",
-    "auto_approved",
-    "begun",
-    "created",
-    "expired",
-    "failed",
-    "prepared",
-    "retried",
-    "sent_back",
-    "stuck",
+    "Transition",
+    "activate",
+    "apply_request",
+    "auto_approve",
+    "await_review",
+    "begin",
+    "block",
+    "create",
+    "expire",
+    "fail",
+    "retry",
+    "send_back",
 ]
 
 TRANSITIONS = 200
 """With so many transitions a permit can only be ended, so that nobody fills the object up."""
 
-ROOM = 1_000_000
+MAX_STATUS_BYTES = 1_000_000
 """Bytes of a status beyond which a permit can only be ended. An object has 1.5 MB at most, and its end must still be written."""
 
 
-def asked(permit: Manifest, wanted: Any, actor: Manifest, now: datetime) -> Change:
+def apply_request(permit: Manifest, wanted: Any, actor: Manifest, now: datetime) -> Change:
     """What becomes of a status that a client wrote over that of the stored permit. Raises Refused (400, 403, 409, 422).
 
     Of `wanted` counts what policy.permits.wish takes; `actor` is the authenticated user, `now` the API server's time (UTC).
@@ -88,7 +88,7 @@ def asked(permit: Manifest, wanted: Any, actor: Manifest, now: datetime) -> Chan
     status = permit.get("status") or {}
     if (wanted or {}) == status:
         return Change(status)
-    ask = Ask(permit, status, phase_of(status), Wish.of(wanted, status), actor, now)
+    ask = UserRequest(permit, status, phase_of(status), StatusPatch.of(wanted, status), actor, now)
     if ask.wish.phase == ask.phase:
         raise Refused(
             422,
@@ -101,44 +101,44 @@ def asked(permit: Manifest, wanted: Any, actor: Manifest, now: datetime) -> Chan
     if answer is None:
         raise unsupported(ask)
     change = answer(ask)
-    if ask.wish.phase != Phase.EXPIRED and len(canonical(change.status)) > ROOM:
-        raise Refused(422, f"status would have more than {ROOM} bytes: ask for Expired, and make another permit")
+    if ask.wish.phase != Phase.EXPIRED and len(canonical(change.status)) > MAX_STATUS_BYTES:
+        raise Refused(422, f"status would have more than {MAX_STATUS_BYTES} bytes: ask for Expired, and make another permit")
     return change
 
 
-def _check_alive(ask: Ask) -> None:
+def _check_alive(ask: UserRequest) -> None:
     if ask.permit["metadata"].get("deletionTimestamp"):
         raise Refused(409, "the permit is being deleted: make another one")
     if len(ask.status.get("transitions") or ()) >= TRANSITIONS:
         raise Refused(422, f"status.transitions has {TRANSITIONS} entries: ask for Expired, and make another permit")
 
 
-def _activate(ask: Ask) -> Change:
+def _activate(ask: UserRequest) -> Change:
     """The manager activates what is approved: nobody hastens it, and nobody has to."""
     if ask.phase != Phase.APPROVED:
         raise illegal("can only activate an approved request")
     start = ask.status["request"].get("startTime")
-    if start and ask.now < moment(start):
+    if start and ask.now < parse_time(start):
         raise Refused(409, f"cannot activate ResourcePermit before its startTime {start}: it is activated then")
     return Change(ask.status, warning="the permit is approved, and is activated as soon as every target can be applied")
 
 
-def _retry(ask: Ask) -> Change:
+def _retry(ask: UserRequest) -> Change:
     if ask.phase != Phase.FAILED:
         raise illegal("can only retry a failed request")
-    step = Step(Phase.RETRYING, ask.actor, reasons.retry_permitted_by(ask.actor), ask.wish.message)
-    return Change(entered(ask.status, Phase.RETRYING, ask.now), step)
+    step = Transition(Phase.RETRYING, ask.actor, reasons.retry_permitted_by(ask.actor), ask.wish.message)
+    return Change(enter_phase(ask.status, Phase.RETRYING, ask.now), step)
 
 
-def _expire(ask: Ask) -> Change:
-    return Change(*expired(ask.status, reasons.expired_by(ask.actor), ask.now, ask.wish.message, actor=ask.actor))
+def _expire(ask: UserRequest) -> Change:
+    return Change(*expire(ask.status, reasons.expired_by(ask.actor), ask.now, ask.wish.message, actor=ask.actor))
 
 
-def _fail(ask: Ask) -> Change:
+def _fail(ask: UserRequest) -> Change:
     raise illegal("cannot fail an expired request") if ask.phase == Phase.EXPIRED else unsupported(ask)
 
 
-_ANSWERS: dict[Phase, Callable[[Ask], Change]] = {
+_ANSWERS: dict[Phase, Callable[[UserRequest], Change]] = {
     Phase.APPROVED: approve,
     Phase.DENIED: deny,
     Phase.ACTIVE: _activate,

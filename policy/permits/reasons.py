@@ -8,7 +8,7 @@ from enum import StrEnum
 from typing import Any
 
 
-class Why(StrEnum):
+class TransitionReason(StrEnum):
     """Reasons that name no actor."""
 
     PENDING_REVIEW = "PendingReview"

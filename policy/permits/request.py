@@ -6,17 +6,17 @@ from datetime import datetime
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from policy.permits.errors import Refused
-from policy.permits.status_patch import Wish
+from policy.permits.status_patch import StatusPatch
 
 
 @dataclass(frozen=True, slots=True)
-class Ask:
+class UserRequest:
     """Who asks for what, when, and how the permit stands: `permit` and its `status` as they are stored."""
 
     permit: Manifest
     status: Manifest
     phase: Phase | None
-    wish: Wish
+    wish: StatusPatch
     actor: Manifest
     now: datetime
 
@@ -26,7 +26,7 @@ def illegal(what: str) -> Refused:
     return Refused(422, f"invalid ResourcePermit transition: {what}")
 
 
-def unsupported(ask: Ask) -> Refused:
+def unsupported(ask: UserRequest) -> Refused:
     """Nobody may ask for this phase now."""
     return Refused(
         422,

@@ -125,7 +125,7 @@ def takers(key: RoleKey, known: Mapping[RoleKey, Role]) -> frozenset[RoleKey]:
     return frozenset(role.key for role in aggregated if any(one.key == key for one in _family(role, known.values())))
 
 
-def seen(key: RoleKey, known: Mapping[RoleKey, Role]) -> Manifest:
+def role_status(key: RoleKey, known: Mapping[RoleKey, Role]) -> Manifest:
     """The row of `status.roles`, without UID and digest when nothing is known of the role.
 
     The digest is independent of the order in which rules are written.

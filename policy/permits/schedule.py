@@ -23,12 +23,12 @@ from datetime import datetime
 from enum import StrEnum
 from typing import Any
 
-from apis.copyhold.duration import extended
+from apis.copyhold.duration import extended_seconds
 from apis.copyhold.permitstatus import Phase
 from apis.copyhold.permittemplate import Approvals
 from apis.meta import Manifest
-from policy.kube.timestamps import EARLIEST, later, moment
-from policy.permits.reasons import Why
+from policy.kube.timestamps import EARLIEST, later, parse_time
+from policy.permits.reasons import TransitionReason
 
 _VALID_FOR = Approvals().valid_for
 
@@ -70,7 +70,7 @@ def due(permit: Manifest, now: datetime, *, namespace_terminating: bool = False)
     phase = phase_of(status)
     deleting = bool(permit["metadata"].get("deletionTimestamp"))
     if deleting and phase in GIVING and status.get("active"):
-        return Due(Action.EXPIRE, None, Why.DELETED)
+        return Due(Action.EXPIRE, None, TransitionReason.DELETED)
     if phase is Phase.EXPIRED or deleting:
         return _end(status, now, namespace_terminating=namespace_terminating)
     if phase not in GIVING and holds(status):
@@ -81,13 +81,13 @@ def due(permit: Manifest, now: datetime, *, namespace_terminating: bool = False)
         case Phase.CREATED:
             return Due(Action.PREPARE)
         case Phase.REQUESTED | Phase.PENDING:
-            return _before(deadline(permit), now, Why.DEADLINE_EXCEEDED, Action.AWAIT_REVIEW)
+            return _before(deadline(permit), now, TransitionReason.DEADLINE_EXCEEDED, Action.AWAIT_REVIEW)
         case Phase.APPROVED if not status.get("active"):
             return _start(status, now)
         case Phase.APPROVED:
-            return _before(_until(status), now, Why.EXPIRED, Action.ACTIVATE)
+            return _before(_until(status), now, TransitionReason.EXPIRED, Action.ACTIVATE)
         case Phase.ACTIVE:
-            return _before(_until(status), now, Why.EXPIRED, Action.KEEP)
+            return _before(_until(status), now, TransitionReason.EXPIRED, Action.KEEP)
         case Phase.RETRYING:
             return Due(Action.RETRY)
         case Phase.DENIED | Phase.FAILED:
@@ -115,14 +115,14 @@ def ending(permit: Manifest, now: datetime) -> bool:
 def deadline(permit: Manifest) -> datetime | None:
     """Until when a permit may be approved; None for ever."""
     wait = rules_of(permit.get("status") or {}).get("deadline")
-    return later(moment(permit["metadata"]["creationTimestamp"]), extended(wait)) if wait else None
+    return later(parse_time(permit["metadata"]["creationTimestamp"]), extended_seconds(wait)) if wait else None
 
 
 def good_until(approval: Mapping[str, Any], request: Manifest) -> datetime:
     """When an approval is too old to be acted on: `validFor` after it was given or after the start, whichever is later."""
-    given = moment(approval["time"])
-    start = moment(request["startTime"]) if request.get("startTime") else given
-    return later(max(given, start), extended((request.get("approvals") or {}).get("validFor") or _VALID_FOR))
+    given = parse_time(approval["time"])
+    start = parse_time(request["startTime"]) if request.get("startTime") else given
+    return later(max(given, start), extended_seconds((request.get("approvals") or {}).get("validFor") or _VALID_FOR))
 
 
 def rules_of(status: Manifest) -> Manifest:
@@ -130,7 +130,7 @@ def rules_of(status: Manifest) -> Manifest:
     return (status.get("request") or {}).get("approvals") or {}
 
 
-def _before(end: datetime | None, now: datetime, reason: Why, action: Action) -> Due:
+def _before(end: datetime | None, now: datetime, reason: TransitionReason, action: Action) -> Due:
     """The action before the end, and the end of the permit from then on."""
     return Due(Action.EXPIRE, None, reason) if end is not None and now >= end else Due(action, end)
 
@@ -140,10 +140,10 @@ def _start(status: Manifest, now: datetime) -> Due:
     request = status["request"]
     approvals = (status.get("review") or {}).get("approvals") or ()
     lapse = min((good_until(each, request) for each in approvals), default=EARLIEST)  # approved by nobody: good for nothing
-    start = moment(request["startTime"]) if request.get("startTime") else EARLIEST
+    start = parse_time(request["startTime"]) if request.get("startTime") else EARLIEST
     if now < min(start, lapse):
         return Due(Action.AWAIT_START, start)
-    return _before(lapse, now, Why.APPROVAL_LAPSED, Action.ACTIVATE)
+    return _before(lapse, now, TransitionReason.APPROVAL_LAPSED, Action.ACTIVATE)
 
 
 def _until(status: Manifest) -> datetime | None:
@@ -152,7 +152,7 @@ def _until(status: Manifest) -> datetime | None:
     if not until:
         return None
     try:
-        return moment(until)
+        return parse_time(until)
     except ValueError:
         return EARLIEST
 
@@ -160,7 +160,7 @@ def _until(status: Manifest) -> datetime | None:
 def _end(status: Manifest, now: datetime, *, namespace_terminating: bool) -> Due:
     if holds(status):
         return Due(Action.TAKE_BACK)
-    kept = moment(status["keepUntil"]) if status.get("keepUntil") else None
+    kept = parse_time(status["keepUntil"]) if status.get("keepUntil") else None
     if kept is not None and now < kept and not namespace_terminating:
         return Due(Action.RETAIN, kept)
     return Due(Action.DELETE)

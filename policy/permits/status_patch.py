@@ -5,10 +5,10 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import Any
 
-from apis.copyhold.duration import extended
+from apis.copyhold.duration import extended_seconds
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
-from policy.kube.timestamps import moment, stamp
+from policy.kube.timestamps import format_time, parse_time
 from policy.permits.errors import Refused
 
 _LONGEST = 4096  # characters of a message
@@ -19,7 +19,7 @@ ADJUSTABLE = ("duration", "keepFor", "startTime")
 
 
 @dataclass(frozen=True, slots=True)
-class Wish:
+class StatusPatch:
     """The phase that is asked for, what the reviewer says, the digest of what they saw, and what they want otherwise."""
 
     phase: Phase
@@ -28,7 +28,7 @@ class Wish:
     request: Mapping[str, str]  # only what differs from the snapshot
 
     @classmethod
-    def of(cls, wanted: Any, before: Manifest) -> "Wish":
+    def of(cls, wanted: Any, before: Manifest) -> "StatusPatch":
         """Read off the status that a client sends, next to the one that is stored. Raises Refused (400, 422).
 
         A message that is stored already was said by somebody else: a merge patch sends it along. A field of the snapshot that is
@@ -47,7 +47,7 @@ class Wish:
         )
 
 
-def adjusted(request: Manifest, wish: Wish, now: datetime) -> Manifest:
+def adjust(request: Manifest, wish: StatusPatch, now: datetime) -> Manifest:
     """The snapshot as the reviewer wants it. Raises Refused (422), naming the field, for what the template does not allow."""
     changes = dict(wish.request)
     try:
@@ -64,25 +64,25 @@ def adjusted(request: Manifest, wish: Wish, now: datetime) -> Manifest:
 
 def _check_duration(text: str, longest: str | None) -> None:
     length = _length(text, "duration")
-    if longest and not 0 < length <= extended(longest):  # 0 is no end
+    if longest and not 0 < length <= extended_seconds(longest):  # 0 is no end
         raise ValueError(f"duration: {text} is not within the template's maxDuration: ask for at most {longest}")
 
 
 def _length(text: str, field: str) -> float:
     try:
-        return extended(text)
+        return extended_seconds(text)
     except ValueError as error:
         raise ValueError(f"{field}: {error}") from error
 
 
 def _start(text: str, now: datetime) -> str:
     try:
-        at = moment(text)
+        at = parse_time(text)
     except ValueError as error:
         raise ValueError(f"startTime: {error}") from error
     if at <= now:
         raise ValueError("startTime: must be in the future: omit it for as soon as the permit is approved")
-    return stamp(at)
+    return format_time(at)
 
 
 def _phase(value: Any) -> Phase:

@@ -21,8 +21,8 @@ from typing import Any
 
 from apis.meta import Manifest
 from policy.kube.canonical import canonical
-from policy.kube.timestamps import stamp
-from policy.permits.transition import Step
+from policy.kube.timestamps import format_time
+from policy.permits.transition import Transition
 
 Sign = Callable[[bytes], tuple[str, str]]
 """Signs: answers the id of the key, and the signature in base64."""
@@ -72,13 +72,13 @@ class Broken:
         return f"status.transitions[{self.index}] is not as it was written: {_SAYS[self.flaw]}"
 
 
-def append(status: Manifest, uid: str, step: Step, now: datetime, sign: Sign | None) -> Manifest:
+def append(status: Manifest, uid: str, step: Transition, now: datetime, sign: Sign | None) -> Manifest:
     """The status with one more transition. Without `sign` (a dry run) it has no signature, and no manager would act on it."""
     transitions = list(status.get("transitions") or [])
     made: Manifest = {
         "index": len(transitions),
         "type": str(step.type),
-        "timestamp": stamp(now),
+        "timestamp": format_time(now),
         "actor": {key: value for key, value in step.actor.items() if value is not None},
         "reason": step.reason,
     }

@@ -7,7 +7,7 @@ from apis.meta import Manifest
 
 
 @dataclass(frozen=True, slots=True)
-class Step:
+class Transition:
     """Who brought the permit into which phase, and why. `until` is the end of the access that it gives."""
 
     type: Phase
@@ -25,5 +25,5 @@ class Change:
     """
 
     status: Manifest
-    step: Step | None = None
+    step: Transition | None = None
     warning: str = ""

@@ -39,7 +39,7 @@ def backoff(problem: Problem, attempt: int, jitter: float) -> float | None:
             return float(min(UNAVAILABLE_CAP, 0.5 * 2**step) * (0.5 + jitter / 2))
 
 
-def truce(repairs: Sequence[float], now: float) -> float:
+def repair_delay(repairs: Sequence[float], now: float) -> float:
     """Seconds to leave a target alone that was repaired at these times; 0.0 when nobody fights.
 
     Up to five repairs within a minute are normal life. After that each further one waits twice as long as the one before.

@@ -15,7 +15,7 @@
 | no | no | - | Skip Absent |
 | not known | any | any | Skip Unresolved |
 
-A target's manner (`apis.intent.Manner`) changes three rows. With `take`, Adopt counts as created. Without `repair`, what only
+A target's `apis.intent.WriteOptions` change three rows. With `take`, Adopt counts as created. Without `repair`, what only
 drifted is Skip Unchanged. With `owner`, what another controller owns is Conflict ControllerTaken, once that was found out.
 """
 
@@ -148,7 +148,7 @@ def _keep(item: Item, desired: Desired, owner: Owner) -> Decision:
     mine = live.held_by(owner.manager)
     if record is None or record.payload != desired.digest or record.uid != live.uid:
         changed = Decision(item, Verb.APPLY, Reason.CHANGED, created=created)
-    elif desired.manner.repair and (mine is None or mine.fields != record.fields or (mine.mark == "created") != created):
+    elif desired.write_options.repair and (mine is None or mine.fields != record.fields or (mine.mark == "created") != created):
         changed = Decision(item, Verb.APPLY, Reason.DRIFTED, created=created)
     else:
         return Decision(item, Verb.SKIP, Reason.UNCHANGED, created=created)
@@ -158,7 +158,7 @@ def _keep(item: Item, desired: Desired, owner: Owner) -> Decision:
 def _refused(item: Item, desired: Desired, live: Live, *, created: bool) -> Decision | None:
     """Somebody else holds what we want to write, and nothing has changed since it was tried."""
     record = item.record
-    if record is None or record.reason not in TRIED or record.seen != seen(desired, live):
+    if record is None or record.reason not in TRIED or record.seen != conflict_basis(desired, live):
         return None
     return Decision(item, Verb.CONFLICT, record.reason, record.message, created=created)
 
@@ -174,7 +174,7 @@ def _hold(item: Item, desired: Desired, owner: Owner) -> Decision:
 def _claim(item: Item, desired: Desired, live: Live) -> Decision:
     """The object is there and not ours."""
     if desired.policy.creation == Creation.MERGE:
-        created = desired.manner.take
+        created = desired.write_options.take
         return _refused(item, desired, live, created=created) or Decision(item, Verb.ADOPT, Reason.FOREIGN, created=created)
     return Decision(item, Verb.CONFLICT, Reason.FOREIGN, FOREIGN)
 
@@ -235,7 +235,7 @@ def _created(item: Item, owner: Owner) -> bool:
     return mine is not None and mine.mark == "created"
 
 
-def seen(desired: Desired, live: Live) -> str:
+def conflict_basis(desired: Desired, live: Live) -> str:
     """What a Conflict was judged on: it waits until the object, the payload or `force` changes."""
     return f"{desired.digest}:{live.version}:{'force' if desired.policy.force else ''}"
 
@@ -250,6 +250,6 @@ def to_apply(decision: Decision, owner: Owner, *, pinned: bool) -> Manifest:
     assert desired is not None  # noqa: S101 - the table applies only what is desired
     if live is None:
         return payload(desired, owner.parent, owner.account, created=decision.created, version="1")
-    binding = desired.policy.condition or (desired.manner.take and decision.verb == Verb.ADOPT)
+    binding = desired.policy.condition or (desired.write_options.take and decision.verb == Verb.ADOPT)
     version = live.version if pinned and binding else ""
     return payload(desired, owner.parent, owner.account, created=decision.created, uid=live.uid, version=version)

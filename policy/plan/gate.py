@@ -4,7 +4,7 @@ from dataclasses import dataclass
 from datetime import datetime
 
 from apis.intent import Gate
-from policy.kube.timestamps import moment
+from policy.kube.timestamps import parse_time
 
 WAITING = frozenset({"", "Created", "Requested", "Pending", "Approved", "Failed", "Retrying"})
 """Phases in which nothing is given yet, or nothing any more."""
@@ -30,11 +30,11 @@ class Denied:
 
 
 @dataclass(frozen=True, slots=True)
-class Expired:
+class Closed:
     """Not any more."""
 
 
-Opening = Open | Waiting | Denied | Expired
+Opening = Open | Waiting | Denied | Closed
 
 
 def gate(of: Gate | None, now: datetime) -> Opening:
@@ -46,6 +46,6 @@ def gate(of: Gate | None, now: datetime) -> Opening:
     if of.phase == "Denied":
         return Denied()
     if of.phase != "Active":
-        return Expired()
-    until = moment(of.until) if of.until else None
-    return Open(until) if until is None or now < until else Expired()
+        return Closed()
+    until = parse_time(of.until) if of.until else None
+    return Open(until) if until is None or now < until else Closed()

@@ -8,7 +8,7 @@ from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.record import SHARED
 from policy.plan.decide import PRUNES, Decision, Owner, Verb
-from policy.ssa.payload import Desired, digest_of, merged, stands
+from policy.ssa.payload import Desired, digest_of, merge, stands
 
 RBAC = "rbac.authorization.k8s.io"
 
@@ -53,7 +53,7 @@ class Plan:
         return tuple(decision for decision in self.decisions if decision.writes)
 
 
-def ordered(decisions: Iterable[Decision], *, temporary: bool = False) -> tuple[Decision, ...]:
+def in_apply_order(decisions: Iterable[Decision], *, temporary: bool = False) -> tuple[Decision, ...]:
     """Apply in the order of ranks, then take back in the reverse order; equal ranks by identity, so that two runs are alike.
 
     `temporary` access: rights are given last, and taken back first and all at once, so that no removal waits for another.
@@ -118,8 +118,8 @@ def _joined(several: Sequence[Desired]) -> Desired:
         if clash:
             raise Invalid(Reason.DUPLICATE_TARGET, _duplicate(both, other, clash))
         sources, nulls = dict.fromkeys(both.sources + other.sources), dict.fromkeys(both.nulls + other.nulls)
-        manner = replace(both.manner, secret=both.manner.secret or other.manner.secret)
-        both = replace(both, manifest=manifest, sources=tuple(sources), nulls=tuple(nulls), manner=manner)
+        write_options = replace(both.write_options, secret=both.write_options.secret or other.write_options.secret)
+        both = replace(both, manifest=manifest, sources=tuple(sources), nulls=tuple(nulls), write_options=write_options)
     if len({one.unit for one in several}) > 1:
         tenant = both.tenant if len({one.tenant for one in several}) == 1 else ""
         both = replace(both, unit=SHARED, tenant=tenant)
@@ -132,11 +132,11 @@ def _merged(first: Desired, second: Desired) -> tuple[Manifest, str]:
         return first.manifest, "apiVersion"
     if first.policy != second.policy:
         return first.manifest, "policy"
-    if replace(first.manner, secret=second.manner.secret) != second.manner:
+    if replace(first.write_options, secret=second.write_options.secret) != second.write_options:
         return first.manifest, "how it is written"
     if first.digest == second.digest:
         return first.manifest, ""
-    both, clash = merged(first.manifest, second.manifest)
+    both, clash = merge(first.manifest, second.manifest)
     removed = next((path for path in (*first.nulls, *second.nulls) if stands(both, path)), None)
     return both, clash or (".".join(removed) if removed else "")
 

@@ -3,7 +3,7 @@
 import re
 from dataclasses import dataclass
 
-from apis.intent import Manner, Policy, ScopeKind
+from apis.intent import Policy, ScopeKind, WriteOptions
 from apis.meta import Manifest, Ref
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
@@ -14,7 +14,7 @@ NEEDED_VERBS = frozenset({"get", "patch", "delete"})
 
 
 @dataclass(frozen=True, slots=True)
-class Served:
+class KindInfo:
     """What placing needs to know of a served kind."""
 
     plural: str
@@ -35,7 +35,7 @@ class Place:
     until: str = ""  # the end of temporary access
     trusted: bool = False  # a namespaced parent may have more than its own namespace: it was reviewed, or is a Template's affair
     elsewhere: bool = False  # a document may name another namespace than the unit's
-    manner: Manner = PLAIN
+    write_options: WriteOptions = PLAIN
 
 
 def check_document(manifest: Manifest, source: str) -> Ref:
@@ -88,7 +88,7 @@ def _check_encoded(manifest: Manifest, what: str) -> None:
             raise Invalid(Reason.INVALID, f"{what}: {field} has a value that is not base64: encode it, or give it in {plain}")
 
 
-def place(ref: Ref, manifest: Manifest, served: Served, where: Place) -> Desired:
+def place(ref: Ref, manifest: Manifest, served: KindInfo, where: Place) -> Desired:
     """Put a document where its scope says; `ref` is what it states.
 
     Raises, naming source, object and remedy: Invalid; Blocked(KindUnknown) while the definition of the kind is being deleted.
@@ -106,7 +106,7 @@ def place(ref: Ref, manifest: Manifest, served: Served, where: Place) -> Desired
     clean["metadata"].pop("namespace", None)
     if namespace:
         clean["metadata"]["namespace"] = namespace
-    gone = tuple(nulls(manifest)) if where.manner.retain else ()
+    gone = tuple(nulls(manifest)) if where.write_options.retain else ()
     return Desired(
         ref=Ref(ref.group, ref.version, ref.kind, namespace, ref.name),
         resource=served.plural,
@@ -118,15 +118,15 @@ def place(ref: Ref, manifest: Manifest, served: Served, where: Place) -> Desired
         digest=digest_of([clean, where.policy.protect, where.account, *_further(where, gone)]),
         sources=(where.source,),
         until=where.until,
-        manner=where.manner,
+        write_options=where.write_options,
         nulls=gone,
     )
 
 
 def _further(where: Place, gone: tuple[tuple[str, ...], ...]) -> list[object]:
     """What else makes another payload of the same manifest: a list that is empty for most targets."""
-    manner = where.manner
-    told = {"nulls": gone, "owner": manner.owner, "ignore": manner.ignore, "salt": manner.salt}
+    write_options = where.write_options
+    told = {"nulls": gone, "owner": write_options.owner, "ignore": write_options.ignore, "salt": write_options.salt}
     said = {name: value for name, value in told.items() if value}
     return [*([where.until] if where.until else []), *([said] if said else [])]
 
@@ -139,7 +139,7 @@ def _check_plain(manifest: Manifest, what: str) -> None:
         raise Invalid(Reason.INVALID, f"{what}: stringData has a value that is not a string: quote it")
 
 
-def _namespace(ref: Ref, served: Served, where: Place, what: str) -> str:
+def _namespace(ref: Ref, served: KindInfo, where: Place, what: str) -> str:
     if not served.namespaced:
         if where.namespaced_parent and not where.trusted:
             message = (

@@ -20,7 +20,7 @@ class Pruned:
 
 
 @dataclass(frozen=True, slots=True)
-class Verdict:
+class BudgetVerdict:
     """Whether the removals may go, and the digest by which they can be confirmed."""
 
     allowed: bool
@@ -28,7 +28,7 @@ class Verdict:
     message: str = ""
 
 
-def budget(removals: Sequence[Decision], *, total: int, recent: Sequence[Pruned], confirmed: str, now: float) -> Verdict:
+def budget(removals: Sequence[Decision], *, total: int, recent: Sequence[Pruned], confirmed: str, now: float) -> BudgetVerdict:
     """Judge the removals of one pass.
 
     `total` counts the targets that the parent holds now, `recent` what was already removed, `confirmed` is the value of
@@ -38,15 +38,15 @@ def budget(removals: Sequence[Decision], *, total: int, recent: Sequence[Pruned]
     gone = sum(entry.count for entry in recent if now - entry.at < WINDOW)
     planned = len(removals)
     if planned == 0 or gone + planned <= FLOOR or gone + planned <= SHARE * (total + gone):
-        return Verdict(True)
+        return BudgetVerdict(True)
     digest = digest_of(sorted(_what(decision) for decision in removals))
     if confirmed == digest:
-        return Verdict(True, digest)
+        return BudgetVerdict(True, digest)
     message = (
         f"{planned} of {total} targets would be removed ({gone} were within the last hour), more than the budget of "
         f"{FLOOR} and {SHARE:.0%}: to let exactly these go, annotate the parent with copyhold.dev/confirm-prune={digest}"
     )
-    return Verdict(False, digest, message)
+    return BudgetVerdict(False, digest, message)
 
 
 def _what(removal: Decision) -> tuple[str, ...]:

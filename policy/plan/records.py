@@ -6,7 +6,7 @@ from apis.problems import Conflict, Forbidden, Problem, Stale
 from apis.reasons import Reason
 from apis.record import Record
 from policy.kube.conditions import cut
-from policy.plan.decide import TRIED, Decision, Owner, Verb, seen
+from policy.plan.decide import TRIED, Decision, Owner, Verb, conflict_basis
 from policy.ssa.ownership import Live
 from policy.ssa.payload import Desired
 
@@ -54,7 +54,7 @@ def settle(decision: Decision, owner: Owner, problem: Problem | None = None) -> 
     return _kept(decision, decision.item.desired, owner)
 
 
-def joined(decision: Decision, owner: Owner, problem: Conflict, live: Live) -> Record:
+def joined_record(decision: Decision, owner: Owner, problem: Conflict, live: Live) -> Record:
     """The record of a target that kin created and whose fields are taken: we hold it, by our marks alone, and wait."""
     desired = decision.item.desired
     assert desired is not None  # noqa: S101 - only what is desired is joined
@@ -100,7 +100,7 @@ def _kept(decision: Decision, desired: Desired, owner: Owner) -> Record | None:
         case Reason.TERMINATING if item.namespace_terminating:
             return replace(placed, ok=True, reason=decision.reason, message="") if item.record and record.uid else None
         case Reason.FOREIGN | Reason.TAKEN_OVER | Reason.FIELD_TAKEN | Reason.CONTROLLER_TAKEN:
-            mark = seen(desired, live) if live is not None else ""
+            mark = conflict_basis(desired, live) if live is not None else ""
             lost = decision.reason in (Reason.FOREIGN, Reason.TAKEN_OVER)
             return replace(
                 placed,
@@ -134,7 +134,7 @@ def _unfinished(decision: Decision, desired: Desired, owner: Owner, problem: Pro
         record,
         account=record.account or owner.account,
         pending=record.pending or (_makes(decision, owner) and _may_have_landed(problem)),
-        seen=seen(desired, live) if problem.reason in TRIED and live is not None else "",
+        seen=conflict_basis(desired, live) if problem.reason in TRIED and live is not None else "",
         ok=False,
         reason=problem.reason if refused else Reason.STALE,
         message=_cut(_conflict(problem) if isinstance(problem, Conflict) else str(problem)),

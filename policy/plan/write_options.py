@@ -1,4 +1,4 @@
-"""What is sent to a live object where that is not the manifest alone: its manner (`apis.intent.Manner`) over what is there.
+"""What is sent to a live object where that is not the manifest alone: its manner (`apis.intent.WriteOptions`) over what is there.
 
 | manner | what is sent |
 | --- | --- |
@@ -13,7 +13,7 @@ Pure. All of it holds for the object as it was read: uid and resourceVersion go 
 from dataclasses import dataclass, replace
 from typing import Any
 
-from apis.intent import Manner
+from apis.intent import WriteOptions
 from apis.meta import Manifest
 from apis.problems import Blocked
 from apis.reasons import Reason
@@ -26,7 +26,7 @@ from policy.stakater.v2labels import restamped
 
 
 @dataclass(frozen=True, slots=True)
-class Writing:
+class PreparedApply:
     """One write: `before` is a JSON patch that clears the way (empty: none), `body` the apply after it.
 
     `decision` is the one that was asked for, with what looking at the object showed: does it count as created?
@@ -42,29 +42,29 @@ def looks(decision: Decision) -> bool:
     desired = decision.item.desired
     if desired is None or decision.item.live is None:
         return False
-    manner = desired.manner
-    return manner.retain or manner.owner is not None or (bool(manner.ignore) and decision.verb == Verb.APPLY)
+    write_options = desired.write_options
+    return write_options.retain or write_options.owner is not None or (bool(write_options.ignore) and decision.verb == Verb.APPLY)
 
 
-def written(decision: Decision, owner: Owner, found: Manifest) -> Writing:
+def prepare_apply(decision: Decision, owner: Owner, found: Manifest) -> PreparedApply:
     """What is sent for an Adopt or Apply to the object as it was found. Raises Blocked (ControllerTaken)."""
     desired = decision.item.desired
     assert desired is not None  # noqa: S101 - the table applies only what is desired
     created, before = _owned(decision, desired, found)
     fields = entry_of(found, owner.manager) or {}
     manifest = desired.manifest
-    if desired.manner.retain:
-        manifest = retained(_ours(extract(found, fields), desired), manifest, desired.nulls)
+    if desired.write_options.retain:
+        manifest = retain_fields(_ours(extract(found, fields), desired), manifest, desired.nulls)
         before += _removals(found, owner.manager, desired.nulls)
-    if decision.verb == Verb.APPLY and desired.manner.ignore:
-        for path in desired.manner.ignore:
+    if decision.verb == Verb.APPLY and desired.write_options.ignore:
+        for path in desired.write_options.ignore:
             manifest = ignoring(manifest, found, fields, parse(path))
         manifest = restamped(_ours(manifest, desired), desired.manifest)
     uid, version = found["metadata"]["uid"], found["metadata"]["resourceVersion"]
     body = payload(replace(desired, manifest=manifest), owner.parent, owner.account, created=created, uid=uid, version=version)
     if before:
         before = [{"op": "test", "path": "/metadata/resourceVersion", "value": version}, *before]
-    return Writing(replace(decision, created=created), body, tuple(before))
+    return PreparedApply(replace(decision, created=created), body, tuple(before))
 
 
 # Whose it is.
@@ -72,12 +72,12 @@ def written(decision: Decision, owner: Owner, found: Manifest) -> Writing:
 
 def _owned(decision: Decision, desired: Desired, found: Manifest) -> tuple[bool, list[Manifest]]:
     """Does it count as created, and what makes room for our owner reference?"""
-    manner, controller = desired.manner, controller_of(found)
-    if manner.owner is None or controller is None:
+    write_options, controller = desired.write_options, controller_of(found)
+    if write_options.owner is None or controller is None:
         return decision.created, []
-    if controller["uid"] == manner.owner["uid"]:
+    if controller["uid"] == write_options.owner["uid"]:
         return True, []
-    if _yields(manner, controller):
+    if _yields(write_options, controller):
         at = found["metadata"]["ownerReferences"].index(controller)
         return True, [{"op": "replace", "path": f"/metadata/ownerReferences/{at}/controller", "value": False}]
     if not decision.created:
@@ -89,14 +89,14 @@ def _owned(decision: Decision, desired: Desired, found: Manifest) -> tuple[bool,
     raise Blocked(Reason.CONTROLLER_TAKEN, message)
 
 
-def _yields(manner: Manner, controller: Manifest) -> bool:
-    return (controller.get("apiVersion"), controller.get("kind"), controller.get("name")) == manner.yields
+def _yields(write_options: WriteOptions, controller: Manifest) -> bool:
+    return (controller.get("apiVersion"), controller.get("kind"), controller.get("name")) == write_options.yields
 
 
 # What stays of what was.
 
 
-def retained(owned: Any, manifest: Any, nulls: tuple[tuple[str, ...], ...]) -> Any:
+def retain_fields(owned: Any, manifest: Any, nulls: tuple[tuple[str, ...], ...]) -> Any:
     """RFC 7386: maps are merged, everything else is replaced, and null removes. The nulls of the manifest are given apart.
 
     A null takes away what was there, and nothing that the manifest gives in another spelling: `data: null` beside `stringData`.
@@ -131,8 +131,8 @@ def _ours(owned: Manifest, desired: Desired) -> Manifest:
     for place in ("labels", "annotations"):
         if place in metadata:
             metadata[place] = {key: value for key, value in metadata[place].items() if not is_mark(key)}
-    if desired.manner.owner is not None and "ownerReferences" in metadata:
-        uid = desired.manner.owner["uid"]
+    if desired.write_options.owner is not None and "ownerReferences" in metadata:
+        uid = desired.write_options.owner["uid"]
         metadata["ownerReferences"] = [owner for owner in metadata["ownerReferences"] if owner["uid"] != uid]
     return owned | {"metadata": metadata}
 

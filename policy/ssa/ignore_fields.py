@@ -11,12 +11,12 @@ import orjson
 
 from apis.meta import Manifest
 from policy.ssa.ownership import extract_at
-from policy.ssa.paths import Path
+from policy.ssa.paths import FieldPath
 
 Step = str | int | None
 
 
-def ignoring(manifest: Manifest, live: Manifest, fields: Manifest, path: Path) -> Manifest:
+def ignoring(manifest: Manifest, live: Manifest, fields: Manifest, path: FieldPath) -> Manifest:
     """The manifest, with what stands at one path brought in line with the live object. `fields` is our entry's field set."""
     result: Manifest = _ignoring(manifest, live, fields, path.steps, whole=False)
     return result

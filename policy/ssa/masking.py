@@ -15,14 +15,14 @@ from policy.kube.canonical import canonical
 from policy.ssa.payload import LAST_APPLIED
 
 
-def masked(targets: Sequence[Manifest]) -> list[Manifest]:
+def mask_targets(targets: Sequence[Manifest]) -> list[Manifest]:
     """The targets, with the values of Secrets as `sha256:<hex>` of what they decode to."""
     return [_masked(target) if is_secret(target) else target for target in targets]
 
 
 def matches(shown: Sequence[Manifest], clear: Sequence[Manifest]) -> bool:
     """Are these the clear targets behind the masked ones?"""
-    return canonical(masked(clear)) == canonical(list(shown))
+    return canonical(mask_targets(clear)) == canonical(list(shown))
 
 
 def is_secret(target: Manifest) -> bool:

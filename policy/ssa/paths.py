@@ -19,7 +19,7 @@ _STEP = re.compile(r"""\.?(?P<name>[^.\[\]"'\s]+)|\[(?P<index>\*|\d+)\]|\[(?P<qu
 
 
 @dataclass(frozen=True, slots=True)
-class Path:
+class FieldPath:
     """The steps to a field: a key of a map, the index of an element, or None for every element."""
 
     steps: tuple[str | int | None, ...]
@@ -42,7 +42,7 @@ def _written(step: str | int | None) -> str:
     return "[*]" if step is None else f"[{step}]"
 
 
-def parse(text: str) -> Path:
+def parse(text: str) -> FieldPath:
     """A path as written. Raises Invalid, naming the path and the place that cannot be read."""
     steps: list[str | int | None] = []
     at = 0
@@ -58,7 +58,7 @@ def parse(text: str) -> Path:
         at = found.end()
     if not steps:
         raise Invalid(Reason.INVALID, "ignoreFields: a path is empty: name a field, such as spec.replicas, or leave it out")
-    return Path(tuple(steps))
+    return FieldPath(tuple(steps))
 
 
 def _stands(found: re.Match[str], *, first: bool) -> bool:

@@ -11,7 +11,7 @@ from typing import Any
 
 import orjson
 
-from apis.intent import Manner, Policy
+from apis.intent import Policy, WriteOptions
 from apis.meta import (
     ACCOUNT_PREFIX,
     ACTIVE_UNTIL_PREFIX,
@@ -44,7 +44,7 @@ LABEL_PREFIXES = (PARENT_PREFIX,)
 ANNOTATION_PREFIXES = (ACTIVE_UNTIL_PREFIX, ACCOUNT_PREFIX, TARGET_PREFIX)
 
 
-PLAIN = Manner()
+PLAIN = WriteOptions()
 """Plain server-side apply."""
 
 
@@ -62,7 +62,7 @@ class Desired:
     digest: str  # over the manifest and the marks that depend on policy and account
     sources: tuple[str, ...]  # where it was rendered, for messages: "resources[0] (quota) targets[1]"
     until: str = ""  # the end of temporary access, as the target says it
-    manner: Manner = PLAIN  # how it is written where that is not plain server-side apply
+    write_options: WriteOptions = PLAIN  # how it is written where that is not plain server-side apply
     nulls: tuple[tuple[str, ...], ...] = ()  # where the manifest says null, and its manner is to remove what is there
 
     @property
@@ -167,9 +167,11 @@ def payload(desired: Desired, parent: str, account: str, *, created: bool, uid: 
         "labels": {**(metadata.get("labels") or {}), **labels},
         "annotations": {**(metadata.get("annotations") or {}), **annotations},
     }
-    if created and desired.manner.owner is not None:
-        others = (owner for owner in metadata.get("ownerReferences") or () if owner.get("uid") != desired.manner.owner["uid"])
-        marked["ownerReferences"] = [*others, desired.manner.owner]
+    if created and desired.write_options.owner is not None:
+        others = (
+            owner for owner in metadata.get("ownerReferences") or () if owner.get("uid") != desired.write_options.owner["uid"]
+        )
+        marked["ownerReferences"] = [*others, desired.write_options.owner]
     if uid:
         marked["uid"] = uid
     if version:
@@ -181,7 +183,7 @@ def marks_only(desired: Desired, parent: str, account: str, *, created: bool, ui
     """The payload that takes hold of an object and leaves its content to others."""
     metadata = {"name": desired.ref.name} | ({"namespace": desired.ref.namespace} if desired.ref.namespace else {})
     bare = {"apiVersion": desired.ref.api_version, "kind": desired.ref.kind, "metadata": metadata}
-    return payload(replace(desired, manifest=bare, manner=PLAIN), parent, account, created=created, uid=uid)
+    return payload(replace(desired, manifest=bare, write_options=PLAIN), parent, account, created=created, uid=uid)
 
 
 def identity_only(ref: Ref, uid: str, version: str) -> Manifest:
@@ -192,7 +194,7 @@ def identity_only(ref: Ref, uid: str, version: str) -> Manifest:
     return {"apiVersion": ref.api_version, "kind": ref.kind, "metadata": metadata}
 
 
-def merged(first: Any, second: Any, path: str = "") -> tuple[Any, str]:
+def merge(first: Any, second: Any, path: str = "") -> tuple[Any, str]:
     """Two renderings of one object as one, and "" - or the first path at which they disagree."""
     if isinstance(first, dict) and isinstance(second, dict):
         result = dict(first)
@@ -200,7 +202,7 @@ def merged(first: Any, second: Any, path: str = "") -> tuple[Any, str]:
             if key not in result:
                 result[key] = value
                 continue
-            result[key], clash = merged(result[key], value, f"{path}.{key}" if path else str(key))
+            result[key], clash = merge(result[key], value, f"{path}.{key}" if path else str(key))
             if clash:
                 return first, clash
         return result, ""

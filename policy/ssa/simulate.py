@@ -100,7 +100,7 @@ def _is(item: Any, key: str) -> bool:
 # Server-side apply on paper.
 
 
-def merged(live: Manifest, body: Manifest, manager: str) -> Manifest:
+def simulate_apply(live: Manifest, body: Manifest, manager: str) -> Manifest:
     """The object after this manager applied this payload, as far as managedFields tell."""
     mine, others = entry_of(live, manager) or {}, _others(live, manager)
     kept = _without(live, mine, body, others)

@@ -27,7 +27,7 @@ from apis.problems import Invalid
 from apis.stakater.marks import OUTPUT_FINALIZER
 from apis.stakater.v2templateinstance import KIND
 from policy.ssa.ownership import observe
-from policy.ssa.paths import Path, parse
+from policy.ssa.paths import FieldPath, parse
 from policy.stakater.frozen import mode
 from policy.stakater.v2labels import INSTANCE_REF, INSTANCE_UID, is_stamp
 
@@ -42,7 +42,7 @@ _ABSENT = object()
 Place = tuple[str | int, ...]
 
 
-class Claim(NamedTuple):
+class OwningInstance(NamedTuple):
     """The instance whose output an object is."""
 
     namespace: str
@@ -51,7 +51,7 @@ class Claim(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class Change:
+class RequestedChange:
     """What is asked: `new` None is a deletion. `ending`: the namespace is terminating."""
 
     user: str
@@ -60,16 +60,18 @@ class Change:
     ending: bool = False
 
 
-def claim(manifest: Manifest) -> Claim | None:
+def claim(manifest: Manifest) -> OwningInstance | None:
     """Whose output this is, if an entry of ours proves it and it has the output finalizer; None when it is nobody's."""
     metadata = manifest["metadata"]
     uid = (metadata.get("labels") or {}).get(INSTANCE_UID, "")
     namespace, _, name = (metadata.get("annotations") or {}).get(INSTANCE_REF, "").partition("/")
     held = observe(manifest).held_by(_holder(uid)) is not None
-    return Claim(namespace, name, uid) if held and name and OUTPUT_FINALIZER in (metadata.get("finalizers") or ()) else None
+    return (
+        OwningInstance(namespace, name, uid) if held and name and OUTPUT_FINALIZER in (metadata.get("finalizers") or ()) else None
+    )
 
 
-def denial(change: Change, instance: Manifest | None, template: Manifest | None, account: str) -> str:
+def denial(change: RequestedChange, instance: Manifest | None, template: Manifest | None, account: str) -> str:
     """Why the change is refused, "" when it is not. `instance` and `template` are those of the claim, None for absent.
 
     `account` is the user name of the operator's account.
@@ -90,7 +92,7 @@ def denial(change: Change, instance: Manifest | None, template: Manifest | None,
     return f"{told}, and {listed} may not change: change the Template, or list the field in its spec.sync.ignoreFields"
 
 
-def _refused(old: Manifest, new: Manifest, owner: Claim, template: Manifest) -> list[Place]:
+def _refused(old: Manifest, new: Manifest, owner: OwningInstance, template: Manifest) -> list[Place]:
     ignored = _ignored(template)
     places = [place for place in _differences(old, new) if not _servers(place)]
     bound = [place for place in places if _is_ours(place) or not any(path.covers(place) for path in ignored)]
@@ -103,7 +105,7 @@ def _refused(old: Manifest, new: Manifest, owner: Claim, template: Manifest) -> 
     return bound
 
 
-def _ignored(template: Manifest) -> list[Path]:
+def _ignored(template: Manifest) -> list[FieldPath]:
     """What cannot be read frees nothing: the instance says what is wrong with it."""
     texts = ((template.get("spec") or {}).get("sync") or {}).get("ignoreFields") or ()
     try:
@@ -142,7 +144,7 @@ def _holder(uid: str) -> str:
     return f"{KIND.field_manager}/{KIND.kind.lower()}/{uid}"
 
 
-def _told(old: Manifest, owner: Claim, template: Manifest) -> str:
+def _told(old: Manifest, owner: OwningInstance, template: Manifest) -> str:
     metadata, of = old["metadata"], template["metadata"]
     name = f"{metadata['namespace']}/{metadata['name']}" if metadata.get("namespace") else metadata["name"]
     return (

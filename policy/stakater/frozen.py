@@ -11,7 +11,9 @@ DEPLOYED = "Deployed"
 """What the status of v1 says of a unit that has got its share."""
 
 
-def frozen(parent: Parent, intent: Intent, template: Manifest | None, spaces: Mapping[str, Manifest]) -> frozenset[str]:
+def frozen_namespaces(
+    parent: Parent, intent: Intent, template: Manifest | None, spaces: Mapping[str, Manifest]
+) -> frozenset[str]:
     """The units whose targets are left as they are: nothing is rendered, decided or repaired there.
 
     Of v1 and its legacy group, without `sync`: what is deployed (specification, 2.4 and 2.5). Of v2, while the Template's drift

@@ -21,13 +21,13 @@ import orjson
 from apis.meta import Manifest, Ref, split_api_version
 from apis.problems import Invalid
 from apis.reasons import Reason
-from policy.kube.jsonpath import BadPath, Budget, TooMuch, parse
+from policy.kube.jsonpath import BadPath, TooMuch, VisitBudget, parse
 from policy.ssa.payload import LAST_APPLIED
 
 LIMIT = 64 * 1024
 """Bytes that all outputs of an instance may have together, as JSON."""
 
-LOOKS = 100_000
+MAX_VISITS = 100_000
 """Values that all outputs of an instance may look at together: whoever reads them waits for that."""
 
 _PARAMETER = re.compile(r"\.parameters(?:\.([A-Za-z0-9_-]+)|\[['\"]([^'\"]+)['\"]\])")
@@ -49,12 +49,12 @@ def context_of(instance: Manifest, parameters: Mapping[str, Any]) -> Manifest:
     return {"parameters": dict(parameters), "instance": about}
 
 
-def published(resolved: Iterable[Mapping[str, Any]]) -> dict[str, Any]:
+def visible_parameters(resolved: Iterable[Mapping[str, Any]]) -> dict[str, Any]:
     """The parameters whose values `status.resolvedParameters` shows: all that a frozen instance still knows."""
     return {each["name"]: each["value"] for each in resolved if "value" in each}
 
 
-def sources(output: Manifest, context: Manifest, there: Collection[Ref], home: str, budget: Budget) -> list[Ref]:
+def sources(output: Manifest, context: Manifest, there: Collection[Ref], home: str, budget: VisitBudget) -> list[Ref]:
     """The objects that an output reads, among those that are `there`. Raises Invalid, naming the output and what to do.
 
     Without a namespace `from` means the instance's own (`home`), and `fromAll` all of them.
@@ -74,7 +74,7 @@ def sources(output: Manifest, context: Manifest, there: Collection[Ref], home: s
     return found[:1]
 
 
-def extract(output: Manifest, objects: Sequence[Manifest], budget: Budget) -> Extracted:
+def extract(output: Manifest, objects: Sequence[Manifest], budget: VisitBudget) -> Extracted:
     """The fields of one output, from its objects as they are now."""
     title = f"output {output.get('name')!r}"
     try:
@@ -95,7 +95,7 @@ def extract(output: Manifest, objects: Sequence[Manifest], budget: Budget) -> Ex
     return Extracted(values, tuple(failures))
 
 
-def joined(several: Iterable[Extracted]) -> Extracted:
+def join_outputs(several: Iterable[Extracted]) -> Extracted:
     """All outputs as one, within the bound; what exceeds it is left out and said."""
     values: dict[str, Mapping[str, str]] = {}
     failures: list[str] = []
@@ -114,7 +114,7 @@ def joined(several: Iterable[Extracted]) -> Extracted:
 # Keys.
 
 
-def _keyed(output: Manifest, objects: Sequence[Manifest], title: str, budget: Budget) -> Iterator[tuple[str, Any]]:
+def _keyed(output: Manifest, objects: Sequence[Manifest], title: str, budget: VisitBudget) -> Iterator[tuple[str, Any]]:
     roots = [_without_secrets(manifest) for manifest in objects]
     named = _elements(output, roots, title, budget) if output.get("forEach") else _by_name(roots)
     template = output.get("keyTemplate")
@@ -129,7 +129,7 @@ def _keyed(output: Manifest, objects: Sequence[Manifest], title: str, budget: Bu
         yield chosen, root
 
 
-def _elements(output: Manifest, roots: Sequence[Manifest], title: str, budget: Budget) -> list[tuple[str, Any]]:
+def _elements(output: Manifest, roots: Sequence[Manifest], title: str, budget: VisitBudget) -> list[tuple[str, Any]]:
     where = f"{title}: forEach"
     found = [each for root in roots for each in _found(output["forEach"], root, where, budget)]
     if len(found) == 1 and isinstance(found[0], list) and not _SEVERAL.search(output["forEach"]):
@@ -161,7 +161,7 @@ def _without_secrets(manifest: Manifest) -> Manifest:
 # Paths.
 
 
-def _value(path: str, root: Any, where: str, budget: Budget) -> str:
+def _value(path: str, root: Any, where: str, budget: VisitBudget) -> str:
     """A scalar as its text; a list, a map, or what a path with several ends finds, as JSON."""
     found = _found(path, root, where, budget)
     if not found:
@@ -174,7 +174,7 @@ def text(value: Any) -> str:
     return value if isinstance(value, str) else orjson.dumps(value).decode()
 
 
-def _found(path: str, root: Any, where: str, budget: Budget) -> list[Any]:
+def _found(path: str, root: Any, where: str, budget: VisitBudget) -> list[Any]:
     if not (path.startswith("{") and path.endswith("}")):
         raise Invalid(Reason.INVALID, f"{where}: {path!r} is no JSONPath in braces: write {{.spec.field}}")
     try:
@@ -183,12 +183,12 @@ def _found(path: str, root: Any, where: str, budget: Budget) -> list[Any]:
         raise Invalid(Reason.INVALID, f"{where}: {path!r}: {problem}") from problem
 
 
-def _text(template: str, root: Any, where: str, budget: Budget) -> str:
+def _text(template: str, root: Any, where: str, budget: VisitBudget) -> str:
     """A text with JSONPaths in braces, filled in."""
     return "".join(_part(part, root, where, budget) for part in re.split(r"(\{[^{}]*\})", template))
 
 
-def _part(part: str, root: Any, where: str, budget: Budget) -> str:
+def _part(part: str, root: Any, where: str, budget: VisitBudget) -> str:
     if not part.startswith("{"):
         return part
     found = _found(part, root, where, budget)

@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 
-from apis.intent import Parameter
+from apis.intent import ParameterValue
 from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.stakater.template import Parameter as Declared
@@ -10,7 +10,7 @@ from policy.cel.error import CelError
 from policy.cel.regex import pattern
 
 
-def given(declared: Sequence[Declared], overrides: Sequence[Parameter], template: str) -> dict[str, str]:
+def resolve_values(declared: Sequence[Declared], overrides: Sequence[ParameterValue], template: str) -> dict[str, str]:
     """The value of each parameter that has one; `template` is the Template's name.
 
     What the instance sets wins over the default, also when it is empty; an entry without a value sets nothing. A default is not

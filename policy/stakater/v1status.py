@@ -11,7 +11,7 @@ from enum import StrEnum
 import orjson
 
 from apis.meta import Manifest, Ref
-from policy.ssa.masking import masked
+from policy.ssa.masking import mask_targets
 from policy.stakater.frozen import DEPLOYED
 
 SINGLE_LIMIT = 64 * 1024
@@ -32,7 +32,7 @@ MESSAGE_LIMIT = 1024
 _NAMED = 5
 
 
-class Word(StrEnum):
+class V1State(StrEnum):
     """`status.status` of an instance, and of each of its namespaces."""
 
     PENDING = ""
@@ -41,28 +41,28 @@ class Word(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Verdict:
+class UnitStatus:
     """How one namespace, or one mapped object, stands."""
 
-    status: Word
+    status: V1State
     reason: str = ""
     message: str = ""
 
 
-def as_told(before: Manifest) -> Verdict:
+def as_told(before: Manifest) -> UnitStatus:
     """What a status, or an entry of one, says; a word that is not ours, of another operator perhaps, says nothing."""
     status = before.get("status") or ""
-    word = Word(status) if status in set(Word) else Word.PENDING
-    return Verdict(word, before.get("reason") or "", before.get("message") or "")
+    word = V1State(status) if status in set(V1State) else V1State.PENDING
+    return UnitStatus(word, before.get("reason") or "", before.get("message") or "")
 
 
 Entries = dict[str, Manifest]
 """One entry of a status per namespace, or per mapped object."""
 
 
-def shown(manifests: Sequence[Manifest], limit: int = SINGLE_LIMIT) -> str:
+def format_manifests(manifests: Sequence[Manifest], limit: int = SINGLE_LIMIT) -> str:
     """The manifests as text of at most `limit` bytes; a comment at the end names those that are left out."""
-    texts = [orjson.dumps(one, option=orjson.OPT_SORT_KEYS).decode() for one in masked(manifests)]
+    texts = [orjson.dumps(one, option=orjson.OPT_SORT_KEYS).decode() for one in mask_targets(manifests)]
     whole = "---\n".join(f"{text}\n" for text in texts)
     if len(whole.encode()) <= limit:
         return whole
@@ -87,7 +87,7 @@ LEFT_OUT = "# left out, since the other namespaces fill the room that a status h
 """What stands for manifests that find no room."""
 
 
-def bounded(verdicts: Mapping[str, Verdict], text: Callable[[str], str]) -> Entries:
+def truncate_entries(verdicts: Mapping[str, UnitStatus], text: Callable[[str], str]) -> Entries:
     """The entries of `status.deployedNamespaces` in the room that they have, all namespaces together.
 
     By name, so that two passes leave out the same: late ones say that something is left out, as long as there is room for that.
@@ -108,13 +108,13 @@ def _fitting(text: str, room: int) -> str:
     return text if len(text.encode()) <= room else LEFT_OUT
 
 
-def entry(verdict: Verdict, manifests: str) -> Manifest:
+def entry(verdict: UnitStatus, manifests: str) -> Manifest:
     """One namespace of `status.deployedNamespaces`."""
     fields = {"templateManifests": manifests, "reason": verdict.reason, "message": cut(verdict.message)}
     return {"status": str(verdict.status), **{name: text for name, text in fields.items() if text}}
 
 
-def mapped(verdict: Verdict) -> Manifest:
+def mapped_status(verdict: UnitStatus) -> Manifest:
     """One mapped Secret or ConfigMap: `reason` is what keeps it from being copied, in words."""
     return {"status": str(verdict.status), **({"reason": cut(verdict.message)} if verdict.message else {})}
 
@@ -133,7 +133,7 @@ def bounded_mappings(namespaces: Mapping[str, Entries]) -> dict[str, Entries]:
 
 
 def _all_there(entries: Iterable[Manifest]) -> bool:
-    return all(one["status"] == Word.DEPLOYED for one in entries)
+    return all(one["status"] == V1State.DEPLOYED for one in entries)
 
 
 def cut(message: str) -> str:
@@ -141,14 +141,14 @@ def cut(message: str) -> str:
     return message if len(message) <= MESSAGE_LIMIT else message[: MESSAGE_LIMIT - 4] + " ..."
 
 
-def outcome(entries: Mapping[str, Manifest]) -> Verdict:
+def outcome(entries: Mapping[str, Manifest]) -> UnitStatus:
     """How all namespaces stand together: Failed when one is, pending while one is, else Deployed."""
-    failed = sorted(name for name, one in entries.items() if one["status"] == Word.FAILED)
+    failed = sorted(name for name, one in entries.items() if one["status"] == V1State.FAILED)
     if failed:
         names = ", ".join(failed[:_NAMED]) + (f" and {len(failed) - _NAMED} more" if len(failed) > _NAMED else "")
         reason = entries[failed[0]].get("reason") or ""
-        return Verdict(Word.FAILED, reason, f"failed in {len(failed)} of {len(entries)} namespaces: {names}")
-    waiting = sum(one["status"] == Word.PENDING for one in entries.values())
+        return UnitStatus(V1State.FAILED, reason, f"failed in {len(failed)} of {len(entries)} namespaces: {names}")
+    waiting = sum(one["status"] == V1State.PENDING for one in entries.values())
     if waiting:
-        return Verdict(Word.PENDING, "", f"{waiting} of {len(entries)} namespaces are not deployed yet")
-    return Verdict(Word.DEPLOYED, "", f"deployed in {len(entries)} namespaces")
+        return UnitStatus(V1State.PENDING, "", f"{waiting} of {len(entries)} namespaces are not deployed yet")
+    return UnitStatus(V1State.DEPLOYED, "", f"deployed in {len(entries)} namespaces")

@@ -1,6 +1,6 @@
 """How the targets of an instance of v1 or its legacy group are written: who owns them, and what drift is left alone."""
 
-from apis.intent import Family, Manner
+from apis.intent import Family, WriteOptions
 from apis.kind import Parent
 from apis.meta import Manifest, Ref
 from apis.stakater import LEGACY, VERSION
@@ -16,7 +16,9 @@ _COUNTERPART = {
 """The legacy kind that an owner of v1 follows: an object of it, of the same name, gives way as controller."""
 
 
-def manner(manifest: Manifest, parent: Parent, template: Manifest, *, cluster_scoped: bool, retain: bool = True) -> Manner:
+def write_options(
+    manifest: Manifest, parent: Parent, template: Manifest, *, cluster_scoped: bool, retain: bool = True
+) -> WriteOptions:
     """How one document of this parent and Template is written.
 
     `retain`: a field that is no longer rendered stays. A ServiceAccount is never repaired, since other controllers keep adding to
@@ -26,7 +28,7 @@ def manner(manifest: Manifest, parent: Parent, template: Manifest, *, cluster_sc
     ignored = IGNORED in labels
     account = (manifest.get("apiVersion"), manifest.get("kind")) == ("v1", "ServiceAccount")
     owner = _owner(parent, template, cluster_scoped=cluster_scoped)
-    return Manner(
+    return WriteOptions(
         retain=retain,
         owner=owner,
         yields=_yields(parent, owner),

@@ -3,7 +3,7 @@
 from hashlib import sha256
 from typing import Any
 
-from apis.intent import Manner
+from apis.intent import WriteOptions
 from apis.meta import GROUP, Manifest
 from apis.stakater import V2
 from apis.stakater.marks import OUTPUT_FINALIZER, STRICT
@@ -20,7 +20,7 @@ LONGEST = 63
 """Characters of a label value."""
 
 
-def stamped(manifest: Manifest, instance: Manifest, mode: Mode) -> Manifest:
+def add_labels(manifest: Manifest, instance: Manifest, mode: Mode) -> Manifest:
     """The manifest with the marks of the instance that renders it; they win over what it says itself."""
     metadata = manifest["metadata"]
     owner = instance["metadata"]
@@ -71,7 +71,7 @@ def label_value(name: str) -> str:
     return f"{name[: LONGEST - 1 - len(digest)]}-{digest}"
 
 
-def manner(sync: Sync | None, *, secret: bool = False) -> Manner:
+def write_options(sync: Sync | None, *, secret: bool = False) -> WriteOptions:
     """How the targets are written: what is there is taken, and fields that others may change keep what they hold.
 
     `secret`: a parameter may come from a Secret. Raises Invalid for an entry of `sync.ignoreFields` that is no path.
@@ -79,4 +79,4 @@ def manner(sync: Sync | None, *, secret: bool = False) -> Manner:
     ignored = sync.ignore_fields if sync else ()
     for path in ignored:
         parse(path)
-    return Manner(take=True, ignore=ignored, secret=secret)
+    return WriteOptions(take=True, ignore=ignored, secret=secret)

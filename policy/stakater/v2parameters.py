@@ -12,15 +12,15 @@ from typing import Any
 import orjson
 
 from apis.intent import KeyRef, ObjectRef
-from apis.intent import Parameter as Given
+from apis.intent import ParameterValue as Given
 from apis.problems import Invalid, Problem, Unavailable
 from apis.reasons import Reason
 from apis.stakater.v2template import Parameter as Declared
-from apis.stakater.v2template import Type
+from apis.stakater.v2template import ParameterType
 from apis.stakater.value import text
 from policy.kube.goscalars import is_bool, is_float
 
-EMPTY: Mapping[Type | None, Any] = {Type.ARRAY: [], Type.OBJECT: {}}
+EMPTY: Mapping[ParameterType | None, Any] = {ParameterType.ARRAY: [], ParameterType.OBJECT: {}}
 """What a parameter is that nobody sets; of any other type it is an empty text."""
 
 _SHOWN = 64  # characters of a value in a message
@@ -44,7 +44,7 @@ def check(declared: Sequence[Declared], given: Sequence[Given], template: str) -
     check_literals(declared)
     for one in given:
         if one.value is not None:
-            typed(known[one.name], one.value)
+            convert(known[one.name], one.value)
 
 
 def check_literals(declared: Sequence[Declared]) -> None:
@@ -71,18 +71,18 @@ def resolve(declared: Sequence[Declared], given: Sequence[Given], read: Mapping[
 def _value(parameter: Declared, override: Given | None, read: Mapping[str, Any]) -> Any:
     if override is None:
         literal = text(parameter.value)
-        return EMPTY.get(parameter.type, "") if literal is None else typed(parameter, literal)
+        return EMPTY.get(parameter.type, "") if literal is None else convert(parameter, literal)
     if override.source is None:
-        return typed(parameter, override.value or "")
+        return convert(parameter, override.value or "")
     found = read[override.name]
     if not isinstance(found, Problem):
-        return typed(parameter, found, override.source)
+        return convert(parameter, found, override.source)
     if override.default is None or isinstance(found, Unavailable):
         raise found
-    return typed(parameter, override.default)
+    return convert(parameter, override.default)
 
 
-def typed(parameter: Declared, value: Any, source: KeyRef | ObjectRef | None = None) -> Any:
+def convert(parameter: Declared, value: Any, source: KeyRef | ObjectRef | None = None) -> Any:
     """The value as templates see it.
 
     A number is what Go's ParseFloat takes, a bool what its ParseBool takes; an array or an object is one, or the JSON of one.
@@ -91,21 +91,23 @@ def typed(parameter: Declared, value: Any, source: KeyRef | ObjectRef | None = N
     expected = parameter.type
     match value:
         case list() | dict():
-            if expected not in _COMPOSITE or (expected is not None and isinstance(value, dict) != (expected is Type.OBJECT)):
+            if expected not in _COMPOSITE or (
+                expected is not None and isinstance(value, dict) != (expected is ParameterType.OBJECT)
+            ):
                 raise _mismatch(parameter, "a map" if isinstance(value, dict) else "a list", source)
             return value
         case str():
             written = value
         case _:
             written = text(value) or ""
-    if expected in (Type.ARRAY, Type.OBJECT):
+    if expected in (ParameterType.ARRAY, ParameterType.OBJECT):
         return _composite(parameter, written, source)
-    if (expected is Type.NUMBER and not is_float(written)) or (expected is Type.BOOL and not is_bool(written)):
+    if (expected is ParameterType.NUMBER and not is_float(written)) or (expected is ParameterType.BOOL and not is_bool(written)):
         raise _mismatch(parameter, _quoted(written, source), source)
     return written
 
 
-_COMPOSITE = (None, Type.ARRAY, Type.OBJECT)
+_COMPOSITE = (None, ParameterType.ARRAY, ParameterType.OBJECT)
 
 
 def _composite(parameter: Declared, written: str, source: KeyRef | ObjectRef | None) -> Any:
@@ -113,7 +115,7 @@ def _composite(parameter: Declared, written: str, source: KeyRef | ObjectRef | N
         value = orjson.loads(written)
     except orjson.JSONDecodeError:
         value = None
-    if not isinstance(value, dict if parameter.type is Type.OBJECT else list):
+    if not isinstance(value, dict if parameter.type is ParameterType.OBJECT else list):
         raise _mismatch(parameter, _quoted(written, source), source)
     return value
 

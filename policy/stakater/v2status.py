@@ -36,7 +36,7 @@ class Stage(StrEnum):
     APPLIED = "Applied"
 
 
-class Word(StrEnum):
+class V2Reason(StrEnum):
     """Reasons that tell of success, or of what is no failure."""
 
     SUCCESS = "Success"
@@ -67,7 +67,7 @@ STAGE_OF: Mapping[Reason, Stage] = {
 
 
 @dataclass(frozen=True, slots=True)
-class Failure:
+class StageFailure:
     """The first stage that failed, and why. `stage` None: something held all of it before the first."""
 
     stage: Stage | None
@@ -76,7 +76,7 @@ class Failure:
 
 
 @dataclass(frozen=True, slots=True)
-class Course:
+class Summary:
     """What one pass over an instance came to.
 
     `disposal` has a line for each object that should be gone and is not, `outputs` one for each that could not be read (None: the
@@ -85,7 +85,7 @@ class Course:
 
     generation: int
     now: str
-    failure: Failure | None = None
+    failure: StageFailure | None = None
     synced: bool = False
     frozen: bool = False
     clean: bool = False
@@ -99,73 +99,73 @@ class Course:
         return self.failure is None and not self.disposal
 
 
-def failure_of(problem: Problem, *, rendered: bool = False) -> Failure:
+def failure_of(problem: Problem, *, rendered: bool = False) -> StageFailure:
     """A problem as the failure of its stage; what is `rendered` already can only fail to be applied."""
     stage = STAGE_OF.get(problem.reason)
     if stage is Stage.RENDERED:
-        return Failure(stage, Reason.TEMPLATE_EXECUTION_FAILED, str(problem))
+        return StageFailure(stage, Reason.TEMPLATE_EXECUTION_FAILED, str(problem))
     if stage is None and rendered:
-        return Failure(Stage.APPLIED, Reason.APPLY_FAILED, f"{problem.reason}: {problem}")
-    return Failure(stage, problem.reason, str(problem))
+        return StageFailure(Stage.APPLIED, Reason.APPLY_FAILED, f"{problem.reason}: {problem}")
+    return StageFailure(stage, problem.reason, str(problem))
 
 
-def not_applied(lines: Collection[str]) -> Failure:
+def not_applied(lines: Collection[str]) -> StageFailure:
     """The failure of objects that could not be applied, a line for each."""
-    return Failure(Stage.APPLIED, Reason.APPLY_FAILED, spelled(f"applying of {len(lines)} resources failed", lines))
+    return StageFailure(Stage.APPLIED, Reason.APPLY_FAILED, summarize(f"applying of {len(lines)} resources failed", lines))
 
 
-def conditions(course: Course, before: Iterable[Mapping[str, Any]]) -> list[Manifest]:
+def build_conditions(summary: Summary, before: Iterable[Mapping[str, Any]]) -> list[Manifest]:
     """The conditions, each with the time at which its status last changed."""
     known = {condition["type"]: condition for condition in before}
-    return [condition(known.get(row[0]), *row, generation=course.generation, now=course.now) for row in _rows(course)]
+    return [condition(known.get(row[0]), *row, generation=summary.generation, now=summary.now) for row in _rows(summary)]
 
 
-def phase(course: Course) -> str:
+def phase_of(summary: Summary) -> str:
     """`Ready` or `Failed`."""
-    return "Ready" if course.good else "Failed"
+    return "Ready" if summary.good else "Failed"
 
 
 _Row = tuple[str, str, str, str]
 
 
-def _rows(course: Course) -> Iterator[_Row]:
-    yield from _stages(course.failure)
-    if course.failure is None:
-        yield from _extras(course)
-    yield _ready(course)
+def _rows(summary: Summary) -> Iterator[_Row]:
+    yield from _stages(summary.failure)
+    if summary.failure is None:
+        yield from _extras(summary)
+    yield _ready(summary)
 
 
-def _stages(failure: Failure | None) -> Iterator[_Row]:
+def _stages(failure: StageFailure | None) -> Iterator[_Row]:
     if failure is not None and failure.stage is None:
         return
     for stage in Stage:
         if failure is not None and stage is failure.stage:
             yield stage, "False", failure.reason, failure.message
             return
-        yield stage, "True", Word.PARAMETERS if stage is Stage.PARAMETERS else Word.SUCCESS, ""
+        yield stage, "True", V2Reason.PARAMETERS if stage is Stage.PARAMETERS else V2Reason.SUCCESS, ""
 
 
-def _extras(course: Course) -> Iterator[_Row]:
-    if course.outputs:
-        yield "OutputsResolved", "False", Word.OUTPUTS_FAILED, spelled("not resolved", course.outputs)
-    elif course.outputs is not None:
-        yield "OutputsResolved", "True", Word.OUTPUTS, ""
-    if course.frozen:
-        yield "Synced", "False", Word.FROZEN, FROZEN
-    elif course.synced:
-        yield "Synced", "True", Word.SYNC_ACTIVE, SYNC_ACTIVE
+def _extras(summary: Summary) -> Iterator[_Row]:
+    if summary.outputs:
+        yield "OutputsResolved", "False", V2Reason.OUTPUTS_FAILED, summarize("not resolved", summary.outputs)
+    elif summary.outputs is not None:
+        yield "OutputsResolved", "True", V2Reason.OUTPUTS, ""
+    if summary.frozen:
+        yield "Synced", "False", V2Reason.FROZEN, FROZEN
+    elif summary.synced:
+        yield "Synced", "True", V2Reason.SYNC_ACTIVE, SYNC_ACTIVE
 
 
-def _ready(course: Course) -> _Row:
-    if course.failure is not None:
-        return "Ready", "False", course.failure.reason, course.failure.message
-    if course.disposal:
-        message = spelled(f"removing of {len(course.disposal)} resources failed", list(course.disposal.values()))
+def _ready(summary: Summary) -> _Row:
+    if summary.failure is not None:
+        return "Ready", "False", summary.failure.reason, summary.failure.message
+    if summary.disposal:
+        message = summarize(f"removing of {len(summary.disposal)} resources failed", list(summary.disposal.values()))
         return "Ready", "False", Reason.DISPOSAL_FAILED, message
-    return "Ready", "True", Word.RECONCILED, f"reconciled {course.count} resources"
+    return "Ready", "True", V2Reason.RECONCILED, f"reconciled {summary.count} resources"
 
 
-def spelled(head: str, lines: Collection[str]) -> str:
+def summarize(head: str, lines: Collection[str]) -> str:
     """The first few lines, and how many more there are."""
     rest = f" (and {len(lines) - SHOWN} more)" if len(lines) > SHOWN else ""
     return f"{head}: {'; '.join(list(lines)[:SHOWN])}{rest}"
@@ -202,7 +202,7 @@ def _entry(record: Record, *, failed: bool) -> Manifest:
     }
 
 
-def tracked(before: Iterable[str], refs: Iterable[Ref]) -> list[str]:
+def track_kinds(before: Iterable[str], refs: Iterable[Ref]) -> list[str]:
     """Every kind that was ever rendered, as `<group>/<version>/<kind>`: where to look for what is ours when all else is lost."""
     return sorted({*before, *(f"{ref.group}/{ref.version}/{ref.kind}" for ref in refs)})
 

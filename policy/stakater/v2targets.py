@@ -10,7 +10,7 @@ from apis.stakater.v2template import EVERYWHERE, TargetNamespaces
 
 def check_target(targets: TargetNamespaces | None, template: Ref, namespace: str, labels: Mapping[str, str]) -> None:
     """Raise Blocked(NamespaceNotPermitted) when an instance in this namespace may not use the Template."""
-    if not permitted(targets, template, namespace, labels):
+    if not is_permitted(targets, template, namespace, labels):
         message = (
             f"Namespace {namespace} is not permitted to instantiate Template {template.namespace}/{template.name}.\n"
             "Check Template's targetNamespaces configuration"
@@ -18,7 +18,7 @@ def check_target(targets: TargetNamespaces | None, template: Ref, namespace: str
         raise Blocked(Reason.NAMESPACE_NOT_PERMITTED, message)
 
 
-def permitted(targets: TargetNamespaces | None, template: Ref, namespace: str, labels: Mapping[str, str]) -> bool:
+def is_permitted(targets: TargetNamespaces | None, template: Ref, namespace: str, labels: Mapping[str, str]) -> bool:
     """Is it listed, or selected by its labels? Without `targetNamespaces` it is the Template's own namespace alone."""
     if targets is None:
         return namespace == template.namespace

@@ -9,7 +9,7 @@ from apis.meta import Manifest
 from policy.kube.conditions import condition
 
 
-class Phase(StrEnum):
+class TemplatePhase(StrEnum):
     """`Invalid`: its author must act. `Error`: something outside of the cluster does not answer."""
 
     VALID = "Valid"
@@ -18,7 +18,7 @@ class Phase(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Verdict:
+class TemplateVerdict:
     """What a look at a Template found; each text says what is wrong, and "" that nothing is.
 
     `structural`: the spec does not fit together (SpecInvalid), rather than a text in it that cannot be read. `source` None: it
@@ -33,14 +33,14 @@ class Verdict:
     open_parameters: tuple[str, ...] = ()
 
     @property
-    def phase(self) -> Phase:
+    def phase(self) -> TemplatePhase:
         """The one word that sums it up."""
         if self.invalid or self.dry_run:
-            return Phase.INVALID
-        return Phase.ERROR if self.source else Phase.VALID
+            return TemplatePhase.INVALID
+        return TemplatePhase.ERROR if self.source else TemplatePhase.VALID
 
 
-def template_status(template: Manifest, verdict: Verdict, users: int, now: str) -> Manifest:
+def template_status(template: Manifest, verdict: TemplateVerdict, users: int, now: str) -> Manifest:
     """The status of a Template that `users` instances name."""
     generation = template["metadata"].get("generation", 0)
     before: Mapping[str, Mapping[str, Any]] = {
@@ -54,7 +54,7 @@ def template_status(template: Manifest, verdict: Verdict, users: int, now: str) 
     }
 
 
-def blocked(users: int) -> str:
+def blocked_message(users: int) -> str:
     """Why a Template that is being deleted stays."""
     return f"Template is referenced by {users} TemplateInstance(s) and cannot be deleted"
 
@@ -63,10 +63,10 @@ _Row = tuple[str, str, str, str]
 
 
 def _blocked(users: int) -> _Row:
-    return "Deleting", "False", "DeletionBlocked", blocked(users)
+    return "Deleting", "False", "DeletionBlocked", blocked_message(users)
 
 
-def _rows(verdict: Verdict) -> Iterator[_Row]:
+def _rows(verdict: TemplateVerdict) -> Iterator[_Row]:
     yield _valid(verdict)
     if verdict.source:
         yield "SourceAccessible", "False", "RepositoryUnreachable", verdict.source
@@ -80,7 +80,7 @@ def _rows(verdict: Verdict) -> Iterator[_Row]:
         yield "DryRunRendered", "True", "RenderSucceeded", ""
 
 
-def _valid(verdict: Verdict) -> _Row:
+def _valid(verdict: TemplateVerdict) -> _Row:
     if verdict.invalid:
         return "Valid", "False", "SpecInvalid" if verdict.structural else "ValidationFailed", verdict.invalid
     if verdict.dry_run:

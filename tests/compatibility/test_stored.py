@@ -22,9 +22,9 @@ from apis.intent import Identity
 from apis.kind import EVERY
 from manager.app.connect import endpoint
 from manager.app.inprocess import Clock, InProcess, Wiring, in_process, rest
-from manager.app.local_webhook import Office
+from manager.app.local_webhook import LocalWebhook
 from manager.cli.commands import main
-from manager.cli.up import Settings
+from manager.cli.up import UpSettings
 from manager.controller.controller import Options
 from manager.embedded.cluster import Embedded
 from manager.install.installer import install
@@ -36,7 +36,7 @@ from tests.support.ownership import holders, marks
 from tests.support.stage import VERSION
 
 RUNNER = Identity("platform", "runner")
-SETTINGS = Settings(families=EVERY, template_account=RUNNER, template_v2_account=RUNNER)
+SETTINGS = UpSettings(families=EVERY, template_account=RUNNER, template_v2_account=RUNNER)
 INSTALLED = ("apiextensions.k8s.io/", "admissionregistration.k8s.io/")
 """API groups of the objects that an upgrade replaces: CRDs, admission policies and webhook configurations."""
 
@@ -60,7 +60,9 @@ class Opened:
         client = Client(where)
         self.stack.push_async_callback(client.close)
         await install(ApiCluster(client), namespace=SETTINGS.namespace, update=True, families=EVERY)
-        wiring = Wiring(where, Options(SETTINGS.accounts, families=EVERY), clock=self.clock, office=Office(SETTINGS.namespace))
+        wiring = Wiring(
+            where, Options(SETTINGS.accounts, families=EVERY), clock=self.clock, webhook=LocalWebhook(SETTINGS.namespace)
+        )
         controller = await self.stack.enter_async_context(in_process(wiring))
         await rest(controller)
         return controller
@@ -141,7 +143,7 @@ async def test_an_upgrade_changes_no_content(opened: Opened) -> None:
     assert await asyncio.to_thread(opened.changed) == []
     targets = opened.targets()
     assert await asyncio.to_thread(lambda: [opened.api.get(each).body for each in targets]) == targets
-    assert len(controller.tenures) == len(parents()) + len(PERMITS)
+    assert len(controller.states) == len(parents()) + len(PERMITS)
 
 
 async def test_the_folder_has_both_forms_of_inventory_and_all_generations(opened: Opened) -> None:

@@ -6,22 +6,22 @@ from typing import Any
 
 import pytest
 
-from manager.embedded.auth.rbac import Authorizer
+from manager.embedded.auth.rbac import RbacAuthorizer
 from manager.embedded.meta.attributes import AUTHENTICATED, MASTERS, User
 from manager.embedded.meta.served import Served
 from manager.embedded.meta.status import StatusError
 from manager.embedded.policies import AdmissionRequest, Policies
 from manager.embedded.policies.checks import check_binding, check_policy
 from manager.embedded.policies.policies import BINDINGS, POLICIES
-from manager.embedded.policies.request import Kind, Operation, Resource
-from manager.embedded.storage.store import Key, Store
+from manager.embedded.policies.request import Operation, VersionedKind, VersionedResource
+from manager.embedded.storage.store import Store, StoreKey
 from tests.support.api import Api, Manifest, Reply, eventually, ref
 from tests.support.names import fresh
 
 API = "admissionregistration.k8s.io/v1"
 ROW = "tests.example/row"
-CONFIG_MAP = Kind("", "v1", "ConfigMap")
-CONFIG_MAPS = Resource("", "v1", "configmaps")
+CONFIG_MAP = VersionedKind("", "v1", "ConfigMap")
+CONFIG_MAPS = VersionedResource("", "v1", "configmaps")
 SERVED = Served("", "v1", "ConfigMap", "configmaps", namespaced=True)
 PATIENCE = 4  # seconds: the real server looks for new policies once a second
 ADMIN = User("admin", "admin", (MASTERS, AUTHENTICATED))
@@ -303,13 +303,13 @@ def ground(admin: Api) -> Iterator[Ground]:
     stored = admin.create(ref("v1", "Namespace", namespace)).expect(201).body
     eventually(lambda: admin.get(ref("v1", "ConfigMap", "kube-root-ca.crt", namespace)).status == 200)
     store = Store()
-    store.put(Key("namespaces", "", namespace), stored)
-    ground = Ground(admin, namespace, prefix, Policies(store, _served, Authorizer(store)), store)
+    store.put(StoreKey("namespaces", "", namespace), stored)
+    ground = Ground(admin, namespace, prefix, Policies(store, _served, RbacAuthorizer(store)), store)
     made = [manifest for name, row in ROWS.items() for manifest in _manifests(ground, name, row)]
     for manifest in made:
         body = admin.create(manifest).expect(201).body
         plural = POLICIES if manifest["kind"] == "ValidatingAdmissionPolicy" else BINDINGS
-        store.put(Key(plural, "", manifest["metadata"]["name"]), body)
+        store.put(StoreKey(plural, "", manifest["metadata"]["name"]), body)
     for row in ROWS.values():
         for other in row.others:
             placed = other["metadata"] | {"namespace": namespace}
@@ -320,7 +320,9 @@ def ground(admin: Api) -> Iterator[Ground]:
         *admin.list("v1", "ConfigMap", "kube-system").body["items"],
     ):
         metadata = each["metadata"]
-        store.put(Key("configmaps", metadata["namespace"], metadata["name"]), {"apiVersion": "v1", "kind": "ConfigMap"} | each)
+        store.put(
+            StoreKey("configmaps", metadata["namespace"], metadata["name"]), {"apiVersion": "v1", "kind": "ConfigMap"} | each
+        )
     yield ground
     for manifest in reversed(made):
         admin.delete(manifest).expect(200, 404)

@@ -12,7 +12,7 @@ from apis.crd import crd
 from apis.kind import kinds
 from tests.realserver.access import Access
 from tests.support.api import eventually
-from tests.support.kubectl import Kubectl, Said
+from tests.support.kubectl import Kubectl, Output
 from tests.support.names import fresh
 
 pytestmark = pytest.mark.soak
@@ -284,17 +284,19 @@ def test_at_least_sixty_commands_are_compared() -> None:
 
 
 @pytest.fixture
-def both(ticking: Access, realserver: Access, kubectl: Path, tmp_path: Path) -> Callable[[list[str]], list[tuple[Said, Said]]]:
+def both(
+    ticking: Access, realserver: Access, kubectl: Path, tmp_path: Path
+) -> Callable[[list[str]], list[tuple[Output, Output]]]:
     """Run a story on each server, in a namespace of its own; answers the pairs of what was said."""
 
-    def run(commands: list[str]) -> list[tuple[Said, Said]]:
+    def run(commands: list[str]) -> list[tuple[Output, Output]]:
         return list(zip(*(_story(access, kubectl, tmp_path / place, commands) for place, access in servers), strict=True))
 
     servers = (("embedded", ticking), ("real", realserver))
     return run
 
 
-def _story(access: Access, program: Path, folder: Path, commands: list[str]) -> list[Said]:
+def _story(access: Access, program: Path, folder: Path, commands: list[str]) -> list[Output]:
     folder.mkdir()
     words = {"ns": fresh("kubectl"), "name": fresh("story")}
     for name, text in FILES.items():
@@ -317,14 +319,14 @@ def _story(access: Access, program: Path, folder: Path, commands: list[str]) -> 
     return said
 
 
-def _awaited(kubectl: Kubectl, command: str) -> Said:
+def _awaited(kubectl: Kubectl, command: str) -> Output:
     said = kubectl.run(command)
     assert re.search(AWAITED.get(command, ""), said.out + said.err), said
     return said
 
 
 @pytest.mark.parametrize("story", STORIES)
-def test_kubectl_says_the_same_on_both_servers(story: str, both: Callable[[list[str]], list[tuple[Said, Said]]]) -> None:
+def test_kubectl_says_the_same_on_both_servers(story: str, both: Callable[[list[str]], list[tuple[Output, Output]]]) -> None:
     """Each command of a story prints the same, to the same stream, with the same exit code."""
     differing = [f"{ours}\n--- the real server:\n{theirs}" for ours, theirs in both(STORIES[story]) if ours != theirs]
     assert not differing, "\n\n".join(differing)

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from tests.support.admission import NAMESPACE_NAME, Outside, outside
+from tests.support.admission import NAMESPACE_NAME, ThreadedWebhook, outside
 from tests.support.api import Api, Manifest, eventually, ref
 
 Answer = Callable[[Manifest], Manifest]
@@ -15,7 +15,7 @@ KIND = "MutatingWebhookConfiguration"
 
 
 @pytest.fixture(scope="module")
-def hooks() -> Iterator[Outside]:
+def hooks() -> Iterator[ThreadedWebhook]:
     """A server of webhooks; the path says which one is asked."""
     with outside() as server:
         yield server
@@ -28,7 +28,7 @@ def patch(*operations: tuple[str, str, Any]) -> Answer:
     return lambda request: {"allowed": True, "patch": text, "patchType": "JSONPatch"}
 
 
-def webhook(hooks: Outside, namespace: str, path: str, **more: Any) -> Manifest:
+def webhook(hooks: ThreadedWebhook, namespace: str, path: str, **more: Any) -> Manifest:
     """A webhook about the ConfigMaps of a namespace."""
     rules = [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE", "UPDATE"], "resources": ["configmaps"]}]
     expression = {"key": NAMESPACE_NAME, "operator": "In", "values": [namespace]}
@@ -45,7 +45,7 @@ def webhook(hooks: Outside, namespace: str, path: str, **more: Any) -> Manifest:
 
 
 @pytest.fixture
-def register(api: Api, hooks: Outside, namespace: str, unique: Callable[[str], str]) -> Iterator[Callable[..., None]]:
+def register(api: Api, hooks: ThreadedWebhook, namespace: str, unique: Callable[[str], str]) -> Iterator[Callable[..., None]]:
     """Register webhooks by their answers, in the order of the paths, and wait until they are asked."""
     made: list[Manifest] = []
 
@@ -70,7 +70,7 @@ def thing(namespace: str, **data: str) -> Manifest:
 
 
 def test_each_webhook_sees_what_the_one_before_it_made(
-    api: Api, hooks: Outside, namespace: str, register: Callable[..., None]
+    api: Api, hooks: ThreadedWebhook, namespace: str, register: Callable[..., None]
 ) -> None:
     """At a creation, an update, and an apply; the object that is stored is the last one."""
     add = patch(("add", "/metadata/labels", {"from": "first"}))
@@ -97,7 +97,7 @@ def test_what_a_webhook_adds_belongs_to_no_manager(api: Api, namespace: str, reg
 
 
 def test_a_webhook_is_asked_before_the_object_has_an_identity(
-    api: Api, hooks: Outside, namespace: str, register: Callable[..., None]
+    api: Api, hooks: ThreadedWebhook, namespace: str, register: Callable[..., None]
 ) -> None:
     """No uid, and no name where the server makes one up."""
     register({"/a": patch()})
@@ -127,7 +127,12 @@ SAYS = {
 
 @pytest.mark.parametrize("answer", ANSWERS)
 def test_a_client_is_told_what_came_of_it(
-    api: Api, hooks: Outside, namespace: str, register: Callable[..., None], answer: Manifest, request: pytest.FixtureRequest
+    api: Api,
+    hooks: ThreadedWebhook,
+    namespace: str,
+    register: Callable[..., None],
+    answer: Manifest,
+    request: pytest.FixtureRequest,
 ) -> None:
     """In the same words by both servers."""
     register({"/a": patch()})
@@ -139,7 +144,7 @@ def test_a_client_is_told_what_came_of_it(
 
 
 def test_a_webhook_is_asked_again_about_what_others_changed(
-    api: Api, hooks: Outside, namespace: str, register: Callable[..., None]
+    api: Api, hooks: ThreadedWebhook, namespace: str, register: Callable[..., None]
 ) -> None:
     """With reinvocationPolicy IfNeeded, once."""
     register({"/a": patch(), "/b": patch(("add", "/data", {"b": "1"}))}, reinvocationPolicy="IfNeeded")
@@ -149,7 +154,7 @@ def test_a_webhook_is_asked_again_about_what_others_changed(
 
 
 def test_nobody_can_write_while_a_webhook_is_silent(
-    api: Api, hooks: Outside, namespace: str, register: Callable[..., None]
+    api: Api, hooks: ThreadedWebhook, namespace: str, register: Callable[..., None]
 ) -> None:
     """With failurePolicy Fail; with Ignore the object passes as it was sent."""
     register({"/a": patch(("add", "/data", {"b": "1"}))}, failurePolicy="Ignore")

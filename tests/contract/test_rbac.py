@@ -9,11 +9,11 @@ import pytest
 
 from manager.embedded.auth.escalation import check_escalation
 from manager.embedded.auth.impersonation import Impersonation
-from manager.embedded.auth.rbac import GROUP, Authorizer
+from manager.embedded.auth.rbac import GROUP, RbacAuthorizer
 from manager.embedded.auth.reviews import user_info
-from manager.embedded.meta.attributes import AUTHENTICATED, Attributes, User
+from manager.embedded.meta.attributes import AUTHENTICATED, RequestAttributes, User
 from manager.embedded.meta.status import StatusError
-from manager.embedded.storage.store import Key, Store
+from manager.embedded.storage.store import Store, StoreKey
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, Reply, eventually, ref
 
@@ -61,9 +61,9 @@ class Mirror:
     def __init__(self, api: Api) -> None:
         self.api = api
         self.store = Store()
-        self.authorizer = Authorizer(self.store)
+        self.authorizer = RbacAuthorizer(self.store)
         self.made: list[Manifest] = []
-        self.stored: dict[Key, Manifest] = {}
+        self.stored: dict[StoreKey, Manifest] = {}
         for kind in KINDS:
             for item in api.list(RBAC, kind).expect(200).body["items"]:
                 self._keep(item | {"apiVersion": RBAC, "kind": kind})
@@ -80,7 +80,7 @@ class Mirror:
 
     def _keep(self, stored: Manifest) -> None:
         metadata = stored["metadata"]
-        key = Key(f"{KINDS[stored['kind']]}.{GROUP}", metadata.get("namespace", ""), metadata["name"])
+        key = StoreKey(f"{KINDS[stored['kind']]}.{GROUP}", metadata.get("namespace", ""), metadata["name"])
         self.stored[key] = stored  # the copy in our store has a revision of its own
         self.store.put(key, stored)
 
@@ -142,11 +142,11 @@ def _random_asked(random: Random, users: Sequence[str], namespaces: Sequence[str
     return spec | {"resourceAttributes": {key: value for key, value in asked.items() if value}}
 
 
-def _attributes(spec: Manifest) -> Attributes:
+def _attributes(spec: Manifest) -> RequestAttributes:
     user = User(spec["user"], groups=tuple(spec["groups"]))
     if path := spec.get("nonResourceAttributes"):
-        return Attributes(user, path["verb"], path=path["path"])
-    return Attributes(user, **spec["resourceAttributes"])
+        return RequestAttributes(user, path["verb"], path=path["path"])
+    return RequestAttributes(user, **spec["resourceAttributes"])
 
 
 def test_random_roles_and_bindings_allow_the_same_on_both(mirror: Mirror, namespace: str, unique: Name) -> None:
@@ -333,11 +333,11 @@ def test_giving_rights_away_is_judged_alike(row: Escalation, mirror: Mirror, nam
     _give(mirror, at, subject("User", at.user), [_named(each, at) for each in row.rules], [WRITES, *row.cluster])
     new = row.new(at)
     resource = KINDS[new["kind"]]
-    key = Key(f"{resource}.{GROUP}", new["metadata"].get("namespace", ""), at.name)
+    key = StoreKey(f"{resource}.{GROUP}", new["metadata"].get("namespace", ""), at.name)
     old = mirror.stored.get(key)
     if old is not None:
         new = new | {"metadata": old["metadata"] | new["metadata"]}
-    asked = Attributes(
+    asked = RequestAttributes(
         user, "update" if old else "create", GROUP, "v1", resource, namespace=key.namespace, name=at.name if old else ""
     )
     ours = _ours(mirror, asked, new, old)
@@ -383,7 +383,7 @@ def _give(mirror: Mirror, at: At, whom: Manifest, rules: Sequence[Manifest], clu
             mirror.create(binding(name, f"{'Role' if inside else 'ClusterRole'}/{name}", [whom], inside))
 
 
-def _ours(mirror: Mirror, asked: Attributes, new: Manifest, old: Manifest | None) -> Manifest:
+def _ours(mirror: Mirror, asked: RequestAttributes, new: Manifest, old: Manifest | None) -> Manifest:
     try:
         mirror.authorizer.require(asked)
         check_escalation(asked, new, old, mirror.authorizer)
@@ -580,7 +580,7 @@ def _settled(info: Manifest) -> Manifest:
 
 
 def _acting(mirror: Mirror, sender: User, headers: Sequence[tuple[str, str]]) -> Manifest:
-    asked = Attributes(sender, "create", IDENTITY, "v1", "selfsubjectreviews")
+    asked = RequestAttributes(sender, "create", IDENTITY, "v1", "selfsubjectreviews")
     try:
         user = Impersonation(mirror.authorizer).acting(asked, headers)
         mirror.authorizer.require(replace(asked, user=user))
@@ -594,7 +594,7 @@ def test_a_role_that_is_missing_is_named_in_the_refusal(mirror: Mirror, namespac
     user = unique("user")
     mirror.create(binding(unique("here"), "Role/absent", [subject("User", user)], namespace))
     mirror.create(binding(unique("everywhere"), "ClusterRole/absent", [subject("User", user)]))
-    asked = Attributes(User(user, groups=(AUTHENTICATED,)), "get", "", "v1", "configmaps", namespace=namespace, name="x")
+    asked = RequestAttributes(User(user, groups=(AUTHENTICATED,)), "get", "", "v1", "configmaps", namespace=namespace, name="x")
     with pytest.raises(StatusError) as refused:
         mirror.authorizer.require(asked)
 

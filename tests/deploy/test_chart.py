@@ -22,7 +22,7 @@ from tests.deploy.values import EVERYTHING, LEAST, SETS
 from tests.helm.assets import HELM, MODULE
 from tests.support.helm import CHART, Helm, Manifest, is_hook, named
 from tests.support.programs import pinned
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 DEPLOY = CHART.parent
 ROOT = DEPLOY.parent
@@ -56,7 +56,7 @@ def built(kubectl: Path, folder: Path, components: list[str]) -> list[Manifest]:
         shutil.copytree(DEPLOY / each, folder / "deploy" / each)
     (folder / "kustomization.yaml").write_text(yaml.safe_dump(kustomization))
     done = subprocess.run(
-        [str(kubectl), "kustomize", str(folder)], capture_output=True, text=True, timeout=patient(60), check=False
+        [str(kubectl), "kustomize", str(folder)], capture_output=True, text=True, timeout=scaled(60), check=False
     )
     assert done.returncode == 0, done.stderr
     return list(yaml.safe_load_all(done.stdout))

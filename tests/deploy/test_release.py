@@ -24,7 +24,7 @@ from tests.support.ownership import hold_of, holders, marks
 from tests.support.process import ROOT, environment
 from tests.support.stage import GROUP, VERSION, group
 from tests.support.tether import tethered
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 NAMESPACE = "tools"
 QUOTA = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "bounds"}, "spec": {"hard": {"pods": "7"}}}
@@ -79,7 +79,7 @@ class Pod:
     def end(self) -> int:
         """SIGTERM, as the kubelet does it; answers the exit code."""
         self.process.terminate()
-        return self.process.wait(patient(30))
+        return self.process.wait(scaled(30))
 
 
 def _sealed(scratch: Path) -> Sequence[str]:
@@ -88,7 +88,7 @@ def _sealed(scratch: Path) -> Sequence[str]:
     if shutil.which("unshare") is None:
         return ()
     words += ["sh", "-c", SEALED, str(scratch)]
-    done = subprocess.run([*words, "true"], capture_output=True, timeout=patient(30), check=False)
+    done = subprocess.run([*words, "true"], capture_output=True, timeout=scaled(30), check=False)
     return words if done.returncode == 0 else ()
 
 
@@ -244,7 +244,7 @@ def _drained(access: Access, api: Api, helm: Helm, folder: Path, manager: Pod) -
     with running(Pod(access, folder, job["spec"]["template"]["spec"])) as uninstall:
         eventually(lambda: api.get(ref("apps/v1", "Deployment", "copyhold", NAMESPACE)).body["spec"]["replicas"] == 0)
         assert manager.end() == 0
-        assert uninstall.process.wait(patient(90)) == 0, uninstall.text
+        assert uninstall.process.wait(scaled(90)) == 0, uninstall.text
     assert "drained: 1 parents" in uninstall.text
     for manifest in needed:
         api.delete(manifest).expect(200)

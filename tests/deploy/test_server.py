@@ -12,7 +12,7 @@ from tests.realserver.access import Access
 from tests.support import rbac
 from tests.support.api import Api, eventually, ref
 from tests.support.helm import CHART, Helm, Manifest, named
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 NAMESPACE, GROUP, RBAC = "copyhold-system", "copyhold.dev", "rbac.authorization.k8s.io"
 MANAGER = f"system:serviceaccount:{NAMESPACE}:copyhold"
@@ -42,7 +42,7 @@ def test_every_object_of_the_kustomize_base_is_taken(api: Api, kubectl: Path, ma
         capture_output=True,
         text=True,
         check=True,
-        timeout=patient(60),
+        timeout=scaled(60),
     )
     manifests = list(yaml.safe_load_all(built.stdout))
     assert named(manifests, "Deployment", "copyhold")["spec"]["template"]["spec"]["containers"][0]["image"] == "copyhold:0.1.0"

@@ -11,7 +11,7 @@ from pathlib import Path
 from time import monotonic, sleep
 
 from tests.support.tether import tethered
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 CLUSTER = ("make up", ".venv/bin/copyhold up", "copyhold up")
 """Commands that bring a cluster."""
@@ -105,7 +105,7 @@ class Terminal:
         for command, process, _ in reversed(self._staying):
             os.killpg(process.pid, signal.SIGINT)
             try:
-                ended.append((command, process.wait(patient(SECONDS))))
+                ended.append((command, process.wait(scaled(SECONDS))))
             except subprocess.TimeoutExpired:
                 os.killpg(process.pid, signal.SIGKILL)
                 process.wait()
@@ -128,7 +128,7 @@ class Terminal:
                 start_new_session=True,
             )
         self._staying.append((step.command, process, log))
-        deadline = monotonic() + patient(SECONDS)
+        deadline = monotonic() + scaled(SECONDS)
         # What brings a cluster says first how to reach it, and the reader's second terminal does as it says.
         begun = self._pointed if step.command.startswith(CLUSTER) else _speaks
         while not (begun(log) and shows(log.read_text(errors="replace"), step.shown)):
@@ -149,7 +149,7 @@ class Terminal:
 
     def _compare(self, step: Step) -> None:
         reads = READS.match(step.command)
-        deadline, pause = monotonic() + patient(SETTLING), 0.2
+        deadline, pause = monotonic() + scaled(SETTLING), 0.2
         while True:
             done = self._bash(step.command)
             output = done.stdout + done.stderr
@@ -170,6 +170,6 @@ class Terminal:
             stdin=subprocess.DEVNULL,
             capture_output=True,
             text=True,
-            timeout=patient(SECONDS),
+            timeout=scaled(SECONDS),
             check=False,
         )

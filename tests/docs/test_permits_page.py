@@ -6,7 +6,7 @@ import pytest
 import yaml
 from pydantic import BaseModel
 
-from apis.copyhold.permitstatus import Actor, Phase
+from apis.copyhold.permitstatus import PermitActor, Phase
 from apis.copyhold.permittemplate import Approvals, Approver, PermitTemplateSpec
 from apis.copyhold.resourcepermittemplate import ResourcePermitTemplateSpec
 from apis.meta import Manifest
@@ -61,7 +61,7 @@ def test_every_phase_has_a_row() -> None:
 def test_every_reason_of_a_transition_is_explained() -> None:
     """Those that name an actor once for each that there is."""
     by = [(why.created_by, 2), (why.approved_by, 3), (why.retry_permitted_by, 2), (why.expired_by, 3)]
-    reasons = [*why.Why, *(reason(actor) for reason, kinds in by for actor in ACTORS[:kinds])]
+    reasons = [*why.TransitionReason, *(reason(actor) for reason, kinds in by for actor in ACTORS[:kinds])]
     rows = " ".join(row[0] for row in table(TEXT, "reason"))
     assert [reason for reason in reasons if f"`{reason}`" not in rows] == []
 
@@ -80,7 +80,7 @@ def test_every_key_of_a_grant_is_explained() -> None:
 def test_every_key_of_a_person_is_named() -> None:
     """Whatever a condition can read of requester and reviewer."""
     [line] = [line for line in TEXT.splitlines() if line.startswith("Conditions are [CEL]")]
-    assert [key for key in fields(Actor) if f"`{key}`" not in line] == []
+    assert [key for key in fields(PermitActor) if f"`{key}`" not in line] == []
 
 
 def test_every_command_has_a_row() -> None:

@@ -8,10 +8,10 @@ import pytest
 from apis.copyhold.duration import seconds
 from manager.examples.example import Example, example
 from manager.examples.runner import RunOptions, run
-from manager.examples.script import Step
+from manager.examples.script import ScriptStep
 from tests.realserver.access import Access
 from tests.support.controller import endpoint
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 FOLDERS = sorted(path.parent for path in (Path(__file__).parents[2] / "examples").glob("*/parent.yaml"))
 each = pytest.mark.parametrize("folder", FOLDERS, ids=lambda folder: folder.name)
@@ -20,10 +20,10 @@ each = pytest.mark.parametrize("folder", FOLDERS, ids=lambda folder: folder.name
 def unhurried(read: Example) -> Example:
     """The example with the patience of all tests: its own times are those of a cluster that has nothing else to do."""
 
-    def longer(step: Step) -> Step:
+    def longer(step: ScriptStep) -> ScriptStep:
         if step.expect is None:
             return step
-        within = f"{patient(seconds(step.expect.within)):.0f}s"
+        within = f"{scaled(seconds(step.expect.within)):.0f}s"
         return step.model_copy(update={"expect": step.expect.model_copy(update={"within": within})})
 
     return replace(read, script=read.script.model_copy(update={"steps": tuple(map(longer, read.script.steps))}))
@@ -32,7 +32,7 @@ def unhurried(read: Example) -> Example:
 @each
 async def test_an_example_comes_true(server: Access, family_crds: object, policies: object, folder: Path) -> None:
     """Beside whatever else uses that server: an example touches nothing but its own."""
-    result = await run(unhurried(example(folder)), endpoint(server), RunOptions(leaving=patient(75)))
+    result = await run(unhurried(example(folder)), endpoint(server), RunOptions(leaving=scaled(75)))
     assert [f"{step.title}: {step.failure}" for step in result.steps if step.failure] == []
 
 

@@ -5,7 +5,7 @@ import pytest
 from apis.intent import Family, Identity, Intent, Scope, ScopeKind
 from apis.problems import Blocked
 from apis.reasons import Reason
-from policy.account import Accounts, account, remembered
+from policy.account import Accounts, account, with_recorded
 
 DEFAULT = Identity("copyhold-system", "distributor")
 NAMED = Identity("platform", "deployer")
@@ -120,8 +120,8 @@ def test_a_family_without_its_account_is_blocked_by_name(family: Family, flag: s
 def test_who_has_acted_so_far_stands_in_for_a_flag_that_is_not_given(family: Family) -> None:
     """For one parent, when its records agree; whoever is configured goes before."""
     of = Intent((), Scope(ScopeKind.ALL_NAMESPACES), family=family)
-    assert account(of, "", remembered(Accounts(), family, {"build/templates"})) == Identity("build", "templates")
+    assert account(of, "", with_recorded(Accounts(), family, {"build/templates"})) == Identity("build", "templates")
     configured = Accounts(DEFAULT, families={family: DEFAULT})
-    assert account(of, "", remembered(configured, family, {"build/templates"})) == DEFAULT
-    assert remembered(Accounts(), family, {"build/templates", "build/others"}) == Accounts()
-    assert remembered(Accounts(), family, ()) == Accounts()
+    assert account(of, "", with_recorded(configured, family, {"build/templates"})) == DEFAULT
+    assert with_recorded(Accounts(), family, {"build/templates", "build/others"}) == Accounts()
+    assert with_recorded(Accounts(), family, ()) == Accounts()

@@ -18,10 +18,10 @@ from policy.inventory import (
     FAILED,
     INLINE,
     MESSAGE,
-    By,
     Layout,
-    Part,
-    Stored,
+    ShardBy,
+    StoredInventory,
+    StoredShard,
     choose,
     cut,
     decode,
@@ -95,11 +95,11 @@ class Store:
             write()
         return len(writes)
 
-    def stored(self) -> Stored:
+    def stored(self) -> StoredInventory:
         """What a manager that starts now knows to be stored."""
         index = index_of(UID, self.status)
-        parts = {name: Part(decode(self.shards[name]), self.shards[name].digest) for name in index.names}
-        return Stored(index.layout, parts)
+        parts = {name: StoredShard(decode(self.shards[name]), self.shards[name].digest) for name in index.names}
+        return StoredInventory(index.layout, parts)
 
     def read(self) -> dict[Key, Record]:
         """What a manager that starts now remembers."""
@@ -206,7 +206,7 @@ def test_ten_thousand_targets_with_long_errors_fit_one_parent():
         replace(each, ok=False, reason=Reason.REFUSED, message=f"{n} " + "\x01é" * 5_000)
         for n, each in enumerate(many(10_000).values())
     )
-    plan = plan_write(UID, Stored(), records)
+    plan = plan_write(UID, StoredInventory(), records)
     assert len(orjson.dumps(plan.status)) < 300_000
     assert len(plan.status["processedItems"]) == FAILED
     assert plan.status["records"]["count"] == 10_000
@@ -216,7 +216,7 @@ def test_ten_thousand_targets_with_long_errors_fit_one_parent():
 def test_the_longest_inline_status_is_bounded():
     """200 targets, each with an error of the dearest characters, cost their cut messages and no more."""
     records = many(INLINE, ok=False, reason=Reason.REFUSED, message="\x01" * 5_000)
-    size = len(orjson.dumps(plan_write(UID, Stored(), records).status))
+    size = len(orjson.dumps(plan_write(UID, StoredInventory(), records).status))
     assert size < INLINE * (MESSAGE + 600)
 
 
@@ -243,22 +243,22 @@ def test_the_number_of_shards(current, count, expected):
 def test_one_large_namespace_is_split_by_name():
     """A namespace that would make a shard too large is spread over all shards, and stays so until the split would be even."""
     large = many(4_500, each=4_500)
-    assert choose(Layout(), large) == Layout(8, By.NAME)
+    assert choose(Layout(), large) == Layout(8, ShardBy.NAME)
     smaller = many(1_500, each=1_500)
-    assert choose(Layout(2, By.NAME), smaller) == Layout(2, By.NAME)
+    assert choose(Layout(2, ShardBy.NAME), smaller) == Layout(2, ShardBy.NAME)
     assert choose(Layout(2), smaller) == Layout(2)
 
 
 def test_no_two_layouts_share_a_name():
     """A new layout never overwrites a shard that the status still counts."""
-    layouts = [Layout(2**n, by) for n in range(8) for by in By]
+    layouts = [Layout(2**n, by) for n in range(8) for by in ShardBy]
     names = [name for layout in layouts for name in layout.names(UID)]
     assert len(names) == len(set(names))
 
 
 def test_kinds_without_items_have_shards_from_the_first_record():
     """A published status of another project has no place for our items."""
-    plan = plan_write(UID, Stored(), many(1), inline=False)
+    plan = plan_write(UID, StoredInventory(), many(1), inline=False)
     assert [shard.count for shard in plan.puts] == [1]
     assert "processedItems" not in plan.status
     assert plan_write(UID, plan.stored, {}, inline=False).drops == (plan.puts[0].name,)
@@ -270,7 +270,7 @@ def test_kinds_without_items_have_shards_from_the_first_record():
 def test_only_the_shard_that_changed_is_written():
     """A target's new state costs one shard, an unchanged memory none."""
     records = many(3_000)
-    plan = plan_write(UID, Stored(), records)
+    plan = plan_write(UID, StoredInventory(), records)
     assert not plan_write(UID, plan.stored, dict(records)).puts
     key = next(iter(records))
     second = plan_write(UID, plan.stored, records | {key: replace(records[key], uid="new")})
@@ -302,7 +302,7 @@ def small() -> Iterator[None]:
 def test_the_small_sizes_have_every_layout():
     """The crash tests go between all layouts that there are."""
     layouts = {choose(Layout(), records) for records in SIZES.values()}
-    assert layouts == {Layout(), Layout(1), Layout(2), Layout(4), Layout(4, By.NAME)}
+    assert layouts == {Layout(), Layout(1), Layout(2), Layout(4), Layout(4, ShardBy.NAME)}
 
 
 @pytest.mark.usefixtures("small")

@@ -10,7 +10,7 @@ from typing import Any, Protocol, Self
 
 import httpx
 
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 ADMIN = "admin"
 ORDINARY = ("alice", "bob", "carol")
@@ -104,7 +104,7 @@ class ControlPlane(Protocol):
 
 def client(ca: Path) -> httpx.Client:
     """Open an HTTP client that trusts `ca` and no proxy of the environment."""
-    return httpx.Client(verify=ssl.create_default_context(cafile=str(ca)), trust_env=False, timeout=patient(30))
+    return httpx.Client(verify=ssl.create_default_context(cafile=str(ca)), trust_env=False, timeout=scaled(30))
 
 
 def write_private(path: Path, text: str) -> None:

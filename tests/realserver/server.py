@@ -16,9 +16,9 @@ import httpx
 from tests.realserver.access import ADMIN, ORDINARY, Access, client, write_private
 from tests.realserver.scratch import scratch
 from tests.support.tether import tethered
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
-DEADLINE = patient(60.0)
+DEADLINE = scaled(60.0)
 CONTROLLERS = (
     "namespace-controller",
     "garbage-collector-controller",

@@ -13,7 +13,7 @@ import pytest
 
 from manager.telemetry.log import configure
 from tests.support.api import Api, Manifest, eventually, ref
-from tests.support.controller import Running
+from tests.support.controller import RunningController
 from tests.support.discovery import cluster_kinds
 from tests.support.logs import beside_output
 from tests.support.ownership import GROUP, hold_of, holders, manager_of, owns
@@ -584,7 +584,7 @@ LEAKS = (
 )
 
 
-def spoken(stage: Stage, manager: Running, parent: Manifest, logged: io.StringIO) -> str:
+def spoken(stage: Stage, manager: RunningController, parent: Manifest, logged: io.StringIO) -> str:
     """All that anybody can read about a parent: status, Events, log, and a defect's traceback."""
     told = [notice.note for notice in manager.told]
     return json.dumps([stage.read(parent).get("status"), told, logged.getvalue()])

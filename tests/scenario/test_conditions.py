@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from tests.support.api import Api, Manifest, eventually, ref
-from tests.support.controller import Running
+from tests.support.controller import RunningController
 from tests.support.ownership import hold_of, manager_of, marks, owns
 from tests.support.stage import VERSION, Stage, config_map, group
 
@@ -35,13 +35,13 @@ def status(stage: Stage, parent: Manifest, target: str) -> Manifest:
     return found
 
 
-def after(manager: Running, **by: float) -> str:
+def after(manager: RunningController, **by: float) -> str:
     """A condition that holds while there is no object, and then from some time on, by the manager's clock."""
     moment = (manager.clock() + timedelta(**by)).strftime("%Y-%m-%dT%H:%M:%SZ")
     return f"object == null || now >= timestamp('{moment}')"
 
 
-def writes_to(manager: Running, mark: int, plural: str = "configmaps") -> list[str]:
+def writes_to(manager: RunningController, mark: int, plural: str = "configmaps") -> list[str]:
     """The writes to a resource since then."""
     return [f"{sent.method} {sent.path}" for sent in manager.writes_since(mark) if f"/{plural}/" in sent.path]
 

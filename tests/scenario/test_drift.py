@@ -12,11 +12,11 @@ import pytest
 
 from apis.meta import Key
 from tests.support.api import Api, Manifest, eventually
-from tests.support.controller import Running
+from tests.support.controller import RunningController
 from tests.support.faults import Faulty, Send
 from tests.support.ownership import hold_of, holders, manager_of, marks, owns
 from tests.support.stage import Stage, config_map, group
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 OPEN = {"protect": False}
 FORCE = {"protect": False, "force": True}
@@ -46,7 +46,7 @@ def someone(stage: Stage) -> Api:
     return stage.api.as_user(name)
 
 
-def target_writes(manager: Running, mark: int) -> list[str]:
+def target_writes(manager: RunningController, mark: int) -> list[str]:
     """The writes to ConfigMaps since then."""
     return [f"{sent.method} {sent.path}" for sent in manager.writes_since(mark) if "/configmaps/" in sent.path]
 
@@ -252,7 +252,7 @@ def test_what_happens_while_our_write_is_under_way_is_seen(stage: Stage, what: s
         return live.version if live else ""
 
     async def until(holds: Callable[[], bool]) -> None:
-        async with asyncio.timeout(patient(10)):
+        async with asyncio.timeout(scaled(10)):
             while not holds():  # noqa: ASYNC110 - the index tells nobody that it changed
                 await asyncio.sleep(0.01)
 

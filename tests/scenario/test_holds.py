@@ -2,7 +2,7 @@
 
 from policy.account import Accounts
 from tests.support.api import Manifest, eventually
-from tests.support.controller import Running
+from tests.support.controller import RunningController
 from tests.support.ownership import hold_of
 from tests.support.stage import Stage, config_map, group
 
@@ -195,7 +195,7 @@ def _is(stage: Stage, parent: Manifest, type_: str, status: str) -> Manifest:
     return condition
 
 
-def _pass_of_another(stage: Stage, manager: Running) -> None:
+def _pass_of_another(stage: Stage, manager: RunningController) -> None:
     """All events so far have been taken in: one that came after them was acted on."""
     stage.ready(stage.global_resource("other", group(config_map("other", {}, stage.home)), scope="None"))
     manager.idle()

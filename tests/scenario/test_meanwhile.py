@@ -6,8 +6,8 @@ import pytest
 
 from tests.support.api import Manifest, eventually
 from tests.support.faults import Call
-from tests.support.interleaving import Meddling
-from tests.support.lagging_watches import Withholding
+from tests.support.interleaving import Interleaved
+from tests.support.lagging_watches import LaggingWatches
 from tests.support.stage import GROUP, Stage, config_map, group
 
 COLOUR = "{{ namespace.metadata.labels.colour }}"
@@ -32,7 +32,7 @@ def applies(number: int) -> Callable[[Call], bool]:
     return lambda call: call.verb == "apply" and call.body.get("data", {}).get("edition") == f"no. {number}"
 
 
-def verdicts_too_early(meddling: Meddling, generation: int) -> set[str]:
+def verdicts_too_early(meddling: Interleaved, generation: int) -> set[str]:
     """What Ready said of a generation, other than Unknown, before the last apply of that edition."""
     conditions = (each for status in meddling.statuses_before(applies(generation)) for each in status.get("conditions", ()))
     ready = (each for each in conditions if each["type"] == "Ready" and each["observedGeneration"] == generation)
@@ -41,7 +41,7 @@ def verdicts_too_early(meddling: Meddling, generation: int) -> set[str]:
 
 def test_a_namespace_that_joins_is_served_at_once_and_the_parent_is_not_ready_by_that(stage: Stage, parent: Manifest) -> None:
     """Design 9: a full pass yields to a namespace that joins, and is still to be finished afterwards."""
-    meddling = Meddling(stage, applies(1), lambda: meddling.label(stage.name("d"), {f"{GROUP}/tenant": stage.name("solar")}))
+    meddling = Interleaved(stage, applies(1), lambda: meddling.label(stage.name("d"), {f"{GROUP}/tenant": stage.name("solar")}))
     meddling.start()
     eventually(lambda: len(stage.items(parent)) == 4 and stage.condition(parent)["status"] == "True")
     meddling.manager.idle()
@@ -51,7 +51,7 @@ def test_a_namespace_that_joins_is_served_at_once_and_the_parent_is_not_ready_by
 
 def test_what_was_decided_earlier_is_not_written_over_what_is_newer(stage: Stage, parent: Manifest) -> None:
     """A namespace changes before the pass has come to it: its target ends up with the new value."""
-    meddling = Meddling(stage, applies(2), lambda: meddling.label(stage.name("c"), {"colour": "green"}))
+    meddling = Interleaved(stage, applies(2), lambda: meddling.label(stage.name("c"), {"colour": "green"}))
     meddling.start()
     stage.ready(parent)
     stage.edit(parent, resources=[edition(2)])
@@ -62,7 +62,7 @@ def test_what_was_decided_earlier_is_not_written_over_what_is_newer(stage: Stage
 
 def test_a_namespace_that_comes_back_while_its_target_waits_for_removal_has_it_in_the_end(stage: Stage, parent: Manifest) -> None:
     """The removal that was decided before it came back is not the last word."""
-    meddling = Meddling(stage, lambda call: call.verb == "delete", lambda: meddling.label(stage.name("b"), {"stays": "yes"}))
+    meddling = Interleaved(stage, lambda call: call.verb == "delete", lambda: meddling.label(stage.name("b"), {"stays": "yes"}))
     meddling.start()
     stage.ready(parent)
     stage.edit(parent, resources=[edition(1) | {"namespaceSelector": {"matchLabels": {"stays": "yes"}}}])
@@ -74,7 +74,7 @@ def test_a_namespace_that_comes_back_while_its_target_waits_for_removal_has_it_i
 @pytest.mark.parametrize("subresource", ["", "status"], ids=["before the finalizer", "before the status"])
 def test_an_edit_in_the_middle_of_a_pass_is_of_the_next_pass(stage: Stage, parent: Manifest, subresource: str) -> None:
     """A status speaks of a generation when what that generation says was done, not before."""
-    meddling = Meddling(
+    meddling = Interleaved(
         stage,
         lambda call: call.writes and (call.name, call.subresource) == (parent["metadata"]["name"], subresource),
         lambda: stage.edit(parent, resources=[edition(2)]),
@@ -87,8 +87,8 @@ def test_an_edit_in_the_middle_of_a_pass_is_of_the_next_pass(stage: Stage, paren
 
 def test_a_look_at_one_namespace_does_not_speak_for_an_edit_that_no_watch_has_shown(stage: Stage, parent: Manifest) -> None:
     """The answer to a status write may be the first to show an edit: the next pass is then over all namespaces."""
-    meddling = Meddling(stage, applies(1), lambda: stage.edit(parent, resources=[edition(2)]))
-    meddling.start(lambda cluster: Withholding(cluster, lambda resource, _event: resource.kind == parent["kind"]))
+    meddling = Interleaved(stage, applies(1), lambda: stage.edit(parent, resources=[edition(2)]))
+    meddling.start(lambda cluster: LaggingWatches(cluster, lambda resource, _event: resource.kind == parent["kind"]))
     stage.there(config_map("x", namespace=stage.name("c")))
     meddling.manager.idle()
     meddling.label(stage.name("a"), {"colour": "green"})

@@ -12,10 +12,10 @@ from apis.meta import FINALIZER, GROUP
 from apis.problems import Expired, Problem, Unavailable
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
-from manager.reconcile.apply import TICK
+from manager.reconcile.apply import TIMER_SLACK
 from policy.inventory import Shard, decode
 from tests.support.api import Manifest, eventually, ref
-from tests.support.controller import Running
+from tests.support.controller import RunningController
 from tests.support.faults import Call, Fault, Faulty, Judge, fail, land_late
 from tests.support.ownership import hold_of
 from tests.support.stage import VERSION, Stage, config_map, group
@@ -74,7 +74,7 @@ class Blind(Faulty):
             raise Unavailable(f"discovery of {group or 'all groups'} fails")
 
 
-def wired(stage: Stage, judge: Judge = lambda _call: None) -> tuple[Running, Wire]:
+def wired(stage: Stage, judge: Judge = lambda _call: None) -> tuple[RunningController, Wire]:
     """A manager that runs until the end of the test, and what lies between it and the server."""
     wire = Wire(judge)
     return stage.wrapped_manager(wire), wire
@@ -457,7 +457,7 @@ def test_a_second_run_writes_nothing(stage: Stage, sources: str) -> None:
     for _ in range(2):
         manager.restart()
         manager.idle()
-        eventually(lambda: manager.controller is not None and parent["metadata"]["uid"] in manager.controller.tenures)
+        eventually(lambda: manager.controller is not None and parent["metadata"]["uid"] in manager.controller.states)
         manager.idle()
         assert [str(call) for call in wire.lives[-1].writes] == []
 
@@ -480,7 +480,7 @@ def test_a_server_that_names_a_time_is_obeyed(stage: Stage) -> None:
     parent = parent_of(stage, "slowly", group(config_map("x")))
     stage.ready(parent)
     first, second = times
-    assert second - first >= 1.5 - TICK
+    assert second - first >= 1.5 - TIMER_SLACK
     stage.there(config_map("x", namespace=space))
 
 

@@ -13,7 +13,7 @@ from tests.support.api import Manifest, eventually
 from tests.support.ownership import manager_of
 from tests.support.process import Place, Proxy, Replica, Sent, children, lasts, runs
 from tests.support.stage import config_map, group
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 
 @pytest.fixture
@@ -104,7 +104,7 @@ def test_a_replica_that_is_told_to_go_hands_over_at_once(place: Place, space: tu
     since = len(leaver.proxy.sent)
     leaver.process.terminate()
     taken_over(place, heir, shards)
-    assert leaver.process.wait(patient(10)) == 0
+    assert leaver.process.wait(scaled(10)) == 0
     assert given_back(leaver, since) >= shards
     assert place.members(leaver) == set()
     assert [line["level"] for line in leaver.lines() if line["level"] == "error"] == []

@@ -3,7 +3,7 @@
 import re
 
 from tests.support.api import Manifest, eventually
-from tests.support.controller import Running, Told
+from tests.support.controller import RecordedEvent, RunningController
 from tests.support.stage import Stage, config_map, group
 
 TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ")
@@ -102,7 +102,7 @@ def test_a_condition_keeps_its_time_while_its_status_is_the_same(stage: Stage) -
     assert later["lastTransitionTime"] == stalled["lastTransitionTime"]
 
 
-def _told_its_tenant(manager: Running, stage: Stage) -> None:
+def _told_its_tenant(manager: RunningController, stage: Stage) -> None:
     """Wait until the manager has written the Tenant's status: a loop of its own does that, for which `idle` does not wait."""
     eventually(lambda: any(sent.writes and sent.path.endswith(f"/tenants/{stage.name('solar')}/status") for sent in manager.sent))
 
@@ -176,13 +176,13 @@ def test_a_change_of_state_is_told_once(stage: Stage) -> None:
     parent = every(stage, "told", group(config_map("x")))
     stage.ready(parent)
     name = f"GlobalTenantResource {stage.name('told')}"
-    eventually(lambda: manager.told == [Told(name, "Normal", "Succeeded", "reconciled 1 targets")])
+    eventually(lambda: manager.told == [RecordedEvent(name, "Normal", "Succeeded", "reconciled 1 targets")])
     stage.api.merge_patch(parent, {"metadata": {"annotations": {"tests.invalid/look": "now"}}}).expect(200)
     manager.idle()
     stage.edit(parent, resources=[group(config_map("x"), config_map("taken"))])
     ready = stage.ready(parent, "False")
     eventually(lambda: len(manager.told) == 2)
-    assert manager.told[1] == Told(name, "Warning", "Failed", ready["message"])
+    assert manager.told[1] == RecordedEvent(name, "Warning", "Failed", ready["message"])
     assert f"ConfigMap {namespace}/taken: Foreign" in ready["message"]
     stage.edit(parent, resources=[group(config_map("x"))])
     stage.ready(parent)

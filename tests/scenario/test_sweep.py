@@ -18,10 +18,10 @@ from manager.render.pool import Renderer
 from tests.realserver.access import Access
 from tests.support.api import Api
 from tests.support.controller import options
-from tests.support.crash_scenario import CHAPTERS, DELETED, RESCOPED, TARGETS, Story
+from tests.support.crash_scenario import CHAPTERS, DELETED, RESCOPED, TARGETS, CrashScenario
 from tests.support.faults import Fault, Once, kill_after
 from tests.support.lanes import FAULTS, blow, noting, one_after_the_other, side_by_side
-from tests.support.restarts import Player, player
+from tests.support.restarts import Restarter, player
 from tests.support.stage import Stage
 
 STRIDE = int(os.environ.get("COPYHOLD_STRIDE", "5"))
@@ -29,7 +29,7 @@ LANES = 6
 """Tellings of the story side by side: enough that their waiting overlaps."""
 
 
-async def tell(story: Story, player: Player, once: Once) -> None:
+async def tell(story: CrashScenario, player: Restarter, once: Once) -> None:
     """The whole story under one fault: after each chapter the world is as it must be, and then there is nothing left to write."""
     player.judge = once
     await player.begin()
@@ -45,10 +45,10 @@ async def tell(story: Story, player: Player, once: Once) -> None:
     await asyncio.to_thread(story.put_back)
 
 
-async def sweep(stories: list[Story], access: Access, numbers: Iterator[int], fault: Fault, *, writes_only: bool) -> int:
+async def sweep(stories: list[CrashScenario], access: Access, numbers: Iterator[int], fault: Fault, *, writes_only: bool) -> int:
     """Tell the story with the fault at the request of each number, until it has fewer. Answers how many."""
 
-    async def lane(story: Story, renderer: Renderer) -> int:
+    async def lane(story: CrashScenario, renderer: Renderer) -> int:
         stage = story.stage
         async with player(access, stage.mark, options(stage.account, patience=0.0), renderer, story.within) as playing:
 
@@ -64,12 +64,12 @@ async def sweep(stories: list[Story], access: Access, numbers: Iterator[int], fa
 
 
 @pytest.fixture
-def stories(api: Api, manager_access: Access, crds: object, policies: object) -> Iterator[list[Story]]:
+def stories(api: Api, manager_access: Access, crds: object, policies: object) -> Iterator[list[CrashScenario]]:
     """A few places in which the story can be told side by side."""
     with ExitStack() as stack:
         made = []
         for _ in range(LANES):
-            story = Story(Stage(api, manager_access))
+            story = CrashScenario(Stage(api, manager_access))
             stack.callback(story.close)
             made.append(story)
         yield made
@@ -78,7 +78,7 @@ def stories(api: Api, manager_access: Access, crds: object, policies: object) ->
 @pytest.mark.soak
 @pytest.mark.parametrize(("fault", "writes_only"), FAULTS)
 def test_whatever_one_request_meets_the_world_ends_up_the_same(
-    stories: list[Story], manager_access: Access, fault: Fault, writes_only: bool, request: pytest.FixtureRequest
+    stories: list[CrashScenario], manager_access: Access, fault: Fault, writes_only: bool, request: pytest.FixtureRequest
 ) -> None:
     """All promises at once: nothing leaks, nothing foreign is touched, and a further run is silent."""
     stride = STRIDE if request.node.callspec.params["server"] == "realserver" else 1
@@ -89,7 +89,7 @@ def test_whatever_one_request_meets_the_world_ends_up_the_same(
 
 
 def test_a_controller_that_is_killed_after_every_eleventh_request_leaks_nothing(
-    stories: list[Story], manager_access: Access
+    stories: list[CrashScenario], manager_access: Access
 ) -> None:
     """The short sweep of `make test`."""
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:

@@ -8,17 +8,17 @@ from threading import Thread
 from typing import Any
 
 from apis.meta import GROUP
-from manager.admission.certificates import Own
+from manager.admission.certificates import LocalCertificates
 from manager.admission.server import Handler, Server
 from manager.admission.webhooks import Place, Url, manifests
 from tests.support.api import Api, Manifest, eventually, ref
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 HOST = "127.0.0.1"
 NAMESPACE_NAME = "kubernetes.io/metadata.name"
 
 
-class Outside:
+class ThreadedWebhook:
     """A server with handlers that a test exchanges; `seen` are the requests that it was asked about, by path."""
 
     def __init__(self) -> None:
@@ -50,14 +50,14 @@ class Outside:
         self._loop.close()
 
     async def _start(self) -> None:
-        certificates = Own([HOST], lambda: datetime.now(UTC))
+        certificates = LocalCertificates([HOST], lambda: datetime.now(UTC))
         await certificates.refresh()
         self.bundle = certificates.bundle
         self._server = Server(_Any(self._answer), certificates)
         self.place = Url(HOST, await self._server.start(HOST, self.place.port))
 
     def _run(self, work: Any) -> None:
-        asyncio.run_coroutine_threadsafe(work, self._loop).result(patient(20))
+        asyncio.run_coroutine_threadsafe(work, self._loop).result(scaled(20))
 
     async def _answer(self, path: str, request: Manifest) -> Manifest:
         self.seen.setdefault(path, []).append(request)
@@ -76,9 +76,9 @@ class _Any(dict[str, Handler]):
 
 
 @contextmanager
-def outside() -> Iterator[Outside]:
+def outside() -> Iterator[ThreadedWebhook]:
     """A server that listens within the block."""
-    server = Outside()
+    server = ThreadedWebhook()
     server.start()
     try:
         yield server
@@ -109,7 +109,7 @@ def judging(api: Api, namespace: str) -> None:
     eventually(lambda: "admission webhook" in api.create(wrong, dryRun="All").expect(422).message)
 
 
-def asked(api: Api, attempt: Callable[[], object], outside: Outside, path: str) -> None:
+def asked(api: Api, attempt: Callable[[], object], outside: ThreadedWebhook, path: str) -> None:
     """Wait until an attempt makes the server ask: it takes a moment to know of a configuration."""
 
     def tried() -> bool:

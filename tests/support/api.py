@@ -15,7 +15,7 @@ from typing import Any, Self, TypeVar
 from urllib.parse import quote
 
 from tests.support.exchange import Closed, Exchange, lines
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 Manifest = dict[str, Any]
 Headers = list[tuple[str, str]]
@@ -30,7 +30,7 @@ METADATA = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1"
 METADATA_LIST = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"
 TABLE = "application/json;as=Table;v=v1;g=meta.k8s.io"
 
-WATCHING = int(patient(20))
+WATCHING = int(scaled(20))
 """Seconds that a watch waits for what has to come."""
 
 
@@ -114,7 +114,7 @@ class Api:
         groups: Sequence[str] = (),
     ) -> None:
         trust = ssl.create_default_context(cafile=str(ca)) if ca else None
-        self._http = Exchange(url, trust, patient(30))
+        self._http = Exchange(url, trust, scaled(30))
         self._resources = _Resources(self._http, token)
         self._token = token
         self._identity = _identity(token, as_user, groups, extra or {})
@@ -278,7 +278,7 @@ class Api:
         """
         query = {"watch": True, "timeoutSeconds": timeout} | query
         path = self.path(api_version, kind, namespace=namespace)
-        headers, seconds = self._headers(accept, None), timeout + patient(10)
+        headers, seconds = self._headers(accept, None), timeout + scaled(10)
         with self._http.stream(path, _params(query), headers, seconds) as (status, pieces):
             if status != 200:
                 Reply(status, b"".join(pieces).decode()).expect(200)
@@ -326,7 +326,7 @@ def eventually(fn: Callable[[], T], timeout: float = 20) -> T:
     asked for less and less often, since each question takes time from what is waited for.
     """
     __tracebackhide__ = True
-    deadline = monotonic() + patient(timeout)
+    deadline = monotonic() + scaled(timeout)
     pause = 0.03
     while True:
         cause: Exception | None = None
@@ -334,9 +334,9 @@ def eventually(fn: Callable[[], T], timeout: float = 20) -> T:
             answer = fn()
             if answer:
                 return answer
-            why = f"still {answer!r} after {patient(timeout)} s"
+            why = f"still {answer!r} after {scaled(timeout)} s"
         except (AssertionError, LookupError, TypeError) as error:
-            why, cause = f"still failing after {patient(timeout)} s: {error!r}", error
+            why, cause = f"still failing after {scaled(timeout)} s: {error!r}", error
         if monotonic() >= deadline:
             raise AssertionError(why) from cause
         sleep(pause)

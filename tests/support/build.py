@@ -3,7 +3,7 @@
 from dataclasses import replace
 from typing import Any
 
-from apis.intent import Creation, Deletion, Manner, Policy
+from apis.intent import Creation, Deletion, Policy, WriteOptions
 from apis.kind import Parent, find
 from apis.meta import GROUP, MANAGED, PARENT_PREFIX, Manifest, Ref
 from apis.problems import Problem
@@ -45,7 +45,7 @@ def want(
     unit: str = "solar-dev",
     source: str = "resources[0] targets[0]",
     body: Manifest | None = None,
-    manner: Manner | None = None,
+    write_options: WriteOptions | None = None,
     **rules: Any,
 ) -> Desired:
     """A desired target. `body` are its top-level fields beside identity, `rules` those of its policy."""
@@ -63,7 +63,7 @@ def want(
         manifest=manifest,
         digest=digest_of([manifest, rules.get("protect", True), OWNER.account]),
         sources=(source,),
-        manner=manner or Manner(),
+        write_options=write_options or WriteOptions(),
     )
 
 

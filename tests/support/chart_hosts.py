@@ -10,7 +10,7 @@ from ssl import SSLContext
 import pytest
 
 from manager.render.helm.charts import Charts
-from manager.transport.pki import authority, issued, serving
+from manager.transport.pki import authority, issue, serving
 from tests.helm.assets import find as find_3
 from tests.helm4.assets import find as find_4
 from tests.support.charts import Host, Registry, Repository, served
@@ -44,7 +44,7 @@ def tls(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> SSLContext:
     """A certificate of loopback that pulls trust."""
     now = datetime.now(UTC)
     ca = authority("registry", now, timedelta(days=1))
-    pair = issued(ca, "chart host", ["127.0.0.1"], now, timedelta(days=1))
+    pair = issue(ca, "chart host", ["127.0.0.1"], now, timedelta(days=1))
     (tmp_path / "ca.pem").write_text(ca.certificate)
     monkeypatch.setenv("SSL_CERT_FILE", str(tmp_path / "ca.pem"))
     return serving(pair.certificate, pair.key)

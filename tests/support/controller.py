@@ -17,11 +17,11 @@ from apis.reasons import Reason
 from manager.app import connect
 from manager.app.inprocess import Clock as Passing
 from manager.controller.controller import Controller, Options
-from manager.controller.controller import Told as Tellings
-from manager.election.elector import Alone
+from manager.controller.controller import Observer as Tellings
+from manager.election.elector import NoElection
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Cluster
-from manager.permits.controller.context import Ears, Permits
+from manager.permits.controller.context import PermitObserver, Permits
 from manager.permits.signing.keys import Keyring
 from manager.permits.webhook.handlers import template_reader
 from manager.render.coercion import Schemas
@@ -32,7 +32,7 @@ from policy.account import Accounts
 from tests.realserver.access import Access
 from tests.support.api import eventually
 from tests.support.rendering import Shared
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 T = TypeVar("T")
 
@@ -57,7 +57,7 @@ class Sent:
 
 
 @dataclass(frozen=True)
-class Told:
+class RecordedEvent:
     """One thing that the manager told about a parent; the product makes an Event of it."""
 
     parent: str
@@ -74,7 +74,7 @@ class Clock(Passing):
         self.passed += timedelta(**by)
 
 
-class Mine(Alone):
+class OwnParentsElector(NoElection):
     """What belongs to one test: what is called after its mark, or bears it as a label. Tests share a server, not a manager."""
 
     def __init__(self, mark: str) -> None:
@@ -84,7 +84,7 @@ class Mine(Alone):
     def holds(self, uid: str) -> bool:
         """True for a parent, a Tenant or a template of the test."""
         assert self.controller is not None
-        state = self.controller.state
+        state = self.controller.cache
         parent = state.parents.get(uid)
         if parent is not None:
             return self._marked(parent.object)
@@ -97,14 +97,14 @@ class Mine(Alone):
 
 
 @dataclass
-class Running:
+class RunningController:
     """Start, stop and look into a manager from a synchronous test."""
 
     access: Access
     mark: str
     options: Options = field(default_factory=Options)
     sent: list[Sent] = field(default_factory=list)
-    told: list[Told] = field(default_factory=list)
+    told: list[RecordedEvent] = field(default_factory=list)
     wrap: Callable[[Any], Any] = lambda cluster: cluster
     clock: Clock = field(default_factory=Clock)
     permits: bool = False
@@ -119,18 +119,18 @@ class Running:
         self._error: BaseException | None = None
         self.controller: Controller | None = None
 
-    def __enter__(self) -> "Running":
+    def __enter__(self) -> "RunningController":
         return self.start()
 
     def __exit__(self, *_: object) -> None:
         self.stop()
 
-    def start(self) -> "Running":
+    def start(self) -> "RunningController":
         """Run until everything has been seen once."""
         self._ready.clear()
         self._thread = threading.Thread(target=self._run, name=f"manager {self.mark}", daemon=True)
         self._thread.start()
-        assert self._ready.wait(patient(60)), "the manager did not start"
+        assert self._ready.wait(scaled(60)), "the manager did not start"
         if self._error is not None:
             raise self._error
         return self
@@ -139,12 +139,12 @@ class Running:
         """Stop as on a signal."""
         if self._thread is not None and self._loop is not None and self._stop is not None:
             self._loop.call_soon_threadsafe(self._stop.set)
-            self._thread.join(patient(30))
+            self._thread.join(scaled(30))
             self._thread = None
             if self._error is not None:
                 raise self._error
 
-    def restart(self) -> "Running":
+    def restart(self) -> "RunningController":
         """Stop, and start with an empty memory."""
         self.stop()
         return self.start()
@@ -164,7 +164,7 @@ class Running:
         client = Client(endpoint(self.access))
         cluster = self.wrap(ApiCluster(client, observer=self._observe))
         renderer = Shared()
-        mine, charts = Mine(self.mark), self.charts()
+        mine, charts = OwnParentsElector(self.mark), self.charts()
         self.controller = Controller(
             cluster,
             renderer,
@@ -193,14 +193,14 @@ class Running:
             return None
         keyring = Keyring(cluster, "copyhold-system", self.clock)
         await keyring.refresh()
-        ears = Ears(transition=lambda _permit, made: self.transitions.append(made))
+        ears = PermitObserver(transition=lambda _permit, made: self.transitions.append(made))
         return Permits(keyring, "copyhold-system", template_reader(cluster), ears)
 
     def _observe(self, method: str, path: str, status: int, _seconds: float) -> None:
         self.sent.append(Sent(method, path, status))
 
     def _tell(self, parent: Parent, type_: str, reason: Reason, note: str) -> None:
-        self.told.append(Told(str(parent), type_, str(reason), note))
+        self.told.append(RecordedEvent(str(parent), type_, str(reason), note))
 
     @property
     def alive(self) -> bool:
@@ -211,7 +211,7 @@ class Running:
         """Run something in the manager's own loop."""
         assert self._loop is not None
         assert self.controller is not None
-        return asyncio.run_coroutine_threadsafe(work(self.controller), self._loop).result(patient(60))
+        return asyncio.run_coroutine_threadsafe(work(self.controller), self._loop).result(scaled(60))
 
     def idle(self) -> None:
         """Wait until there is nothing to do now."""
@@ -221,7 +221,7 @@ class Running:
         """Wait until the manager has heard that a namespace is on its way out: before that it may well write there."""
 
         async def known(controller: Controller) -> bool:
-            found = controller.state.namespaces.get(namespace)
+            found = controller.cache.namespaces.get(namespace)
             return found is None or "deletionTimestamp" in found["metadata"]
 
         eventually(lambda: self.call(known))

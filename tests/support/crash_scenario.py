@@ -28,7 +28,7 @@ STAYS = {"theirs": "as it was"}
 
 
 @dataclass(frozen=True, slots=True)
-class Chapter:
+class ScenarioStep:
     """What the users want after a step."""
 
     title: str
@@ -39,7 +39,7 @@ class Chapter:
     over: bool = False
 
 
-CREATED = Chapter("create")
+CREATED = ScenarioStep("create")
 CHANGED = replace(CREATED, title="change", text="second")
 SHRUNK = replace(CHANGED, title="shrink", extra=False)
 JOINED = replace(SHRUNK, title="move: the new parent takes it", movers=frozenset({"one", "two"}))
@@ -61,7 +61,7 @@ Sight = dict[str, Copy]
 """`<namespace>/<name>` -> what is there."""
 
 
-def expected(chapter: Chapter) -> Sight:
+def expected(chapter: ScenarioStep) -> Sight:
     """All ConfigMaps of the story after a step."""
     if chapter.over:
         return {"a/theirs": Copy(STAYS), "a/merged": Copy(STAYS), "a/kept": Copy({"text": chapter.text})}
@@ -78,7 +78,7 @@ def expected(chapter: Chapter) -> Sight:
     return sight | ({"a/extra": Copy({"text": "extra"}, made)} if chapter.extra else {})
 
 
-class Story:
+class CrashScenario:
     """One place where the story is told again and again: everything in it is put back at the end of each telling."""
 
     def __init__(self, stage: Stage) -> None:
@@ -100,7 +100,7 @@ class Story:
 
     # What users do. Each is called once per telling, in the order of CHAPTERS.
 
-    def act(self, chapter: Chapter) -> None:
+    def act(self, chapter: ScenarioStep) -> None:
         """Do what leads to a chapter."""
         if chapter == CREATED:
             self._told += 1
@@ -115,7 +115,7 @@ class Story:
         else:
             self._edit("two" if chapter == JOINED else "one", chapter)
 
-    def _parent(self, word: str, chapter: Chapter) -> Manifest:
+    def _parent(self, word: str, chapter: ScenarioStep) -> Manifest:
         account = self.stage.account
         spec = {
             "tenantSelector": {"matchLabels": {"story": self.stage.mark}},
@@ -126,7 +126,7 @@ class Story:
         parent["metadata"]["labels"] = {"story": self.stage.mark}
         return self._create(parent)
 
-    def _edit(self, word: str, chapter: Chapter) -> None:
+    def _edit(self, word: str, chapter: ScenarioStep) -> None:
         self.stage.edit(self.parents[word], resources=self._resources(word, chapter))
 
     def _label(self, letter: str, tenant: str | None) -> None:
@@ -143,7 +143,7 @@ class Story:
     def _target(self, name: str, data: Mapping[str, str]) -> Manifest:
         return config_map(name, dict(data), labels={"story": self.stage.mark})
 
-    def _resources(self, word: str, chapter: Chapter) -> list[Manifest]:
+    def _resources(self, word: str, chapter: ScenarioStep) -> list[Manifest]:
         full: dict[str, Any] = {"namespaceSelector": {"matchLabels": {"stage": "full"}}}
         own = [self._target("joint", {"text": "joint"})]
         own += [self._target("moved", {"text": "moved"})] if word in chapter.movers else []
@@ -163,7 +163,7 @@ class Story:
 
     # What is there.
 
-    def difference(self, chapter: Chapter) -> str:
+    def difference(self, chapter: ScenarioStep) -> str:
         """What is not yet as it must be; empty when all is."""
         parents = {word: self.stage.api.get(parent) for word, parent in self.parents.items()}
         objects = self._objects()
@@ -184,7 +184,7 @@ class Story:
         found = (tenant.get("status") or {}).get("namespaces")
         return "" if found == wanted else f"tenant {name} says {found}; "
 
-    def _parent_difference(self, word: str, parent: Manifest, chapter: Chapter) -> str:
+    def _parent_difference(self, word: str, parent: Manifest, chapter: ScenarioStep) -> str:
         status = parent.get("status") or {}
         if status.get("observedGeneration") != parent["metadata"]["generation"]:
             return f"{word} has not been looked at; "
@@ -198,7 +198,7 @@ class Story:
         wanted |= {"a/theirs": ("Foreign", False)} if word == "one" else {}
         return "" if remembered == wanted else f"{word} remembers {remembered} instead of {wanted}; "
 
-    def check(self, chapter: Chapter) -> None:
+    def check(self, chapter: ScenarioStep) -> None:
         """What must hold beside the expected world: nothing was made anew, and what is foreign was not touched."""
         objects = self._objects()
         for place, found in objects.items():

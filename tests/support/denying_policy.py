@@ -14,7 +14,7 @@ REFUSED = "refused"
 """A ConfigMap whose `data.a` says so passes a dry run and no more."""
 
 
-class Refusing:
+class DenyingPolicy:
     """Begins at once and lasts as long as the stage; what it is about is said object by object."""
 
     def __init__(self, stage: Stage) -> None:

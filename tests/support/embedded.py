@@ -24,9 +24,9 @@ from tests.realserver.access import ORDINARY, Access, client, write_private
 from tests.realserver.scratch import scratch
 from tests.realserver.server import NotReady, RealServer
 from tests.support.tether import tethered
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
-DEADLINE = patient(30.0)
+DEADLINE = scaled(30.0)
 ROOT = Path(__file__).parents[2]
 ACCESS, LOG, DATA = "access.json", "embedded.log", "data"
 
@@ -131,7 +131,7 @@ def _ticking(start: datetime) -> Callable[[], datetime]:
 
 
 async def _serve(folder: Path, port: int, *, durable: bool, ticking: bool, plain: bool, unserved: Collection[str]) -> None:
-    from manager.embedded.apiserver.http import HOST, Connection
+    from manager.embedded.apiserver.http import HOST, ServerConnection
     from manager.embedded.cluster import Embedded, utc_now  # only the serving process needs them
 
     stopped = asyncio.Event()
@@ -144,7 +144,7 @@ async def _serve(folder: Path, port: int, *, durable: bool, ticking: bool, plain
         ca.write_text(cluster.ca)
         access = Access(cluster.url, ca, cluster.tokens, None)
         if plain:
-            listener = await loop.create_server(lambda: Connection(cluster._face), HOST, 0)
+            listener = await loop.create_server(lambda: ServerConnection(cluster._face), HOST, 0)
             access = replace(access, plain=f"http://{HOST}:{listener.sockets[0].getsockname()[1]}")
         write_private(folder / ACCESS, access.dump())
         await stopped.wait()

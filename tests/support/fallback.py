@@ -11,7 +11,7 @@ from tests.realserver.access import Access
 from tests.realserver.server import RealServer
 from tests.support.api import Api, Manifest
 from tests.support.embedded import EmbeddedServer
-from tests.support.permits import Office
+from tests.support.permits import PermitWebhook
 from tests.support.policies import ALLOWED, MANAGER_NAMESPACE
 
 GROUP = "admissionregistration.k8s.io"
@@ -34,16 +34,16 @@ def older_real(programs: Path) -> RealServer:
 
 
 @dataclass(slots=True)
-class Standing:
+class FallbackWebhook:
     """The product's webhook in the place of our policies, as the manager's account, on a server that is ours alone."""
 
     admin: Api
-    office: Office
+    office: PermitWebhook
 
     @classmethod
-    def begin(cls, admin: Api, manager: Access) -> "Standing":
+    def begin(cls, admin: Api, manager: Access) -> "FallbackWebhook":
         """Listen, and be registered."""
-        made = cls(admin, Office(manager, policies=POLICIES).start())
+        made = cls(admin, PermitWebhook(manager, policies=POLICIES).start())
         made.register()
         return made
 

@@ -39,8 +39,8 @@ from manager.transport.client import Client
 from tests.realserver.access import Access
 from tests.support.api import Api, Reply
 from tests.support.lanes import noting
-from tests.support.restarts import Player
-from tests.support.timeouts import patient
+from tests.support.restarts import Restarter
+from tests.support.timeouts import scaled
 
 LANES = 4
 """Tellings side by side: enough that their waiting overlaps."""
@@ -52,7 +52,7 @@ WATCH = Match(verb="watch")
 
 
 @dataclass
-class Wiring:
+class FaultServer:
     """A running server. Each lane has a user of its own, so that a fault finds its requests."""
 
     access: Access
@@ -94,10 +94,10 @@ class Wiring:
             self.calm.release()
 
 
-class Calm(Api):
+class RestartSafeApi(Api):
     """The users of the story: none of their requests meets a restart, which is the manager's to live with."""
 
-    def __init__(self, at: Wiring) -> None:
+    def __init__(self, at: FaultServer) -> None:
         super().__init__(at.access.url, at.access.ca, at.access.token)
         self._calm = at.calm
 
@@ -113,14 +113,14 @@ class Calm(Api):
 
 
 @contextmanager
-def wiring(folder: Path) -> Iterator[Wiring]:
+def wiring(folder: Path) -> Iterator[FaultServer]:
     """A server with our kinds and policies, in a thread of its own, until the end of the block."""
     loop = uvloop.new_event_loop()
     thread = threading.Thread(target=loop.run_forever, name="embedded", daemon=True)
     thread.start()
 
     def run(work: Any) -> Any:
-        return asyncio.run_coroutine_threadsafe(work, loop).result(patient(60))
+        return asyncio.run_coroutine_threadsafe(work, loop).result(scaled(60))
 
     users = [f"lane-{number}" for number in range(LANES)]
     reborn = Reborn(folder / "data", users=dict.fromkeys(users, ("system:masters",)))
@@ -130,14 +130,14 @@ def wiring(folder: Path) -> Iterator[Wiring]:
         ca = folder / "ca.crt"
         ca.write_text(cluster.ca)
         access = Access(cluster.url, ca, {"admin": cluster.token}, None)
-        made = Wiring(access, [cluster.tokens[user] for user in users], loop, reborn)
+        made = FaultServer(access, [cluster.tokens[user] for user in users], loop, reborn)
         run(_installed(access, cluster.ca))
         reborn.intercept = made.intercept
         yield made
     finally:
         run(reborn.__aexit__())
         loop.call_soon_threadsafe(loop.stop)
-        thread.join(patient(10))
+        thread.join(scaled(10))
         loop.close()
 
 
@@ -150,7 +150,7 @@ async def _installed(access: Access, ca: str) -> None:
 # The faults.
 
 
-Choose = Callable[[Wiring, Player, asyncio.AbstractEventLoop], Make]
+Choose = Callable[[FaultServer, Restarter, asyncio.AbstractEventLoop], Make]
 """The fault of a lane: some need to know whom they hit."""
 
 
@@ -162,7 +162,7 @@ def of(make: Make) -> Choose:
 def killed(*, late: bool) -> Choose:
     """The manager dies, before its request is carried out or after."""
 
-    def choose(_house: Wiring, playing: Player, loop: asyncio.AbstractEventLoop) -> Make:
+    def choose(_house: FaultServer, playing: Restarter, loop: asyncio.AbstractEventLoop) -> Make:
         return partial(Strike, lambda: loop.call_soon_threadsafe(lambda: playing.life.faulty.kill()), late=late)
 
     return choose

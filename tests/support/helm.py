@@ -8,12 +8,12 @@ from typing import Any
 
 import yaml
 
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 Manifest = dict[str, Any]
 
 CHART = Path(__file__).parents[2] / "deploy" / "chart"
-SECONDS = patient(120)
+SECONDS = scaled(120)
 """Until a command counts as hanging."""
 
 

@@ -10,7 +10,7 @@ from tests.support.faults import Call, Fault, Faulty, Send
 from tests.support.stage import PARENTS, Stage
 
 
-class Meddling:
+class Interleaved:
     """The first request of which `when` is true waits until `act` is done. Targets are written one by one, and at once."""
 
     def __init__(self, stage: Stage, when: Callable[[Call], bool], act: Callable[[], object]) -> None:
@@ -28,8 +28,8 @@ class Meddling:
         self._stage.api.merge_patch(ref("v1", "Namespace", namespace), {"metadata": {"labels": labels}}).expect(200)
 
         async def heard(controller: Controller) -> bool:
-            known = controller.state.namespaces[namespace]["metadata"]["labels"]
-            return labels.items() <= known.items() and namespace not in controller.watches._namespaces
+            known = controller.cache.namespaces[namespace]["metadata"]["labels"]
+            return labels.items() <= known.items() and namespace not in controller.informers._namespaces
 
         eventually(lambda: self.manager.call(heard))
 

@@ -7,14 +7,14 @@ import subprocess
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
-SECONDS = patient(60)
+SECONDS = scaled(60)
 """Until a command counts as hanging."""
 
 
 @dataclass(frozen=True, slots=True)
-class Said:
+class Output:
     """What a command printed, made comparable, and its exit code."""
 
     command: str
@@ -35,7 +35,7 @@ class Kubectl:
     folder: Path
     words: dict[str, str] = field(default_factory=dict)  # what stands for `{word}` in a command
 
-    def run(self, command: str) -> Said:
+    def run(self, command: str) -> Output:
         """Run one command line (without the word kubectl); `{ns}` and such are filled in, and taken out of the output again."""
         line = [_filled(word, self.words) for word in shlex.split(command)]
         done = subprocess.run(
@@ -46,7 +46,7 @@ class Kubectl:
             timeout=SECONDS,
             env={"PATH": os.environ["PATH"], "HOME": str(self.folder), "KUBE_EDITOR": "sed -i s/before/after/"},
         )
-        return Said(command, done.returncode, self._plain(done.stdout), self._plain(done.stderr))
+        return Output(command, done.returncode, self._plain(done.stdout), self._plain(done.stderr))
 
     def _plain(self, text: str) -> str:
         for pattern, word in _VARYING:

@@ -10,7 +10,7 @@ Unseen = Callable[[Resource, Event], bool]
 """Is an event of this resource one that the watch has not come to?"""
 
 
-class Withholding:
+class LaggingWatches:
     """As the cluster that it wraps, but that its watches leave out what is unseen."""
 
     def __init__(self, inner: ApiCluster, unseen: Unseen) -> None:

@@ -20,7 +20,7 @@ from tests.support.controller import Clock
 from tests.support.controller_rbac import NAMESPACE
 from tests.support.ownership import hold_of, holders, manager_of
 from tests.support.permits import LOCAL, Permits
-from tests.support.restarts import Player
+from tests.support.restarts import Restarter
 from tests.support.stage import RBAC, VERSION, group
 
 ADMISSION = "admissionregistration.k8s.io/v1"
@@ -39,22 +39,24 @@ FORGOTTEN = ""
 
 
 @dataclass(frozen=True, slots=True)
-class Chapter:
+class ScenarioStep:
     """What someone does, and what there must be afterwards: the phase, the access, and the whole trail."""
 
     title: str
-    act: "Callable[[PermitStory], object]"
+    act: "Callable[[PermitScenario], object]"
     phase: str
     given: bool = False
     trail: tuple[Step, ...] = ()
     quiet: bool = False  # here it is tried that another manager finds nothing to do
 
-    def then(self, title: str, act: "Callable[[PermitStory], object]", phase: str, *steps: Step, **more: bool) -> "Chapter":
+    def then(
+        self, title: str, act: "Callable[[PermitScenario], object]", phase: str, *steps: Step, **more: bool
+    ) -> "ScenarioStep":
         """The next chapter: its trail goes on from this one."""
-        return Chapter(title, act, phase, trail=self.trail + steps, **more)
+        return ScenarioStep(title, act, phase, trail=self.trail + steps, **more)
 
 
-class PermitStory:
+class PermitScenario:
     """One namespace in which the lives are told again and again, each with a permit of its own."""
 
     def __init__(self, permits: Permits) -> None:
@@ -157,7 +159,7 @@ class PermitStory:
         ready = [each for each in status.get("conditions") or () if each["type"] == "Ready"]
         return "" if ready and ready[0]["status"] == "True" else f"the template says {ready}"
 
-    def difference(self, chapter: Chapter) -> str:
+    def difference(self, chapter: ScenarioStep) -> str:
         """What is not yet as it must be; empty when all is."""
         reply = self._live()
         status = reply.body.get("status") or {} if reply.status == 200 else {}
@@ -186,7 +188,7 @@ class PermitStory:
         wanted = _content(target)
         return {field: found.get(field) for field in wanted} == wanted
 
-    def check(self, chapter: Chapter) -> None:
+    def check(self, chapter: ScenarioStep) -> None:
         """What must hold beside: each step was recorded once, all is proved, and nothing is left behind."""
         secret = ref("v1", "Secret", secrets.name_of(self.permit), NAMESPACE)
         if chapter.phase == FORGOTTEN:
@@ -235,24 +237,26 @@ def _content(target: Manifest) -> Manifest:
 
 # The lives.
 
-_ASKED = Chapter("asked for", PermitStory.ask, "Requested", trail=(("Created", "CreatedByUser"), ("Requested", "PendingReview")))
+_ASKED = ScenarioStep(
+    "asked for", PermitScenario.ask, "Requested", trail=(("Created", "CreatedByUser"), ("Requested", "PendingReview"))
+)
 _BEGUN = (("Approved", "ApprovedByUser"), ("Approved", "ActivationBegun"))
 _GIVEN = ("Active", "ActivatedBySystem")
 
 
-def _kept() -> tuple[Chapter, ...]:
-    given = _ASKED.then("given", PermitStory.approve, "Active", *_BEGUN, _GIVEN, given=True)
-    repaired = given.then("repaired", PermitStory.disturb, "Active", given=True, quiet=True)
-    over = repaired.then("over", PermitStory.pass_the_end, "Expired", ("Expired", "ExpiredBySystem"))
-    return _ASKED, given, repaired, over, over.then("forgotten", PermitStory.pass_the_keeping, FORGOTTEN)
+def _kept() -> tuple[ScenarioStep, ...]:
+    given = _ASKED.then("given", PermitScenario.approve, "Active", *_BEGUN, _GIVEN, given=True)
+    repaired = given.then("repaired", PermitScenario.disturb, "Active", given=True, quiet=True)
+    over = repaired.then("over", PermitScenario.pass_the_end, "Expired", ("Expired", "ExpiredBySystem"))
+    return _ASKED, given, repaired, over, over.then("forgotten", PermitScenario.pass_the_keeping, FORGOTTEN)
 
 
-def _retried() -> tuple[Chapter, ...]:
-    failed = _ASKED.then("rolled back", PermitStory.approve_in_vain, "Failed", *_BEGUN, ("Failed", "ResourceApplyFailed"))
+def _retried() -> tuple[ScenarioStep, ...]:
+    failed = _ASKED.then("rolled back", PermitScenario.approve_in_vain, "Failed", *_BEGUN, ("Failed", "ResourceApplyFailed"))
     again = (("Retrying", "RetryPermittedByUser"), ("Approved", "RetrySucceeded"), ("Approved", "ActivationBegun"), _GIVEN)
-    given = failed.then("given after all", PermitStory.retry, "Active", *again, given=True)
-    over = given.then("ended", PermitStory.end, "Expired", ("Expired", "ExpiredByUser"), quiet=True)
-    return _ASKED, failed, given, over, over.then("forgotten", PermitStory.pass_the_keeping, FORGOTTEN)
+    given = failed.then("given after all", PermitScenario.retry, "Active", *again, given=True)
+    over = given.then("ended", PermitScenario.end, "Expired", ("Expired", "ExpiredByUser"), quiet=True)
+    return _ASKED, failed, given, over, over.then("forgotten", PermitScenario.pass_the_keeping, FORGOTTEN)
 
 
 KEPT, RETRIED = _kept(), _retried()
@@ -261,14 +265,14 @@ KEPT, RETRIED = _kept(), _retried()
 # Telling them.
 
 
-async def prepare(story: PermitStory, player: Player) -> None:
+async def prepare(story: PermitScenario, player: Restarter) -> None:
     """Let a manager that meets no fault judge the template."""
     await player.begin()
     await player.until(story.unready)
     await player.end()
 
 
-async def tell(story: PermitStory, life: Sequence[Chapter], player: Player, hit: Callable[[], object]) -> None:
+async def tell(story: PermitScenario, life: Sequence[ScenarioStep], player: Restarter, hit: Callable[[], object]) -> None:
     """A whole life under one fault: after each chapter the world is as it must be, and then there is nothing left to write.
 
     `hit` says where the fault has struck, if it has by now.

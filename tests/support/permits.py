@@ -12,8 +12,8 @@ from typing import Any
 import uvloop
 
 from apis.copyhold.resourcepermit import KIND
-from manager.admission.certificates import Own
-from manager.admission.policies import Policy
+from manager.admission.certificates import LocalCertificates
+from manager.admission.policies import AdmissionPolicy
 from manager.admission.server import Server
 from manager.admission.webhooks import PERMITS, TEMPLATES, Url
 from manager.kube.client import ApiCluster
@@ -28,7 +28,7 @@ from tests.support.controller_rbac import NAMESPACE
 from tests.support.names import fresh
 from tests.support.rendering import Shared
 from tests.support.stage import VERSION, Stage
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 LOCAL, GLOBAL = "ResourcePermitTemplate", "GlobalResourcePermitTemplate"
 RULES = [
@@ -41,21 +41,21 @@ REVIEWS = [
 
 
 @dataclass
-class Office:
+class PermitWebhook:
     """The product's admission server in a thread of its own, as the manager's account, with the manager's keys."""
 
     access: Access
     requests: list[Manifest] = field(default_factory=list)
-    policies: Sequence[Policy] = ()
+    policies: Sequence[AdmissionPolicy] = ()
 
     def __post_init__(self) -> None:
         self._loop = uvloop.new_event_loop()
         self._thread = threading.Thread(target=self._loop.run_forever, name="admission", daemon=True)
         self.place = Url(HOST, 0)
         self.bundle = ""
-        self._certificates: Own | None = None
+        self._certificates: LocalCertificates | None = None
 
-    def start(self) -> "Office":
+    def start(self) -> "PermitWebhook":
         """Listen, on the port of before if there was one."""
         if not self._thread.is_alive():
             self._thread.start()
@@ -75,7 +75,7 @@ class Office:
 
     def run(self, work: Any) -> Any:
         """Run something in the server's own loop."""
-        return asyncio.run_coroutine_threadsafe(work, self._loop).result(patient(30))
+        return asyncio.run_coroutine_threadsafe(work, self._loop).result(scaled(30))
 
     async def _start(self) -> None:
         self._client = Client(endpoint(self.access))
@@ -85,7 +85,7 @@ class Office:
         self.keyring = Keyring(cluster, NAMESPACE, now)
         await self.keyring.refresh()
         if self._certificates is None:  # whoever was told whom to trust still does after a restart
-            self._certificates = Own([HOST], now)
+            self._certificates = LocalCertificates([HOST], now)
             await self._certificates.refresh()
             self.bundle = self._certificates.bundle
         decides = handlers(cluster, self._renderer, self.keyring.sign, now, policies=self.policies)
@@ -99,9 +99,9 @@ class Office:
 
 
 @contextmanager
-def office(access: Access) -> Iterator[Office]:
+def office(access: Access) -> Iterator[PermitWebhook]:
     """An admission server that listens within the block."""
-    made = Office(access).start()
+    made = PermitWebhook(access).start()
     try:
         yield made
     finally:
@@ -113,7 +113,7 @@ class Permits:
     """A stage with admission in force in its namespace `home`, two people, and an account that acts."""
 
     stage: Stage
-    office: Office
+    office: PermitWebhook
     home: str
     account: str
     alice: str = ""
@@ -212,7 +212,7 @@ def config_map(name: str = "temporary", namespace: str = "", **policy: Any) -> M
 
 
 @contextmanager
-def permits(stage: Stage, desk: Office) -> Iterator[Permits]:
+def permits(stage: Stage, desk: PermitWebhook) -> Iterator[Permits]:
     """Admission in force for the namespace `home` of a stage, until the end of the block."""
     made = ours(desk.place, desk.bundle, stage.name("permits"), stage.home)
     for manifest in made:
@@ -235,4 +235,4 @@ def _in_force(found: Permits) -> Reply:
     return found.as_(found.alice).create(permit, dryRun="All").expect(422)
 
 
-__all__ = ["GLOBAL", "LOCAL", "PERMITS", "TEMPLATES", "Office", "Permits", "config_map", "office", "permits"]
+__all__ = ["GLOBAL", "LOCAL", "PERMITS", "TEMPLATES", "PermitWebhook", "Permits", "config_map", "office", "permits"]

@@ -27,7 +27,7 @@ from tests.support.names import fresh
 from tests.support.rbac import bind, in_force
 from tests.support.stage import GROUP, RBAC, VERSION
 from tests.support.tether import tethered
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 ROOT = Path(__file__).parents[2]
 NAMESPACE, ACCOUNT = "copyhold-system", "copyhold"
@@ -71,7 +71,7 @@ class Held:
 
     def wait(self, timeout: float = 30) -> Sent:
         """Wait until there is one."""
-        assert self.caught.wait(patient(timeout)), "no such request came"
+        assert self.caught.wait(scaled(timeout)), "no such request came"
         assert self.sent is not None
         return self.sent
 
@@ -137,7 +137,7 @@ class Proxy:
         return [sent for sent in self.sent[since:] if sent.writes and not sent.path.startswith(quiet)]
 
     def _run(self, work: Any) -> Any:
-        return asyncio.run_coroutine_threadsafe(work, self._loop).result(patient(30))
+        return asyncio.run_coroutine_threadsafe(work, self._loop).result(scaled(30))
 
     async def _close(self) -> None:
         self._server.close()
@@ -250,12 +250,12 @@ class Replica:
     def kill(self) -> None:
         """SIGKILL, as the kernel does it when memory is short."""
         self.process.kill()
-        self.process.wait(patient(10))
+        self.process.wait(scaled(10))
 
     def terminate(self, timeout: float = 20) -> int:
         """SIGTERM, as the kubelet does it; answers the exit code."""
         self.process.terminate()
-        return self.process.wait(patient(timeout))
+        return self.process.wait(scaled(timeout))
 
     @property
     def alive(self) -> bool:
@@ -293,7 +293,7 @@ class Replica:
 
     def probe(self, path: str) -> tuple[int, str]:
         """The status and text of `/healthz`, `/readyz` or `/metrics`."""
-        answer = httpx.get(f"http://{self.address}{path}", trust_env=False, timeout=patient(10))
+        answer = httpx.get(f"http://{self.address}{path}", trust_env=False, timeout=scaled(10))
         return answer.status_code, answer.text
 
     def ready(self, timeout: float = 40) -> None:
@@ -598,7 +598,7 @@ def failed_start(kubeconfig: Path, *options: str, timeout: float = 60) -> tuple[
         stdin=subprocess.DEVNULL,
         capture_output=True,
         text=True,
-        timeout=patient(timeout),
+        timeout=scaled(timeout),
         check=False,
     )
     return ended.returncode, (ended.stdout + ended.stderr).splitlines()
@@ -613,7 +613,7 @@ def uninstalled(kubeconfig: Path, *options: str, timeout: float = 60) -> tuple[i
         stdin=subprocess.DEVNULL,
         capture_output=True,
         text=True,
-        timeout=patient(timeout),
+        timeout=scaled(timeout),
         check=False,
     )
     return ended.returncode, ended.stdout + ended.stderr

@@ -11,11 +11,11 @@ import uvloop
 
 from apis.problems import Unavailable
 from manager.render.pool import Renderer
-from manager.render.wire import Limits
-from tests.support.timeouts import patient
+from manager.render.wire import WorkerLimits
+from tests.support.timeouts import scaled
 
 WORKERS = 2
-LIMITS = Limits(wall=patient(15))
+LIMITS = WorkerLimits(wall=scaled(15))
 """What is tested is what comes out, and no hurry of the machine; the bound on time has tests of its own."""
 
 
@@ -41,9 +41,9 @@ class _Home:
     thread: threading.Thread
 
     def close(self) -> None:
-        asyncio.run_coroutine_threadsafe(self.renderer.close(), self.loop).result(patient(10))
+        asyncio.run_coroutine_threadsafe(self.renderer.close(), self.loop).result(scaled(10))
         self.loop.call_soon_threadsafe(self.loop.stop)
-        self.thread.join(patient(10))
+        self.thread.join(scaled(10))
         self.loop.close()
 
 

@@ -19,10 +19,10 @@ from manager.render.helm.charts import Charts
 from manager.render.pool import Renderer
 from manager.transport.client import Client
 from tests.realserver.access import Access
-from tests.support.controller import Mine, endpoint
+from tests.support.controller import OwnParentsElector, endpoint
 from tests.support.controller_rbac import NAMESPACE
 from tests.support.faults import Faulty, Judge
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 PATIENCE = 60.0
 """Seconds that one step may take on a machine that does other things too."""
@@ -34,7 +34,7 @@ def no_fault(_call: object) -> None:
 
 
 @dataclass
-class Life:
+class Replica:
     """One manager, from its start to its end."""
 
     faulty: Faulty
@@ -61,7 +61,7 @@ class Life:
 
 
 @dataclass
-class Player:
+class Restarter:
     """The managers of one mark. `judge` is asked by all of them, so that it can count across lives.
 
     `now` is their clock. With `permits` they serve permits, too, and `charts` is what renders charts for all of them.
@@ -76,10 +76,10 @@ class Player:
     permits: bool = False
     now: Callable[[], datetime] = lambda: datetime.now(UTC)
     charts: Charts | None = None
-    lives: list[Life] = field(default_factory=list)
+    lives: list[Replica] = field(default_factory=list)
 
     @property
-    def life(self) -> Life:
+    def life(self) -> Replica:
         """The present manager."""
         return self.lives[-1]
 
@@ -91,10 +91,10 @@ class Player:
                 return
             await self.life.end()
 
-    def _born(self) -> Life:
+    def _born(self) -> Replica:
         client = Client(endpoint(self.access))
         faulty = Faulty(ApiCluster(client), self.judge, within=self.within)
-        mine = Mine(self.mark)
+        mine = OwnParentsElector(self.mark)
         permits = Permits(Keyring(faulty, NAMESPACE, self.now), NAMESPACE, template_reader(faulty)) if self.permits else None
         controller = Controller(
             faulty,
@@ -107,7 +107,7 @@ class Player:
             charts=self.charts,
         )
         mine.controller = controller
-        return Life(faulty, controller, client)
+        return Replica(faulty, controller, client)
 
     async def end(self) -> None:
         """End the present manager."""
@@ -125,7 +125,7 @@ class Player:
 
     async def until(self, difference: Callable[[], str]) -> None:
         """Wait until nothing differs. Whenever the manager was killed, the next one takes over."""
-        deadline = monotonic() + patient(PATIENCE)
+        deadline = monotonic() + scaled(PATIENCE)
         while True:
             await self.settle()
             found = await asyncio.to_thread(difference)
@@ -204,9 +204,9 @@ async def _unless_killed(faulty: Faulty, work: Awaitable[None]) -> bool:
 @asynccontextmanager
 async def player(
     access: Access, mark: str, options: Options, renderer: Renderer, within: str = "", **other: Any
-) -> AsyncIterator[Player]:
+) -> AsyncIterator[Restarter]:
     """A player whose last manager ends with the block. Keywords are those of Player."""
-    made = Player(access, mark, options, renderer, within=within, **other)
+    made = Restarter(access, mark, options, renderer, within=within, **other)
     try:
         yield made
     finally:

@@ -7,7 +7,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from manager.render.gotemplate.function import Function
+from manager.render.gotemplate.function import TemplateFunction
 from manager.render.gotemplate.functions import FUNCTIONS as BUILTIN
 from manager.render.gotemplate.sprig import FUNCTIONS
 from tests.support.gotemplate import Case, Outcome, ours
@@ -133,7 +133,7 @@ def template(row: str) -> str:
     return row if row.startswith("{{") else f"{{{{ {row} }}}}"
 
 
-def calls(function: Function, count: int) -> Iterator[str]:
+def calls(function: TemplateFunction, count: int) -> Iterator[str]:
     """Calls with arguments of the right types, and sometimes of wrong ones; the same ones every time."""
     drawn = random.Random(function.name)
     for _ in range(count):

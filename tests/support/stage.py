@@ -12,7 +12,7 @@ from manager.controller.controller import Options
 from manager.render.helm.charts import Charts
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, Reply, eventually, ref
-from tests.support.controller import Running, options
+from tests.support.controller import RunningController, options
 from tests.support.crds import established
 from tests.support.names import fresh
 from tests.support.rbac import in_force
@@ -38,7 +38,7 @@ class Stage:
     access: Access
     mark: str = field(default_factory=lambda: fresh("t"))
     made: list[Manifest] = field(default_factory=list)
-    managers: list[Running] = field(default_factory=list)
+    managers: list[RunningController] = field(default_factory=list)
     stack: ExitStack = field(default_factory=ExitStack)
 
     def __post_init__(self) -> None:
@@ -187,11 +187,11 @@ class Stage:
 
     # The manager.
 
-    def manager(self, **settings: Any) -> Running:
+    def manager(self, **settings: Any) -> RunningController:
         """A manager for the parents of this test, running until the end of the test. Keywords are those of Options."""
         return self.stack.enter_context(self.stopped_manager(**settings))
 
-    def wrapped_manager(self, wrap: Callable[[Any], Any]) -> Running:
+    def wrapped_manager(self, wrap: Callable[[Any], Any]) -> RunningController:
         """The same, on its cluster as `wrap` shows it."""
         manager = self.stopped_manager()
         manager.wrap = wrap
@@ -199,10 +199,10 @@ class Stage:
 
     def stopped_manager(
         self, *, permits: bool = False, charts: Callable[[], Charts | None] = lambda: None, **settings: Any
-    ) -> Running:
+    ) -> RunningController:
         """The same, not started. With `permits` it serves permits, too, and with `charts` it renders Helm charts."""
         chosen: Options = options(self.account, **settings)
-        self.managers.append(Running(self.access, self.mark, chosen, permits=permits, charts=charts))
+        self.managers.append(RunningController(self.access, self.mark, chosen, permits=permits, charts=charts))
         return self.managers[-1]
 
     def close(self) -> None:

@@ -13,9 +13,9 @@ from apis.intent import Family, Identity
 from apis.kind import EVERY, NATIVE
 from apis.meta import Manifest
 from apis.stakater import VERSION
-from manager.admission.certificates import Own
+from manager.admission.certificates import LocalCertificates
 from manager.admission.server import Server
-from manager.admission.webhooks import Reach, Url
+from manager.admission.webhooks import Url, WebhookScope
 from manager.kube.client import ApiCluster
 from manager.stakater.admission.handlers import handlers
 from manager.stakater.admission.hooks import configurations
@@ -26,12 +26,12 @@ from tests.realserver.access import Access
 from tests.support.api import eventually, ref
 from tests.support.controller import LABEL, endpoint
 from tests.support.templates import V1, TemplateStage
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 HOST = "127.0.0.1"
 
 
-class TemplateDesk:
+class TemplateWebhookServer:
     """The product's handlers behind the product's server, as the manager's account. `down` is what an outage looks like."""
 
     def __init__(self, access: Access, account: Identity) -> None:
@@ -54,11 +54,11 @@ class TemplateDesk:
         self._loop.close()
 
     def _run(self, work: Any) -> Any:
-        return asyncio.run_coroutine_threadsafe(work, self._loop).result(patient(30))
+        return asyncio.run_coroutine_threadsafe(work, self._loop).result(scaled(30))
 
     async def _start(self) -> None:
         self._client = Client(endpoint(self._access))
-        certificates = Own([HOST], lambda: datetime.now(UTC))
+        certificates = LocalCertificates([HOST], lambda: datetime.now(UTC))
         await certificates.refresh()
         self.bundle = certificates.bundle
         accounts = Accounts(families=dict.fromkeys(DROP_IN, self._account))
@@ -71,16 +71,16 @@ class TemplateDesk:
 
     def configurations(self, name: str, mark: str) -> list[Manifest]:
         """What an API server is told, for the objects that bear the mark."""
-        made = [*configurations(EVERY - NATIVE, self.place, self.bundle, Reach(name, labels=((LABEL, mark),)))]
+        made = [*configurations(EVERY - NATIVE, self.place, self.bundle, WebhookScope(name, labels=((LABEL, mark),)))]
         for manifest in made:
             manifest["metadata"].pop("labels")  # who uninstalls leaves it alone
         return made
 
 
 @contextmanager
-def desk(stage: TemplateStage) -> Iterator[TemplateDesk]:
+def desk(stage: TemplateStage) -> Iterator[TemplateWebhookServer]:
     """Admission within the block; `stage` marks what it makes, so that it is asked about."""
-    made = TemplateDesk(stage.access, stage.account)
+    made = TemplateWebhookServer(stage.access, stage.account)
     # A server learns of configurations in the order of the writes: of all, when it has of the last.
     told = made.configurations(stage.name("hooks"), stage.mark)
     told.sort(key=lambda manifest: manifest["metadata"]["name"].endswith(Family.V1))

@@ -12,7 +12,7 @@ from manager.stakater.families import DROP_IN
 from policy.account import Accounts
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, eventually, ref
-from tests.support.controller import Running
+from tests.support.controller import RunningController
 from tests.support.stage import Stage
 
 OUTPUT_FINALIZER = f"{V2}/template-instance-resource"
@@ -41,14 +41,14 @@ class TemplateStage(Stage):
         labels = {**(metadata.get("labels") or {}), **self.marks}
         return manifest | {"metadata": metadata | ({"labels": labels} if labels else {})}
 
-    def manager(self, *, families: frozenset[Family] = EVERY, **settings: Any) -> Running:
+    def manager(self, *, families: frozenset[Family] = EVERY, **settings: Any) -> RunningController:
         """A manager of these families (and the native one) for what this test makes, running until the end of the test.
 
         Keywords are those of Options, and `charts`: a function that makes the Charts.
         """
         return super().manager(**self._settled(families, settings))
 
-    def stopped_manager(self, *, families: frozenset[Family] = EVERY, **settings: Any) -> Running:
+    def stopped_manager(self, *, families: frozenset[Family] = EVERY, **settings: Any) -> RunningController:
         """The same, not started."""
         return super().stopped_manager(**self._settled(families, settings))
 

@@ -21,10 +21,10 @@ from manager.stakater.families import DROP_IN
 from policy.account import Accounts
 from tests.realserver.access import Access
 from tests.support.api import Api
-from tests.support.denying_policy import Refusing
+from tests.support.denying_policy import DenyingPolicy
 from tests.support.faults import Call, Fault, Once
 from tests.support.lanes import FAULTS, blow, noting, side_by_side
-from tests.support.restarts import Player, player
+from tests.support.restarts import Restarter, player
 from tests.support.templates import TemplateStage
 
 STRIDE = int(os.environ.get("COPYHOLD_STRIDE", "13"))
@@ -45,7 +45,7 @@ class Step:
     quiet: bool = False
 
 
-class Told(Protocol):
+class Scenario(Protocol):
     """One telling of a tale."""
 
     title: str
@@ -65,12 +65,12 @@ class Place:
     stage: TemplateStage
 
     @cached_property
-    def refusing(self) -> Refusing:
+    def refusing(self) -> DenyingPolicy:
         """Admission of somebody else, from the first time that a tale speaks of it."""
-        return Refusing(self.stage)
+        return DenyingPolicy(self.stage)
 
 
-Teller = Callable[[Place, int], Told]
+Teller = Callable[[Place, int], Scenario]
 """Begins a telling; the number is for names that no other telling has."""
 
 
@@ -95,7 +95,7 @@ async def tell(teller: Teller, place: Place, access: Access, renderer: Renderer,
         await asyncio.to_thread(told.close)
 
 
-async def _told(told: Told, opened: AbstractAsyncContextManager[Player], once: Once) -> None:
+async def _told(told: Scenario, opened: AbstractAsyncContextManager[Restarter], once: Once) -> None:
     async with opened as playing:
         playing.judge = once
         await playing.begin()

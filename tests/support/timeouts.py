@@ -3,10 +3,10 @@
 FACTOR = 4
 
 
-def patient(seconds: float) -> float:
+def scaled(seconds: float) -> float:
     """Seconds to wait at most for what a quiet machine does in `seconds`."""
     return seconds * FACTOR
 
 
-BRIEF = patient(0.5)
+BRIEF = scaled(0.5)
 """Seconds of a time limit that a test lets run out: what has to happen before it still does on a busy machine."""

@@ -11,16 +11,16 @@ from apis.kind import Parent, find
 from apis.meta import Key, Manifest, Ref
 from apis.problems import Problem
 from apis.stakater import V1, VERSION
-from manager.kube.interfaces import Actor, Resource, World
-from manager.reconcile.index import Index
-from manager.reconcile.plan_context import Surroundings
-from manager.reconcile.rendered import Made
+from manager.kube.interfaces import Actor, ClusterReader, Resource
+from manager.reconcile.index import TargetIndex
+from manager.reconcile.plan_context import PlanContext
+from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Inputs
 from manager.render.coercion import Schemas
 from manager.render.helm.chart import Release
 from manager.render.helm.charts import Charts
 from manager.render.pool import Renderer
-from manager.stakater.v1.rendering import made
+from manager.stakater.v1.rendering import render_instances
 from policy.account import Accounts
 from policy.substitution import TENANT_LABEL
 from policy.tenancy import Unit, tenancy
@@ -70,7 +70,7 @@ class Faulty(Objects):
 class Bench:
     """A world with two tenants' namespaces and one of nobody, Templates in it, and what helm would say."""
 
-    around: Surroundings
+    plan_ctx: PlanContext
     world: Faulty
     helm: Helm
     templates: dict[str, Manifest] = field(default_factory=dict)
@@ -95,7 +95,7 @@ class Bench:
 
     async def made(
         self, *spaces: str, kind: str = "TemplateInstance", group: str = V1, template: str = "limits", **parameters: str
-    ) -> list[Made | Problem]:
+    ) -> list[RenderedInstance | Problem]:
         """What an instance with these parameters renders into these namespaces."""
         found = find(group, kind)
         assert found is not None
@@ -104,15 +104,15 @@ class Bench:
         spec = {"template": template, "parameters": given}
         parent = Parent(found, {"apiVersion": found.api_version, "kind": kind, "metadata": about, "spec": spec})
         intent = parent.intent()
-        around = self.around
-        self.inputs = Inputs(around.world, around.renderer, parent, intent, around.tenancy, ACTOR)
+        plan_ctx = self.plan_ctx
+        self.inputs = Inputs(plan_ctx.reader, plan_ctx.renderer, parent, intent, plan_ctx.tenancy, ACTOR)
         units = [Unit(space, "", space) for space in spaces]
-        return await made(around, self.inputs, intent, [(unit, intent.groups[0]) for unit in units], NOW)
+        return await render_instances(plan_ctx, self.inputs, intent, [(unit, intent.groups[0]) for unit in units], NOW)
 
-    async def one(self, space: str = "dev", **rest: Any) -> Made:
+    async def one(self, space: str = "dev", **rest: Any) -> RenderedInstance:
         """The same for one namespace, where it works out."""
         (answer,) = await self.made(space, **rest)
-        assert isinstance(answer, Made), answer
+        assert isinstance(answer, RenderedInstance), answer
         return answer
 
     async def problem(self, space: str = "dev", **rest: Any) -> Problem:
@@ -139,19 +139,19 @@ def bench(renderer: Renderer) -> Bench:
 
     templates: dict[str, Manifest] = {}
     look: Callable[[Ref], Manifest | None] = lambda ref: templates.get(f"{ref.group}/{ref.name}")  # noqa: E731
-    around = Surroundings(
-        world=cast(World, world),
+    plan_ctx = PlanContext(
+        reader=cast(ClusterReader, world),
         renderer=renderer,
         schemas=Schemas(raw),
         tenancy=tenancy((), spaces),
         accounts=Accounts(manager_namespace="copyhold-system"),
-        index=Index(),
+        index=TargetIndex(),
         exists=lambda _: True,
         records_say=nobody,
         templates=look,
         charts=cast(Charts, helm),
     )
-    return Bench(around, world, helm, templates)
+    return Bench(plan_ctx, world, helm, templates)
 
 
 def config(name: str = "x", **data: Any) -> Manifest:
@@ -159,6 +159,6 @@ def config(name: str = "x", **data: Any) -> Manifest:
     return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, "data": data}
 
 
-def manifests(found: Made) -> list[Manifest]:
+def manifests(found: RenderedInstance) -> list[Manifest]:
     """What was rendered."""
     return [document.manifest for document in found.documents]

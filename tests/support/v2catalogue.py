@@ -2,7 +2,7 @@
 
 from tests.support.denying_policy import REFUSED
 from tests.support.v2 import documents, let_go, settings
-from tests.support.v2scenario import Chapter, Row, Tale, World
+from tests.support.v2scenario import Row, ScenarioStep, V2Scenario, World
 
 FAILED = ("False", "ApplyFailed")
 UNDISPOSED = ("False", "DisposalFailed")
@@ -26,7 +26,7 @@ MANY = documents(*(settings(f"many{number}@") for number in range(501)))
 """One more than the status has room for."""
 
 
-def _begin(_: Tale) -> None:
+def _begin(_: V2Scenario) -> None:
     """The instance is made."""
 
 
@@ -35,17 +35,17 @@ RENDERS = (
         "a render that shrinks and renames: survivors first, then the orphans",
         documents(_one(), TWO),
         (
-            Chapter(_begin, BOTH),
-            Chapter(lambda tale: tale.render(documents(_one("2"), THREE)), World({"one": "2", "three": "1"})),
+            ScenarioStep(_begin, BOTH),
+            ScenarioStep(lambda tale: tale.render(documents(_one("2"), THREE)), World({"one": "2", "three": "1"})),
         ),
     ),
     Row(
         "a render that shrinks in mode off: what shrank stays until the mode changes",
         documents(_one(), TWO),
         (
-            Chapter(_begin, BOTH),
-            Chapter(lambda tale: tale.render(_one("2")), BOTH),
-            Chapter(lambda tale: tale.render(_one("2"), "revert"), World({"one": "2"})),
+            ScenarioStep(_begin, BOTH),
+            ScenarioStep(lambda tale: tale.render(_one("2")), BOTH),
+            ScenarioStep(lambda tale: tale.render(_one("2"), "revert"), World({"one": "2"})),
         ),
         mode="off",
     ),
@@ -53,48 +53,48 @@ RENDERS = (
         "a new render that is a broken manifest: old objects and the list untouched, and the fix heals",
         documents(_one(), TWO),
         (
-            Chapter(_begin, BOTH),
-            Chapter(lambda tale: tale.render(documents(_one("2"), BROKEN)), World(BOTH.there, UNRENDERED)),
-            Chapter(lambda tale: tale.render(_one("2")), World({"one": "2"})),
+            ScenarioStep(_begin, BOTH),
+            ScenarioStep(lambda tale: tale.render(documents(_one("2"), BROKEN)), World(BOTH.there, UNRENDERED)),
+            ScenarioStep(lambda tale: tale.render(_one("2")), World({"one": "2"})),
         ),
     ),
     Row(
         "a new render with a schema error",
         documents(_one(), TWO),
         (
-            Chapter(_begin, BOTH),
-            Chapter(lambda tale: tale.render(documents(_one("2"), WRONG_TYPE)), World(BOTH.there, FAILED)),
-            Chapter(lambda tale: tale.render(documents(_one("2"), THREE)), World({"one": "2", "three": "1"})),
+            ScenarioStep(_begin, BOTH),
+            ScenarioStep(lambda tale: tale.render(documents(_one("2"), WRONG_TYPE)), World(BOTH.there, FAILED)),
+            ScenarioStep(lambda tale: tale.render(documents(_one("2"), THREE)), World({"one": "2", "three": "1"})),
         ),
     ),
     Row(
         "a new render of a kind that nobody serves",
         _one(),
         (
-            Chapter(_begin, ONE),
-            Chapter(lambda tale: tale.render(documents(_one("2"), THREE, UNKNOWN_KIND)), World(ONE.there, FAILED)),
-            Chapter(lambda tale: tale.render(_one("2")), World({"one": "2"})),
+            ScenarioStep(_begin, ONE),
+            ScenarioStep(lambda tale: tale.render(documents(_one("2"), THREE, UNKNOWN_KIND)), World(ONE.there, FAILED)),
+            ScenarioStep(lambda tale: tale.render(_one("2")), World({"one": "2"})),
         ),
     ),
     Row(
         "an apply that fails for one output: no orphan goes in that round",
         documents(_one(), TWO),
         (
-            Chapter(_begin, BOTH),
-            Chapter(
+            ScenarioStep(_begin, BOTH),
+            ScenarioStep(
                 lambda tale: tale.render_refused(documents(_one(REFUSED), THREE)),
                 World({"one": "1", "two": "1", "three": "1"}, FAILED, {"one": "Failed", "two": "", "three": ""}),
             ),
-            Chapter(lambda tale: tale.render(documents(_one("2"), THREE)), World({"one": "2", "three": "1"})),
+            ScenarioStep(lambda tale: tale.render(documents(_one("2"), THREE)), World({"one": "2", "three": "1"})),
         ),
     ),
     Row(
         "more outputs than the status has room for: refused before anything is applied",
         _one(),
         (
-            Chapter(_begin, ONE),
-            Chapter(lambda tale: tale.render(MANY), World(ONE.there, UNRENDERED)),
-            Chapter(lambda tale: tale.render(_one("2")), World({"one": "2"})),
+            ScenarioStep(_begin, ONE),
+            ScenarioStep(lambda tale: tale.render(MANY), World(ONE.there, UNRENDERED)),
+            ScenarioStep(lambda tale: tale.render(_one("2")), World({"one": "2"})),
         ),
     ),
 )
@@ -104,47 +104,47 @@ REMOVALS = (
         "an orphan that a foreign finalizer keeps: Failed, tried again, healed by itself",
         documents(_one(), TWO),
         (
-            Chapter(_begin, BOTH),
-            Chapter(
+            ScenarioStep(_begin, BOTH),
+            ScenarioStep(
                 lambda tale: (tale.hold("two"), tale.render(_one())),
                 World(BOTH.there, UNDISPOSED, {"one": "", "two": "Failed"}),
             ),
-            Chapter(lambda tale: let_go(tale.stage, tale.target("two")), ONE),
+            ScenarioStep(lambda tale: let_go(tale.stage, tale.target("two")), ONE),
         ),
     ),
     Row(
         "an orphan whose deletion foreign admission refuses: Failed, and gone with the reconcile after that",
         documents(_one(), TWO),
         (
-            Chapter(_begin, BOTH),
-            Chapter(
+            ScenarioStep(_begin, BOTH),
+            ScenarioStep(
                 lambda tale: (tale.keep("two"), tale.render(_one())),
                 World(BOTH.there, UNDISPOSED, {"one": "", "two": "Failed"}),
             ),
-            Chapter(lambda tale: (tale.give("two"), tale.nudge()), ONE),
+            ScenarioStep(lambda tale: (tale.give("two"), tale.nudge()), ONE),
         ),
     ),
     Row(
         "an instance that is deleted: all outputs go first, and it waits for the last of them",
         documents(_one(), TWO),
         (
-            Chapter(_begin, BOTH),
-            Chapter(
+            ScenarioStep(_begin, BOTH),
+            ScenarioStep(
                 lambda tale: (tale.hold("two"), tale.delete()),
                 World({"two": "1"}, UNDISPOSED, {"two": "Failed"}),
             ),
-            Chapter(lambda tale: let_go(tale.stage, tale.target("two")), World(ready=None)),
+            ScenarioStep(lambda tale: let_go(tale.stage, tale.target("two")), World(ready=None)),
         ),
     ),
     Row(
         "an output that was removed by force: made again",
         _one(),
-        (Chapter(_begin, ONE), Chapter(lambda tale: tale.force_away(tale.target("one")), ONE)),
+        (ScenarioStep(_begin, ONE), ScenarioStep(lambda tale: tale.force_away(tale.target("one")), ONE)),
     ),
     Row(
         "an output that was removed by force in mode off: still listed",
         _one(),
-        (Chapter(_begin, ONE), Chapter(lambda tale: tale.force_away(tale.target("one")), World(listed={"one": ""}))),
+        (ScenarioStep(_begin, ONE), ScenarioStep(lambda tale: tale.force_away(tale.target("one")), World(listed={"one": ""}))),
         mode="off",
     ),
 )
@@ -153,26 +153,26 @@ MEMORY = (
     Row(
         "a status that was wiped: labels and proof bring the ownership back",
         documents(_one(), TWO),
-        (Chapter(_begin, BOTH), Chapter(lambda tale: (tale.wipe(), tale.render(_one("2"))), World({"one": "2"}))),
+        (ScenarioStep(_begin, BOTH), ScenarioStep(lambda tale: (tale.wipe(), tale.render(_one("2"))), World({"one": "2"}))),
     ),
     Row(
         "a status that is stale: what it does not know of is found all the same",
         _one(),
         (
-            Chapter(_begin, ONE),
-            Chapter(lambda tale: (tale.keep_status(), tale.render(documents(_one(), TWO))), BOTH),
-            Chapter(lambda tale: (tale.put_status_back(), tale.render(_one("2"))), World({"one": "2"})),
+            ScenarioStep(_begin, ONE),
+            ScenarioStep(lambda tale: (tale.keep_status(), tale.render(documents(_one(), TWO))), BOTH),
+            ScenarioStep(lambda tale: (tale.put_status_back(), tale.render(_one("2"))), World({"one": "2"})),
         ),
     ),
     Row(
         "a wiped status and a deleted instance: all outputs go",
         documents(_one(), TWO),
-        (Chapter(_begin, BOTH), Chapter(lambda tale: (tale.wipe(), tale.delete()), World(ready=None))),
+        (ScenarioStep(_begin, BOTH), ScenarioStep(lambda tale: (tale.wipe(), tale.delete()), World(ready=None))),
     ),
     Row(
         "an instance whose finalizer was stripped: its objects stay, and nobody manages them",
         _one(),
-        (Chapter(_begin, ONE), Chapter(lambda tale: tale.orphan(), World(ONE.there, None))),
+        (ScenarioStep(_begin, ONE), ScenarioStep(lambda tale: tale.orphan(), World(ONE.there, None))),
         left=ONE.there,
     ),
 )
@@ -181,21 +181,24 @@ TEMPLATES = (
     Row(
         "a Template whose finalizer was stripped: TemplateNotFound, and all stays",
         _one(),
-        (Chapter(_begin, ONE), Chapter(lambda tale: tale.force_away(tale.template), World(ONE.there, NOT_FOUND), retry=30.0)),
+        (
+            ScenarioStep(_begin, ONE),
+            ScenarioStep(lambda tale: tale.force_away(tale.template), World(ONE.there, NOT_FOUND), retry=30.0),
+        ),
     ),
     Row(
         "a Template that is missing: looked for again, and used as soon as it is there",
         _one(),
-        (Chapter(_begin, World(ready=NOT_FOUND), retry=30.0), Chapter(lambda tale: tale.offer(), ONE)),
+        (ScenarioStep(_begin, World(ready=NOT_FOUND), retry=30.0), ScenarioStep(lambda tale: tale.offer(), ONE)),
         late=True,
     ),
     Row(
         "a chart registry that is down: asked again, and all stays",
         documents(_one(), TWO),
         (
-            Chapter(_begin, BOTH),
-            Chapter(lambda tale: (tale.close_charts(), tale.render(_one("2"))), World(BOTH.there, UNRENDERED), retry=60.0),
-            Chapter(lambda tale: (tale.open_charts(), tale.nudge()), World({"one": "2"})),
+            ScenarioStep(_begin, BOTH),
+            ScenarioStep(lambda tale: (tale.close_charts(), tale.render(_one("2"))), World(BOTH.there, UNRENDERED), retry=60.0),
+            ScenarioStep(lambda tale: (tale.open_charts(), tale.nudge()), World({"one": "2"})),
         ),
         chart=True,
     ),

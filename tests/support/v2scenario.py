@@ -6,7 +6,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 
 from apis.stakater import V2_VERSION
-from manager.render.helm.charts import Chart, Charts, Release, RepositoryUnreachable
+from manager.render.helm.charts import ChartRef, Charts, Release, RepositoryUnreachable
 from tests.support.api import Manifest, eventually, ref
 from tests.support.templates import V2
 from tests.support.templatesweep import Place, Step
@@ -33,10 +33,10 @@ class World:
 
 
 @dataclass(frozen=True)
-class Chapter:
+class ScenarioStep:
     """Something happens, and then the world is so. `retry`: the seconds after which the documents have it tried again."""
 
-    act: "Callable[[Tale], object]"
+    act: "Callable[[V2Scenario], object]"
     world: World
     retry: float | None = None
 
@@ -50,7 +50,7 @@ class Row:
 
     title: str
     text: str
-    chapters: tuple[Chapter, ...]
+    chapters: tuple[ScenarioStep, ...]
     left: Mapping[str, str] = field(default_factory=dict)
     mode: str = "revert"
     late: bool = False
@@ -71,7 +71,7 @@ class Repository(Charts):
         await self.check(release.chart)
         return self.texts[release.chart.version]
 
-    async def check(self, chart: Chart) -> None:
+    async def check(self, chart: ChartRef) -> None:
         """Can the version be had?"""
         if self.down and chart.version not in self._pulled:
             raise RepositoryUnreachable(f"failed to pull {chart}: it does not answer")
@@ -79,7 +79,7 @@ class Repository(Charts):
 
 
 @dataclass
-class Tale:
+class V2Scenario:
     """One telling of a row. Each has names of its own, so that one stage serves many."""
 
     row: Row

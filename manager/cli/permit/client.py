@@ -9,7 +9,7 @@ from apis.kind import Kind
 from apis.meta import Manifest
 from apis.problems import Blocked, Gone
 from apis.reasons import Reason
-from manager.cli.permit.options import Connection
+from manager.cli.permit.options import Session
 from manager.kube.interfaces import Resource
 from manager.permits.status import phase_of, place_of, status_of
 
@@ -18,12 +18,12 @@ TEMPLATES: Mapping[bool, Kind] = {False: resourcepermittemplate.KIND, True: glob
 """The kinds of templates; the key says whether they are global."""
 
 
-async def resource(connection: Connection, kind: Kind = PERMIT) -> Resource:
+async def resource(connection: Session, kind: Kind = PERMIT) -> Resource:
     """Where a kind is served. Raises Blocked, with the remedy, when it is not."""
     return await connection.cluster.resource(kind.api_version, kind.kind)
 
 
-async def fetch(connection: Connection, name: str) -> Manifest:
+async def fetch(connection: Session, name: str) -> Manifest:
     """The permit of that name. Raises Gone."""
     found = await connection.cluster.get(await resource(connection), connection.namespace, name)
     if found is None:
@@ -31,12 +31,12 @@ async def fetch(connection: Connection, name: str) -> Manifest:
     return found
 
 
-async def listed(connection: Connection, *, everywhere: bool) -> list[Manifest]:
+async def list_permits(connection: Session, *, everywhere: bool) -> list[Manifest]:
     """The permits of the namespace, or of all."""
     return (await connection.cluster.list(await resource(connection), "" if everywhere else connection.namespace)).items
 
 
-async def template(connection: Connection, name: str, *, cluster_wide: bool) -> Manifest:
+async def template(connection: Session, name: str, *, cluster_wide: bool) -> Manifest:
     """The template of that name. Raises Gone, and Forbidden."""
     kind = TEMPLATES[cluster_wide]
     namespace = "" if cluster_wide else connection.namespace
@@ -47,12 +47,12 @@ async def template(connection: Connection, name: str, *, cluster_wide: bool) -> 
     return found
 
 
-async def create(connection: Connection, permit: Manifest) -> Manifest:
+async def create(connection: Session, permit: Manifest) -> Manifest:
     """Make a permit. Raises what the server says against it."""
     return await connection.cluster.create(await resource(connection), connection.namespace, permit)
 
 
-async def ask(connection: Connection, name: str, phase: Phase, **given: Mapping[str, Any]) -> Manifest:
+async def ask(connection: Session, name: str, phase: Phase, **given: Mapping[str, Any]) -> Manifest:
     """Ask for a transition; `given` are the parts of the status that a person may fill in. Answers the permit as it is then.
 
     Raises Blocked when the phase was written and nothing came of it, because admission is not in force.

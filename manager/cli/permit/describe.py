@@ -12,13 +12,13 @@ import yaml
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Key, Manifest
-from manager.cli.permit import grants as granttext
-from manager.permits.status import approved, digest_of, left, phase_of, place_of, status_of, who
+from manager.cli.permit import grants as grant_lines
+from manager.permits.status import count_approvals, digest_of, phase_of, place_of, status_of, time_left, who
 from policy.permits.conditions import ready_of
 from policy.permits.grants import amounts_to_all
 
 
-class Line(NamedTuple):
+class StyledLine(NamedTuple):
     """One line of text, and how it is coloured on a terminal."""
 
     text: str
@@ -45,9 +45,9 @@ _PREVIEW: Mapping[str, str] = {
 }
 
 
-def whole(permit: Manifest, now: datetime) -> Iterator[Line]:
+def whole(permit: Manifest, now: datetime) -> Iterator[StyledLine]:
     """All that a reviewer wants to know, but for the trail."""
-    yield Line(f"ResourcePermit {place_of(permit)}", "bold")
+    yield StyledLine(f"ResourcePermit {place_of(permit)}", "bold")
     yield from facts(permit, now)
     yield from _failure(status_of(permit))
     yield from _manifests(status_of(permit))
@@ -56,7 +56,7 @@ def whole(permit: Manifest, now: datetime) -> Iterator[Line]:
     yield from _approvals(permit)
 
 
-def facts(permit: Manifest, now: datetime) -> Iterator[Line]:
+def facts(permit: Manifest, now: datetime) -> Iterator[StyledLine]:
     """Who asks for what, and how it stands."""
     phase = phase_of(permit)
     ready = ready_of(status_of(permit))
@@ -67,8 +67,8 @@ def facts(permit: Manifest, now: datetime) -> Iterator[Line]:
             yield _fact(word, text)
 
 
-def _fact(word: str, text: str, style: str = "") -> Line:
-    return Line(f"  {word:<10} {text}", style)
+def _fact(word: str, text: str, style: str = "") -> StyledLine:
+    return StyledLine(f"  {word:<10} {text}", style)
 
 
 def _asked(permit: Manifest) -> Iterator[tuple[str, str]]:
@@ -94,7 +94,7 @@ def _given(permit: Manifest, now: datetime) -> Iterator[tuple[str, str]]:
     yield "duration", f"{request.get('duration') or 'until somebody ends it'}{_most(request)}" if request else ""
     yield "start", f"not before {request['startTime']}" if request.get("startTime") else ""
     yield "active", f"from {active.get('from')} until {active.get('until') or 'somebody ends it'}" if active else ""
-    yield "left", left(permit, now)
+    yield "left", time_left(permit, now)
     yield "kept", _kept(status)
     yield "digest", digest_of(permit)
 
@@ -114,24 +114,24 @@ def _flow(value: Any) -> str:
     return yaml.safe_dump(value, default_flow_style=True, sort_keys=True, width=10**9).strip()
 
 
-def _failure(status: Manifest) -> Iterator[Line]:
+def _failure(status: Manifest) -> Iterator[StyledLine]:
     failure = status.get("failure")
     if failure and status.get("phase") in (Phase.FAILED, Phase.RETRYING):
-        yield Line("failure", "bold")
-        yield Line(f"  {failure.get('stage', '')}: {failure.get('reason', '')}: {failure.get('message', '')}", "bold red")
-        yield Line(f"  a retry that succeeds leads to {failure.get('retryPhase', '')}")
+        yield StyledLine("failure", "bold")
+        yield StyledLine(f"  {failure.get('stage', '')}: {failure.get('reason', '')}: {failure.get('message', '')}", "bold red")
+        yield StyledLine(f"  a retry that succeeds leads to {failure.get('retryPhase', '')}")
 
 
-def _manifests(status: Manifest) -> Iterator[Line]:
+def _manifests(status: Manifest) -> Iterator[StyledLine]:
     groups = (status.get("request") or {}).get("resources") or ()
     if groups:
-        yield Line("manifests", "bold")
+        yield StyledLine("manifests", "bold")
     for group in groups:
-        yield Line(f"  # group {group.get('name', '')}{_policy(group.get('policy') or {})}", "dim")
+        yield StyledLine(f"  # group {group.get('name', '')}{_policy(group.get('policy') or {})}", "dim")
         for target in group.get("targets") or ():
-            yield Line("  ---", "dim")
+            yield StyledLine("  ---", "dim")
             text = yaml.safe_dump(target, sort_keys=False, width=10**9, allow_unicode=True)
-            yield from (Line(f"  {line}") for line in text.splitlines())
+            yield from (StyledLine(f"  {line}") for line in text.splitlines())
 
 
 def _policy(policy: Manifest) -> str:
@@ -139,52 +139,54 @@ def _policy(policy: Manifest) -> str:
     return f" ({', '.join(words)})" if words else ""
 
 
-def _preview(status: Manifest) -> Iterator[Line]:
+def _preview(status: Manifest) -> Iterator[StyledLine]:
     rows = status.get("preview") or ()
     if rows:
-        yield Line("preview", "bold")
+        yield StyledLine("preview", "bold")
     for row in rows:
         verb = str(row.get("verb") or "")
         key = Key(row.get("group") or "", row.get("kind") or "", row.get("namespace") or "", row.get("name") or "")
         message = f": {row['message']}" if row.get("message") else ""
         style = _PREVIEW.get(verb, "")
-        yield Line(f"  {verb.lower():<9} {key}{message}", style)
-        yield from (Line(f"            {path}", style) for path in row.get("paths") or ())
+        yield StyledLine(f"  {verb.lower():<9} {key}{message}", style)
+        yield from (StyledLine(f"            {path}", style) for path in row.get("paths") or ())
         taken = "is held by another manager" if verb == "Conflict" else "is taken from another manager"
-        yield from (Line(f"            {field} {taken}", "bold red") for field in row.get("taken") or ())
+        yield from (StyledLine(f"            {field} {taken}", "bold red") for field in row.get("taken") or ())
 
 
-def _grants(status: Manifest) -> Iterator[Line]:
+def _grants(status: Manifest) -> Iterator[StyledLine]:
     grants = status.get("grants") or ()
     if not (status.get("request") or {}).get("resources"):
         return
-    yield Line("grants", "bold")
+    yield StyledLine("grants", "bold")
     if not grants:
-        yield Line("  no rights to anybody", "dim")
+        yield StyledLine("  no rights to anybody", "dim")
     for grant in grants:
-        yield Line(f"  {granttext.line(grant)}", "bold red" if amounts_to_all(grant) else "")
+        yield StyledLine(f"  {grant_lines.line(grant)}", "bold red" if amounts_to_all(grant) else "")
 
 
-def _approvals(permit: Manifest) -> Iterator[Line]:
+def _approvals(permit: Manifest) -> Iterator[StyledLine]:
     status = status_of(permit)
     rules = (status.get("request") or {}).get("approvals")
     if rules is None:
         return
     given = (status.get("review") or {}).get("approvals") or ()
-    yield Line("approvals", "bold")
+    yield StyledLine("approvals", "bold")
     if rules.get("auto"):
-        yield Line("  approved without a reviewer, where a condition holds")
+        yield StyledLine("  approved without a reviewer, where a condition holds")
     else:
-        yield Line(f"  {approved(permit)}, by {approvers(rules)}")
+        yield StyledLine(f"  {count_approvals(permit)}, by {approvers(rules)}")
     for condition in rules.get("conditions") or ():
-        yield Line(f"  condition  {condition}")
+        yield StyledLine(f"  condition  {condition}")
     for approval in given:
         message = f": {approval['message']}" if approval.get("message") else ""
         stale = "" if approval.get("digest") == digest_of(permit) else " (of what it was before)"
-        yield Line(f"  {approval.get('time', '')} {who(approval.get('reviewer'))}{message}{stale}", "dim" if stale else "green")
+        yield StyledLine(
+            f"  {approval.get('time', '')} {who(approval.get('reviewer'))}{message}{stale}", "dim" if stale else "green"
+        )
     review = status.get("review") or {}
     if review.get("verdict") == "Denied":
-        yield Line(f"  denied by {who(review.get('reviewer'))}: {review.get('message') or 'no message'}", "red")
+        yield StyledLine(f"  denied by {who(review.get('reviewer'))}: {review.get('message') or 'no message'}", "red")
 
 
 def approvers(rules: Mapping[str, Any]) -> str:

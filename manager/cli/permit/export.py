@@ -15,7 +15,7 @@ from apis.copyhold.resourcepermit import KIND
 from apis.meta import Manifest
 from apis.problems import Gone, Invalid
 from apis.reasons import Reason
-from manager.kube.interfaces import World
+from manager.kube.interfaces import ClusterReader
 from manager.permits.signing.keys import CONFIG_MAPS, NAME, public_keys
 from manager.render.text import Unreadable, documents
 
@@ -83,16 +83,16 @@ def keys_place(namespace: str) -> str:
     return f"ConfigMap {namespace}/{NAME}"
 
 
-async def published(world: World, namespace: str) -> Manifest:
+async def read_public_keys(reader: ClusterReader, namespace: str) -> Manifest:
     """The ConfigMap with the public keys. Raises Gone, Forbidden, Unavailable."""
-    found = await world.get(CONFIG_MAPS, namespace, NAME)
+    found = await reader.get(CONFIG_MAPS, namespace, NAME)
     if found is None:
         remedy = "name the manager's namespace with --keys-namespace"
         raise Gone(f"{keys_place(namespace)}, with the public keys of permits, is not there: {remedy}")
     return found
 
 
-def exported(permit: Manifest, config_map: Manifest) -> Manifest:
+def bundle(permit: Manifest, config_map: Manifest) -> Manifest:
     """A permit and the public keys as one object."""
     return {"apiVersion": "v1", "kind": "List", "items": [_plain(permit), _plain(config_map)]}
 

@@ -13,11 +13,11 @@ from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec
 import click
 import yaml
 
-from apis.copyhold.duration import extended
+from apis.copyhold.duration import extended_seconds
 from apis.meta import Manifest
 from apis.problems import Gone
-from manager.cli.common import NAMESPACE, connected, context_option, failing_plainly, kubeconfig_option, say
-from policy.kube.timestamps import moment, stamp
+from manager.cli.common import NAMESPACE, connect, context_option, failing_plainly, kubeconfig_option, say
+from policy.kube.timestamps import format_time, parse_time
 
 # `copyhold permit --help` shall not load an HTTP client.
 if TYPE_CHECKING:
@@ -51,18 +51,18 @@ class Access:
     namespace: str
 
     @asynccontextmanager
-    async def connect(self) -> AsyncIterator["Connection"]:
+    async def connect(self) -> AsyncIterator["Session"]:
         """The server within the block. Raises Invalid, Unavailable."""
         from manager.kube.clock import ServerTime
 
         now = ServerTime(lambda: datetime.now(UTC), time.monotonic)
-        server = connected(self.kubeconfig, self.context, user=self.user, groups=self.groups, heard=now.heard)
+        server = connect(self.kubeconfig, self.context, user=self.user, groups=self.groups, heard=now.heard)
         async with server as cluster:
-            yield Connection(cluster, self.namespace or cluster.client.endpoint.namespace or HOME, now)
+            yield Session(cluster, self.namespace or cluster.client.endpoint.namespace or HOME, now)
 
 
 @dataclass(frozen=True, slots=True)
-class Connection:
+class Session:
     """A server, the namespace that is meant there, and the time by its clock."""
 
     cluster: "ApiCluster"
@@ -114,7 +114,7 @@ keys_namespace_option = click.option(
 def length(text: str) -> str:
     """A duration as permits have it: `30m`, `8h`, `30d`."""
     try:
-        extended(text)
+        extended_seconds(text)
     except ValueError as error:
         raise click.BadParameter(f"{text!r} {error}") from None
     return text
@@ -123,7 +123,7 @@ def length(text: str) -> str:
 def point_in_time(text: str) -> str:
     """A moment in RFC 3339, as one in UTC with whole seconds."""
     try:
-        return stamp(moment(text))
+        return format_time(parse_time(text))
     except ValueError as error:
         raise click.BadParameter(f"{text!r} {error}") from None
 

@@ -21,12 +21,12 @@ LARGEST = 1_000_000
 STANDARD_INPUT = "-"
 
 
-class Unfit(ValueError):
+class InvalidValue(ValueError):
     """A text that is no value of the type; the message says what would be."""
 
 
 @dataclass(frozen=True, slots=True)
-class Parameter:
+class SchemaProperty:
     """One property of a `paramSchema`."""
 
     name: str
@@ -49,16 +49,16 @@ class Parameter:
         return tuple(self.schema.get("enum") or ())
 
     def __str__(self) -> str:
-        words = ", ".join(map(written, self.choices)) or self.type or "any value"
+        words = ", ".join(map(format_value, self.choices)) or self.type or "any value"
         return f"{self.name} ({words})"
 
 
-def given(schema: Mapping[str, Any] | None, assignments: Sequence[str], file: str | None, *, interactive: bool) -> Manifest:
+def collect(schema: Mapping[str, Any] | None, assignments: Sequence[str], file: str | None, *, interactive: bool) -> Manifest:
     """The parameters: of the file, then of the assignments, then asked for. Raises click.UsageError, naming what is missing.
 
     `schema` is the template's `paramSchema`, None when it is not known.
     """
-    values = (of_file(file) if file else {}) | assigned(assignments, schema)
+    values = (of_file(file) if file else {}) | parse_assignments(assignments, schema)
     lacking = missing(parameters(schema), values)
     if lacking and not interactive:
         words = ", ".join(map(str, lacking))
@@ -66,11 +66,11 @@ def given(schema: Mapping[str, Any] | None, assignments: Sequence[str], file: st
     return values | {each.name: ask(each) for each in lacking}
 
 
-def parameters(schema: Mapping[str, Any] | None) -> tuple[Parameter, ...]:
+def parameters(schema: Mapping[str, Any] | None) -> tuple[SchemaProperty, ...]:
     """The parameters of a template: the required ones first, in the order of the schema."""
     properties: Mapping[str, Any] = (schema or {}).get("properties") or {}
     required = (schema or {}).get("required") or ()
-    found = [Parameter(name, each or {}, name in required) for name, each in properties.items()]
+    found = [SchemaProperty(name, each or {}, name in required) for name, each in properties.items()]
     return tuple(sorted(found, key=lambda each: not each.required))
 
 
@@ -80,12 +80,12 @@ def open_ended(schema: Mapping[str, Any] | None) -> bool:
     return bool(schema.get("x-kubernetes-preserve-unknown-fields") or schema.get("additionalProperties"))
 
 
-def missing(known: Sequence[Parameter], given: Mapping[str, Any]) -> tuple[Parameter, ...]:
+def missing(known: Sequence[SchemaProperty], given: Mapping[str, Any]) -> tuple[SchemaProperty, ...]:
     """What must be given, is not, and has no default."""
     return tuple(each for each in known if each.required and each.name not in given and not each.has_default)
 
 
-def assigned(assignments: Sequence[str], schema: Mapping[str, Any] | None) -> Manifest:
+def parse_assignments(assignments: Sequence[str], schema: Mapping[str, Any] | None) -> Manifest:
     """The values of `--param NAME=VALUE`, read by the types of the schema (None: not known). Raises click.UsageError."""
     return dict(_assigned(each, schema) for each in assignments)
 
@@ -99,8 +99,8 @@ def _assigned(assignment: str, schema: Mapping[str, Any] | None) -> tuple[str, A
         known = ", ".join(named) or "none"
         raise click.UsageError(f"--param {name}: the template has no such parameter: it knows {known}")
     try:
-        return name, parsed(named.get(name, Parameter(name, {}, False)), text)
-    except Unfit as unfit:
+        return name, parse_value(named.get(name, SchemaProperty(name, {}, False)), text)
+    except InvalidValue as unfit:
         raise click.UsageError(f"--param {name}: {unfit}") from None
 
 
@@ -119,21 +119,21 @@ def of_file(path: str) -> Manifest:
     return value
 
 
-def ask(parameter: Parameter) -> Any:
+def ask(parameter: SchemaProperty) -> Any:
     """Ask on the terminal; a choice where the schema has an `enum`, a yes or no for a boolean."""
     description = str(parameter.schema.get("description") or "").strip()
     if description:
         click.echo(click.style(description, dim=True), err=True)
     if parameter.choices:
-        by_text = {written(value): value for value in parameter.choices}
+        by_text = {format_value(value): value for value in parameter.choices}
         return by_text[click.prompt(parameter.name, type=click.Choice(list(by_text)), err=True)]
     if parameter.type == "boolean":
         return click.confirm(parameter.name, err=True)
 
     def read(text: str) -> Any:
         try:
-            return parsed(parameter, text)
-        except Unfit as unfit:
+            return parse_value(parameter, text)
+        except InvalidValue as unfit:
             raise click.UsageError(str(unfit)) from None  # click shows it and asks again
 
     return click.prompt(str(parameter), value_proc=read, err=True)
@@ -142,31 +142,31 @@ def ask(parameter: Parameter) -> Any:
 # Texts as values.
 
 
-def parsed(parameter: Parameter, text: str) -> Any:
+def parse_value(parameter: SchemaProperty, text: str) -> Any:
     """The value that a text means for a parameter. Raises Unfit."""
     return _READERS.get(parameter.type, _anything)(text)
 
 
-def written(value: Any) -> str:
+def format_value(value: Any) -> str:
     """A value as somebody would type it."""
     return ("false", "true")[value] if isinstance(value, bool) else str(value)
 
 
 def _integer(text: str) -> int:
     if not re.fullmatch(r"[-+]?[0-9]{1,19}", text):
-        raise Unfit(f"{text!r} is no whole number")
+        raise InvalidValue(f"{text!r} is no whole number")
     return int(text)
 
 
 def _number(text: str) -> int | float:
     if not re.fullmatch(r"[-+]?[0-9]{1,300}(\.[0-9]+)?", text):
-        raise Unfit(f"{text!r} is no number")
+        raise InvalidValue(f"{text!r} is no number")
     return whole(float(text))
 
 
 def _boolean(text: str) -> bool:
     if text not in ("true", "false"):
-        raise Unfit(f"{text!r} is neither true nor false")
+        raise InvalidValue(f"{text!r} is neither true nor false")
     return text == "true"
 
 
@@ -174,14 +174,14 @@ def _anything(text: str) -> Any:
     try:
         return document(text, LARGEST)
     except Unreadable as error:
-        raise Unfit(f"line {error.line}: {error.message}") from None
+        raise InvalidValue(f"line {error.line}: {error.message}") from None
 
 
 def _shaped(kind: type, words: str) -> Callable[[str], Any]:
     def read(text: str) -> Any:
         value = _anything(text)
         if not isinstance(value, kind):
-            raise Unfit(f"write {words}, as YAML or JSON")
+            raise InvalidValue(f"write {words}, as YAML or JSON")
         return value
 
     return read
@@ -197,6 +197,6 @@ _READERS: Mapping[str, Callable[[str], Any]] = {
 }
 
 
-def names(wanted: Sequence[Parameter]) -> Iterator[str]:
+def names(wanted: Sequence[SchemaProperty]) -> Iterator[str]:
     """How each would be given."""
-    return (f"--param {each.name}={'|'.join(map(written, each.choices)) or each.type or 'value'}" for each in wanted)
+    return (f"--param {each.name}={'|'.join(map(format_value, each.choices)) or each.type or 'value'}" for each in wanted)

@@ -10,7 +10,7 @@ from manager.cli.common import at_terminal, in_loop, say
 from manager.cli.permit.options import (
     DONE,
     Access,
-    Connection,
+    Session,
     duration_option,
     permit_command,
     print_document,
@@ -49,7 +49,7 @@ def request(
 ) -> int:
     """Ask for what TEMPLATE gives. Parameters that are missing are asked for on a terminal."""
     from manager.cli.permit import client, prompts
-    from manager.cli.permit.wait import waited
+    from manager.cli.permit.wait import wait_for_decision
     from manager.permits.status import place_of
 
     if wait and (output or dry_run):
@@ -58,7 +58,7 @@ def request(
     async def work() -> int:
         async with access.connect() as connection:
             schema = await _schema(connection, template, cluster_wide=cluster_wide)
-            params = prompts.given(schema, assignments, file, interactive=at_terminal())
+            params = prompts.collect(schema, assignments, file, interactive=at_terminal())
             named = {"name": name} if name else {"generateName": f"{template}-"}
             wanted = {"params": params or None, "reason": reason, "duration": duration, "startTime": start}
             manifest = {
@@ -80,7 +80,7 @@ def request(
                 return DONE
             click.echo(f"ResourcePermit {place_of(made)}: asked for")
             if wait:
-                return await waited(connection, made)
+                return await wait_for_decision(connection, made)
             where = f"{made['metadata']['name']} -n {connection.namespace}"
             click.echo(f"see how it stands: {program()} show {where}")
             return DONE
@@ -88,7 +88,7 @@ def request(
     return in_loop(work())
 
 
-async def _schema(connection: Connection, template: str, *, cluster_wide: bool) -> Mapping[str, Any] | None:
+async def _schema(connection: Session, template: str, *, cluster_wide: bool) -> Mapping[str, Any] | None:
     """The template's `paramSchema`; None when whoever asks may not read it."""
     from manager.cli.permit import client
 

@@ -4,7 +4,7 @@ import click
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
-from manager.cli.common import confirmed, in_loop, say, yes_option
+from manager.cli.common import confirm, in_loop, say, yes_option
 from manager.cli.permit.options import (
     DONE,
     FAILED,
@@ -50,8 +50,8 @@ def approve(
     --duration, --keep-for and --start change what was asked for; approvals that others gave before are void then.
     """
     from manager.cli.permit import client
-    from manager.cli.permit.wait import waited
-    from manager.permits.status import approved, digest_of, phase_of
+    from manager.cli.permit.wait import wait_for_decision
+    from manager.permits.status import count_approvals, digest_of, phase_of
 
     changes = {"duration": duration, "keepFor": keep_for, "startTime": start}
 
@@ -68,17 +68,19 @@ def approve(
             for field, value in changes.items():
                 if value is not None:
                     click.echo(f"with {field} {value}")
-            if not confirmed("Approve this?", yes=yes):
+            if not confirm("Approve this?", yes=yes):
                 return USAGE
             connection.paused()
             now = await client.ask(
                 connection, name, Phase.APPROVED, review={"digest": shown, "message": message}, request=changes
             )
             if phase_of(now) == Phase.REQUESTED:
-                click.echo(f"{title}: your approval is recorded, {approved(now)}: it stays Requested until there are enough")
+                click.echo(
+                    f"{title}: your approval is recorded, {count_approvals(now)}: it stays Requested until there are enough"
+                )
             else:
                 click.echo(f"{title}: {phase_of(now)}")
-            return await waited(connection, now) if wait else DONE
+            return await wait_for_decision(connection, now) if wait else DONE
 
     return in_loop(work())
 
@@ -128,13 +130,13 @@ def retry(access: Access, name: str, message: str | None, wait: bool) -> int:
 
 def _transition(access: Access, name: str, phase: Phase, message: str | None, *, wait: bool = False) -> int:
     from manager.cli.permit import client
-    from manager.cli.permit.wait import waited
+    from manager.cli.permit.wait import wait_for_decision
     from manager.permits.status import phase_of, place_of
 
     async def work() -> int:
         async with access.connect() as connection:
             found = await client.ask(connection, name, phase, review={"message": message})
             click.echo(f"ResourcePermit {place_of(found)}: {phase_of(found)}")
-            return await waited(connection, found) if wait else DONE
+            return await wait_for_decision(connection, found) if wait else DONE
 
     return in_loop(work())

@@ -5,7 +5,7 @@ import click
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from manager.cli.common import in_loop, put, say
-from manager.cli.permit.options import DONE, Access, Connection, keys_namespace_option, permit_command, print_document
+from manager.cli.permit.options import DONE, Access, Session, keys_namespace_option, permit_command, print_document
 
 
 @click.command("list")
@@ -27,7 +27,7 @@ def list_(access: Access, everywhere: bool, phases: tuple[str, ...], output: str
 
     async def work() -> int:
         async with access.connect() as connection:
-            found = await client.listed(connection, everywhere=everywhere)
+            found = await client.list_permits(connection, everywhere=everywhere)
             found = [one for one in found if not phases or phase_of(one) in phases]
             if output != "text":
                 print_document({"apiVersion": "v1", "kind": "List", "items": found}, output)
@@ -60,7 +60,7 @@ def show(access: Access, name: str, keys_namespace: str) -> int:
     return in_loop(work())
 
 
-async def present(connection: Connection, found: Manifest, keys_namespace: str) -> None:
+async def present(connection: Session, found: Manifest, keys_namespace: str) -> None:
     """Print all of a permit. Raises no problem: a trail that cannot be checked says so."""
     from manager.cli.permit.describe import whole
     from manager.cli.permit.trail import trail

@@ -7,7 +7,7 @@ from rich.cells import cell_len
 
 from apis.meta import Manifest
 from manager.cli.common import plain
-from manager.permits.status import approved, digest_of, left, phase_of, who
+from manager.permits.status import count_approvals, digest_of, phase_of, time_left, who
 
 COLUMNS = ("NAME", "PHASE", "LEFT", "APPROVALS", "REQUESTER", "TEMPLATE", "REASON")
 _REASON = 60
@@ -31,8 +31,8 @@ def _row(permit: Manifest, now: datetime) -> tuple[str, ...]:
         permit["metadata"].get("namespace", ""),
         permit["metadata"]["name"],
         phase_of(permit) or "-",
-        left(permit, now) or "-",
-        str(approved(permit)) if digest_of(permit) else "-",
+        time_left(permit, now) or "-",
+        str(count_approvals(permit)) if digest_of(permit) else "-",
         who(spec.get("requester")) if spec.get("requester") else "-",
         str(template.get("name") or ""),
         reason if len(reason) <= _REASON else reason[: _REASON - 1] + "…",

@@ -20,19 +20,19 @@ def verify(access: Access, permit: str, keys: str | None, known: str, keys_names
     makes up a permit can make up keys.
     """
     from manager.cli.permit import client
-    from manager.cli.permit import export as evidence
+    from manager.cli.permit import export as exports
     from manager.cli.permit.trail import verdict
 
     async def work() -> int:
-        public = evidence.keys_in(evidence.read(keys), keys) if keys else None
-        found = evidence.permit_in(evidence.read(permit), permit) if evidence.is_file(permit) else None
+        public = exports.keys_in(exports.read(keys), keys) if keys else None
+        found = exports.permit_in(exports.read(permit), permit) if exports.is_file(permit) else None
         if public is None or found is None:
             async with access.connect() as connection:
                 if found is None:
                     found = await client.fetch(connection, permit)
                 if public is None:
-                    source = evidence.keys_place(keys_namespace)
-                    public = evidence.keys_in([await evidence.published(connection.cluster, keys_namespace)], source)
+                    source = exports.keys_place(keys_namespace)
+                    public = exports.keys_in([await exports.read_public_keys(connection.cluster, keys_namespace)], source)
         said = verdict(found, public, known=known)
         put(said.lines)
         if said.broken:
@@ -49,12 +49,12 @@ def verify(access: Access, permit: str, keys: str | None, known: str, keys_names
 def export(access: Access, name: str, keys_namespace: str) -> int:
     """Print a permit and the public keys as one JSON document, for an archive: `verify FILE --keys FILE` checks it anywhere."""
     from manager.cli.permit import client
-    from manager.cli.permit import export as evidence
+    from manager.cli.permit import export as exports
 
     async def work() -> int:
         async with access.connect() as connection:
             found = await client.fetch(connection, name)
-            print_document(evidence.exported(found, await evidence.published(connection.cluster, keys_namespace)), "json")
+            print_document(exports.bundle(found, await exports.read_public_keys(connection.cluster, keys_namespace)), "json")
             return DONE
 
     return in_loop(work())

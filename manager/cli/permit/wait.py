@@ -15,13 +15,13 @@ from apis.problems import Gone, Problem
 from apis.reasons import Reason
 from manager.cli.common import plain, say
 from manager.cli.permit import client
-from manager.cli.permit.describe import Line, approvers, facts
-from manager.cli.permit.options import DONE, FAILED, OVER, Connection
-from manager.cli.permit.trail import told
+from manager.cli.permit.describe import StyledLine, approvers, facts
+from manager.cli.permit.options import DONE, FAILED, OVER, Session
+from manager.cli.permit.trail import describe_transition
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Event, Resource
-from manager.kube.watch import Replace, State, follow
-from manager.permits.status import approved, phase_of, place_of, status_of
+from manager.kube.watch import Replace, WatchState, follow
+from manager.permits.status import count_approvals, phase_of, place_of, status_of
 from policy.permits.conditions import ready_of
 
 ENDS: Mapping[str, int] = {Phase.ACTIVE: DONE, Phase.FAILED: FAILED, Phase.DENIED: OVER, Phase.EXPIRED: OVER}
@@ -31,7 +31,7 @@ REFRESH = 2.0
 """Drawings in a second: the time that is left goes on."""
 
 
-async def waited(connection: Connection, permit: Manifest) -> int:
+async def wait_for_decision(connection: Session, permit: Manifest) -> int:
     """Show what happens until it is decided; answers the exit code. Raises Gone, Forbidden."""
     resource = await client.resource(connection)
     console = Console(highlight=False)
@@ -75,9 +75,9 @@ class _Wait:
                 Gone(f"ResourcePermit {place_of(self.permit)} is not there any more: somebody deleted it; ask for it again")
             )
 
-    def state(self, state: State, problem: Problem | None) -> None:
+    def state(self, state: WatchState, problem: Problem | None) -> None:
         """How the watch stands: who may not watch need not wait."""
-        if problem is not None and state == State.UNAVAILABLE:
+        if problem is not None and state == WatchState.UNAVAILABLE:
             say(f"copyhold: {problem}: trying again")
         elif problem is not None:
             self._end(problem)
@@ -114,13 +114,13 @@ class _Teller:
                 click.echo(plain(line.text))
 
 
-def story(permit: Manifest) -> Iterator[Line]:
+def story(permit: Manifest) -> Iterator[StyledLine]:
     """What happened to a permit, a line for each transition; and what it waits for."""
     for one in status_of(permit).get("transitions") or ():
-        yield Line(told(one), "bold red" if one.get("type") == Phase.FAILED else "")
+        yield StyledLine(describe_transition(one), "bold red" if one.get("type") == Phase.FAILED else "")
     waits = waiting_for(permit)
     if waits:
-        yield Line(waits, "yellow")
+        yield StyledLine(waits, "yellow")
 
 
 def waiting_for(permit: Manifest) -> str:
@@ -129,7 +129,7 @@ def waiting_for(permit: Manifest) -> str:
     request = status.get("request") or {}
     match phase_of(permit):
         case Phase.REQUESTED | Phase.PENDING:
-            return f"waiting for reviewers: {approved(permit)} approvals, by {approvers(request.get('approvals') or {})}"
+            return f"waiting for reviewers: {count_approvals(permit)} approvals, by {approvers(request.get('approvals') or {})}"
         case Phase.APPROVED if request.get("startTime"):
             return f"waiting for the start at {request['startTime']}"
         case Phase.CREATED:
@@ -142,5 +142,5 @@ def waiting_for(permit: Manifest) -> str:
 
 def board(permit: Manifest, now: datetime) -> RenderableType:
     """The live view: how the permit stands, and what happened to it."""
-    lines = [Line(f"ResourcePermit {place_of(permit)}", "bold"), *facts(permit, now), *story(permit)]
+    lines = [StyledLine(f"ResourcePermit {place_of(permit)}", "bold"), *facts(permit, now), *story(permit)]
     return Group(*(Text(plain(line.text), style=line.style) for line in lines))

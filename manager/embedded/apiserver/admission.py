@@ -14,8 +14,8 @@ from typing import Protocol
 
 from apis.meta import Manifest
 from manager.embedded.meta.attributes import User
-from manager.embedded.meta.status import Cause, Named, forbidden, not_found
-from manager.embedded.storage.store import Key, Store
+from manager.embedded.meta.status import Cause, ObjectName, forbidden, not_found
+from manager.embedded.storage.store import Store, StoreKey
 from manager.embedded.storage.target import Target
 
 CREATE, UPDATE, DELETE, CONNECT = "CREATE", "UPDATE", "DELETE", "CONNECT"
@@ -65,9 +65,9 @@ class Admission:
             raise forbidden(target.about, "create not allowed while custom resource definition is terminating")
         if not target.namespace or not target.served.namespaced:
             return
-        namespace = self.store.read(Key("namespaces", "", target.namespace))
+        namespace = self.store.read(StoreKey("namespaces", "", target.namespace))
         if namespace is None:
-            raise not_found(Named("", "namespaces", target.namespace))
+            raise not_found(ObjectName("", "namespaces", target.namespace))
         if _terminating(namespace):
             said = f"unable to create new content in namespace {target.namespace} because it is being terminated"
             cause = Cause(TERMINATING, f"namespace {target.namespace} is being terminated", "metadata.namespace")

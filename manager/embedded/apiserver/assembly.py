@@ -6,23 +6,23 @@ from datetime import datetime
 from apis.meta import Manifest
 from manager.embedded.apiserver.admission import CREATE, Admission, Attempt
 from manager.embedded.apiserver.defining import strategy_of
-from manager.embedded.apiserver.discovery import Discovery
+from manager.embedded.apiserver.discovery import DiscoveryDocuments
 from manager.embedded.apiserver.server import ApiServer
 from manager.embedded.apiserver.strategy import Strategy
 from manager.embedded.apiserver.subresources import scale_of
 from manager.embedded.auth.authenticate import Authenticator
 from manager.embedded.auth.escalation import check_escalation
-from manager.embedded.auth.rbac import Authorizer
+from manager.embedded.auth.rbac import RbacAuthorizer
 from manager.embedded.auth.reviews import Reviews
 from manager.embedded.auth.tokens import Tokens
 from manager.embedded.crd.published import openapi_of
 from manager.embedded.kinds import openapi
-from manager.embedded.meta.attributes import Attributes, User
+from manager.embedded.meta.attributes import RequestAttributes, User
 from manager.embedded.meta.served import Served
 from manager.embedded.policies import AdmissionRequest, Policies
-from manager.embedded.policies.request import Kind, Operation, Resource
+from manager.embedded.policies.request import Operation, VersionedKind, VersionedResource
 from manager.embedded.storage.registry import Registry
-from manager.embedded.storage.store import Key, Store
+from manager.embedded.storage.store import Store, StoreKey
 from manager.embedded.storage.target import Target
 from manager.embedded.webhooks import Webhooks
 
@@ -38,7 +38,7 @@ def assemble(
     `unserved` are built-in resources that it does not know, as `deployments.apps`.
     """
     registry = Registry(served for served in openapi.builtin() if served.resource not in unserved)
-    authorizer = Authorizer(store)
+    authorizer = RbacAuthorizer(store)
     tokens = Tokens(key, store, clock)
     authenticator = Authenticator(users, tokens)
     policies = Policies(store, registry.of_kind, authorizer)
@@ -71,7 +71,7 @@ def assemble(
     return ApiServer(
         store=store,
         registry=registry,
-        discovery=Discovery(registry, lambda served: _document(store, served)),
+        discovery=DiscoveryDocuments(registry, lambda served: _document(store, served)),
         authenticator=authenticator,
         authorizer=authorizer,
         reviews=Reviews(authorizer, authenticator, tokens, store, clock),
@@ -101,12 +101,12 @@ class _Strategies:
         return self._made[place]
 
 
-def _asked(attempt: Attempt) -> Attributes:
+def _asked(attempt: Attempt) -> RequestAttributes:
     target = attempt.target
     served = target.served
     # A POST alone has no name in its path; an apply and a PUT that create have.
     name = "" if attempt.options.get("kind") == "CreateOptions" else target.name
-    return Attributes(
+    return RequestAttributes(
         attempt.user,
         _VERBS[attempt.operation],
         served.group,
@@ -119,15 +119,15 @@ def _asked(attempt: Attempt) -> Attributes:
 
 
 _OF_SUBRESOURCES = {
-    "scale": Kind("autoscaling", "v1", "Scale"),
-    "eviction": Kind("policy", "v1", "Eviction"),
-    "token": Kind("authentication.k8s.io", "v1", "TokenRequest"),
+    "scale": VersionedKind("autoscaling", "v1", "Scale"),
+    "eviction": VersionedKind("policy", "v1", "Eviction"),
+    "token": VersionedKind("authentication.k8s.io", "v1", "TokenRequest"),
 }
 
 
-def _kind(attempt: Attempt) -> Kind:
+def _kind(attempt: Attempt) -> VersionedKind:
     served = attempt.target.served
-    return _OF_SUBRESOURCES.get(attempt.target.subresource) or Kind(served.group, served.version, served.kind)
+    return _OF_SUBRESOURCES.get(attempt.target.subresource) or VersionedKind(served.group, served.version, served.kind)
 
 
 def _request(attempt: Attempt, registry: Registry) -> AdmissionRequest:
@@ -137,7 +137,7 @@ def _request(attempt: Attempt, registry: Registry) -> AdmissionRequest:
     return AdmissionRequest(
         operation=Operation(attempt.operation),
         kind=_kind(attempt),
-        resource=Resource(served.group, served.version, served.plural),
+        resource=VersionedResource(served.group, served.version, served.plural),
         user=attempt.user,
         object=_seen(attempt.new, target),
         old=_seen(attempt.old, target),
@@ -155,19 +155,22 @@ def _seen(state: Manifest | None, target: Target) -> Manifest | None:
     return scale_of(state, target.served) if state is not None and target.subresource == "scale" else state
 
 
-def _others(served: Served, registry: Registry) -> dict[Resource, Kind]:
+def _others(served: Served, registry: Registry) -> dict[VersionedResource, VersionedKind]:
     """The further versions of a resource, which a policy may name instead."""
     if not served.custom:
         return {}
     same = (each for each in registry if each.definition == served.definition and each.version != served.version)
-    return {Resource(each.group, each.version, each.plural): Kind(each.group, each.version, each.kind) for each in same}
+    return {
+        VersionedResource(each.group, each.version, each.plural): VersionedKind(each.group, each.version, each.kind)
+        for each in same
+    }
 
 
 def _document(store: Store, served: Iterable[Served]) -> Manifest:
     """The OpenAPI document of a group version of definitions: those of all its kinds in one."""
     whole: Manifest = {}
     for each in served:
-        definition = store.read(Key(CRDS, "", each.definition))
+        definition = store.read(StoreKey(CRDS, "", each.definition))
         if definition is not None:
             part = openapi_of(definition, each.version)
             whole = _merged(whole, part)

@@ -16,7 +16,7 @@ from manager.embedded.kinds.types import facts
 from manager.embedded.meta.gojson import fault
 from manager.embedded.meta.request import JSON
 from manager.embedded.meta.served import Served
-from manager.embedded.meta.status import Cause, Named, StatusError, bad_request, invalid, too_large, unsupported
+from manager.embedded.meta.status import Cause, ObjectName, StatusError, bad_request, invalid, too_large, unsupported
 from manager.embedded.storage.target import APPLY
 
 LIMIT = 3 * 1024 * 1024
@@ -331,7 +331,7 @@ def _check_custom(given: Manifest, served: Served, api_version: str, kind: str) 
     if kind != served.kind:
         name = (given.get("metadata") or {}).get("name") or ""
         cause = Cause("FieldValueInvalid", f'Invalid value: "{kind}": must be {served.kind}', "kind")
-        raise invalid(Named(served.group, kind, name), [cause])
+        raise invalid(ObjectName(served.group, kind, name), [cause])
     return given
 
 

@@ -7,7 +7,7 @@ from apis.meta import Manifest
 from manager.embedded.apiserver.server import ApiServer
 from manager.embedded.kinds import openapi
 from manager.embedded.meta.attributes import MASTERS, User
-from manager.embedded.storage.target import Options, Target
+from manager.embedded.storage.target import RequestOptions, Target
 
 SERVER = User("system:apiserver", groups=(MASTERS,))
 NAMESPACES = ("default", "kube-system", "kube-public", "kube-node-lease")
@@ -15,7 +15,7 @@ NAMESPACES = ("default", "kube-system", "kube-public", "kube-node-lease")
 
 def bootstrap(server: ApiServer, port: int) -> None:
     """Create what is not there. Roles that an administrator changed stay as they are."""
-    options = Options(SERVER, manager="kube-apiserver")
+    options = RequestOptions(SERVER, manager="kube-apiserver")
     for manifest in _objects(port):
         group, _, version = manifest["apiVersion"].rpartition("/")
         served = server.registry.of_kind(group, version, manifest["kind"])

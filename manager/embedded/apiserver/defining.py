@@ -13,7 +13,7 @@ from manager.embedded.policies.policies import BINDINGS, POLICIES
 CRDS = "customresourcedefinitions.apiextensions.k8s.io"
 
 
-class Definitions(Strategy):
+class CrdStrategy(Strategy):
     """A definition has a status from its first moment, and is checked as a whole."""
 
     def default(self, obj: Manifest) -> Manifest:
@@ -41,7 +41,7 @@ class Definitions(Strategy):
         return [*super().validate_update(new, old), *definitions.validate_crd(new, old)]
 
 
-class Policies(Strategy):
+class PolicyStrategy(Strategy):
     """A policy is compiled when it is written."""
 
     def validate(self, obj: Manifest) -> list[Cause]:
@@ -65,7 +65,7 @@ class Bindings(Strategy):
         return [*super().validate_update(new, old), *check_binding(new)]
 
 
-_OWN = {CRDS: Definitions, POLICIES: Policies, BINDINGS: Bindings}
+_OWN = {CRDS: CrdStrategy, POLICIES: PolicyStrategy, BINDINGS: Bindings}
 
 
 def strategy_of(served: Served) -> Strategy:

@@ -10,7 +10,7 @@ import orjson
 
 from apis.meta import Manifest
 from manager.embedded.kinds import openapi
-from manager.embedded.meta.request import Response
+from manager.embedded.meta.request import Reply
 from manager.embedded.meta.served import Served
 from manager.embedded.storage.registry import Registry
 
@@ -22,7 +22,7 @@ _ENDING_VERBS = ["delete", "deletecollection", "get", "list", "watch"]
 _SUBRESOURCE_VERBS = ["get", "patch", "update"]
 
 
-class Discovery:
+class DiscoveryDocuments:
     """The documents, made once for each state of the registry."""
 
     def __init__(self, registry: Registry, document: Callable[[Iterable[Served]], Manifest]) -> None:
@@ -143,11 +143,11 @@ _SWAGGER_PROTOBUF = b"\n\x032.0\x12\x13\n\nKubernetes\x12\x05v%b" % VERSION.enco
 _PROTOBUF = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"
 
 
-def openapi_v2(accept: str) -> Response:
+def openapi_v2(accept: str) -> Reply:
     """The older document, empty: kubectl reads it only for a kind that `/openapi/v3` does not know."""
     if "protobuf" in accept:
-        return Response(200, _SWAGGER_PROTOBUF, _PROTOBUF)
-    return Response(200, orjson.dumps(_SWAGGER))
+        return Reply(200, _SWAGGER_PROTOBUF, _PROTOBUF)
+    return Reply(200, orjson.dumps(_SWAGGER))
 
 
 def _digest(document: bytes) -> str:

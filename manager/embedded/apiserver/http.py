@@ -24,10 +24,10 @@ from urllib.parse import unquote
 from manager.embedded.apiserver.body import LIMIT
 from manager.embedded.apiserver.server import Answer, ApiServer, failure
 from manager.embedded.apiserver.watching import Watch
-from manager.embedded.meta.request import Request, Response
+from manager.embedded.meta.request import Reply, Request
 from manager.embedded.meta.status import StatusError, internal
 from manager.embedded.storage.journal import Journal
-from manager.embedded.storage.store import Change, Store
+from manager.embedded.storage.store import Store, StoreChange
 from manager.embedded.webhooks import Unanswered, answered, ask
 from manager.transport.server import PROCEED, REFUSAL, Received, Receiver
 
@@ -50,7 +50,7 @@ class Cut(Exception):
 class Fault:
     """What a test does to one request; by itself nothing. `embedded/faults.py` has those that do something."""
 
-    async def before(self, request: Request) -> Response | None:
+    async def before(self, request: Request) -> Reply | None:
         """An answer instead of handling the request. May take its time, and raise Cut."""
         del request
         return None
@@ -85,7 +85,7 @@ class Commits:
             # Controllers write without a request that would wait for the disk; watches wait for it all the same.
             store.listen(self._recorded)
 
-    def _recorded(self, _: Change) -> None:
+    def _recorded(self, _: StoreChange) -> None:
         if self._journal is not None:
             self._begin(self._journal)
 
@@ -128,21 +128,21 @@ class Commits:
         self._thread.shutdown()
 
 
-class Face:
+class HttpServer:
     """What all connections share."""
 
     def __init__(self, server: ApiServer, journal: Journal | None = None, *, intercept: Intercept | None = None) -> None:
         self.server = server
         self.commits = Commits(server.store, journal)
         self.intercept = intercept
-        self.connections: set[Connection] = set()
+        self.connections: set[ServerConnection] = set()
         self.closed = False
         self._listener: asyncio.Server | None = None
 
     async def listen(self, context: ssl.SSLContext, port: int = 0) -> int:
         """Start; the port. Raises OSError when it is taken."""
         loop = asyncio.get_running_loop()
-        self._listener = await loop.create_server(lambda: Connection(self), HOST, port, ssl=context)
+        self._listener = await loop.create_server(lambda: ServerConnection(self), HOST, port, ssl=context)
         number: int = self._listener.sockets[0].getsockname()[1]
         return number
 
@@ -156,10 +156,10 @@ class Face:
         await self.commits.close()
 
 
-class Connection(asyncio.Protocol):
+class ServerConnection(asyncio.Protocol):
     """One client: its requests are answered one after the other."""
 
-    def __init__(self, face: Face) -> None:
+    def __init__(self, face: HttpServer) -> None:
         self._face = face
         self._receiver = Receiver(self._whole, lambda: self._transport.write(PROCEED), longest=LIMIT)
         self._waiting: deque[tuple[Request, bool]] = deque()
@@ -229,7 +229,7 @@ class Connection(asyncio.Protocol):
             request, keep = self._waiting.popleft()
             if self._face.intercept is None and not self._face.server.webhooks.present:
                 answer = self._handled(request)
-                if isinstance(answer, Response) and self._face.commits.settled:
+                if isinstance(answer, Reply) and self._face.commits.settled:
                     self._write(request, answer, keep=keep)
                     continue
                 self._start(partial(self._finish, request, answer, Fault(), keep=keep))
@@ -283,7 +283,7 @@ class Connection(asyncio.Protocol):
         else:
             self._write(request, answer, keep=keep)
 
-    def _write(self, request: Request, answer: Response, *, keep: bool) -> None:
+    def _write(self, request: Request, answer: Reply, *, keep: bool) -> None:
         body = answer.body
         head = [_LINES[answer.status], b"Content-Type: %s\r\n" % answer.content_type.encode(), _CACHE, self._date()]
         if len(body) > COMPRESSED_FROM and "gzip" in request.header("accept-encoding"):

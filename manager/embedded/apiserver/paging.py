@@ -10,10 +10,10 @@ from dataclasses import dataclass
 import orjson
 
 from manager.embedded.apiserver.presenting import Page
-from manager.embedded.apiserver.watching import Selection
+from manager.embedded.apiserver.watching import ObjectFilter
 from manager.embedded.meta.request import Request
 from manager.embedded.meta.selectors import everything, fields, labels
-from manager.embedded.meta.status import Cause, Named, StatusError, bad_request, expired, invalid
+from manager.embedded.meta.status import Cause, ObjectName, StatusError, bad_request, expired, invalid
 from manager.embedded.storage.store import Store, Stored
 from manager.embedded.storage.target import Target, bad_number
 
@@ -29,21 +29,21 @@ _EXPIRED = (
 class Wanted:
     """A list or watch as it was asked for. `revision` is None when none was named ("" or "0")."""
 
-    selection: Selection
+    selection: ObjectFilter
     revision: int | None = None
     exact: bool = False
     limit: int = 0
     token: str = ""
 
 
-def selection(request: Request, target: Target, selectable: tuple[str, ...]) -> Selection:
+def selection(request: Request, target: Target, selectable: tuple[str, ...]) -> ObjectFilter:
     """Read the selectors. Raises 400."""
     own = _ANY_FIELDS if target.served.namespaced else _ANY_FIELDS[:1]
     offered = (*own, *selectable)
     chosen = fields(request.parameter("fieldSelector"), offered)
     if target.name:
         chosen = (*chosen, *fields(f"metadata.name={target.name}", offered))
-    return Selection(target.key.resource, target.key.namespace, labels(request.parameter("labelSelector")), chosen)
+    return ObjectFilter(target.key.resource, target.key.namespace, labels(request.parameter("labelSelector")), chosen)
 
 
 def wanted(request: Request, target: Target, selectable: tuple[str, ...] = ()) -> Wanted:
@@ -53,7 +53,7 @@ def wanted(request: Request, target: Target, selectable: tuple[str, ...] = ()) -
     watching = request.flag("watch") or request.path.startswith(("/api/v1/watch/", "/apis/watch/"))
     causes = _watch_faults(request, match) if watching else _list_faults(match, text, token)
     if causes:
-        raise invalid(Named("meta.k8s.io", "ListOptions"), causes)
+        raise invalid(ObjectName("meta.k8s.io", "ListOptions"), causes)
     revision = read_revision(text)
     # An old rule: a limit with a revision, and no word about the match, means exactly that revision.
     exact = match == EXACT or (not match and bool(limit) and revision is not None)

@@ -16,7 +16,7 @@ import yaml
 from apis.meta import Manifest
 from manager.embedded.meta import convert
 from manager.embedded.meta.request import JSON
-from manager.embedded.meta.served import Column, Served
+from manager.embedded.meta.served import Served, TableColumn
 from manager.embedded.meta.status import StatusError, not_acceptable
 from manager.embedded.storage.store import Stored
 
@@ -37,7 +37,7 @@ class Shape(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class View:
+class Representation:
     """What the Accept header came to. `include` is a table's includeObject: None, Metadata or Object."""
 
     shape: Shape = Shape.WHOLE
@@ -45,13 +45,13 @@ class View:
     version: str = "v1"
     include: str = "Metadata"
 
-    def including(self, include: str) -> "View":
+    def including(self, include: str) -> "Representation":
         """The same, with another includeObject; "" is the usual one."""
         return replace(self, include=include) if include else self
 
 
 @lru_cache(maxsize=512)
-def accepted(header: str) -> View:
+def accepted(header: str) -> Representation:
     """The first of the accepted media types that is spoken here. Raises 406."""
     known = False
     for clause in _clauses(header or "*/*"):
@@ -63,7 +63,7 @@ def accepted(header: str) -> View:
             continue
         if wanted.get("as") and (wanted.get("g") != META or wanted.get("v") not in ("v1", "v1beta1")):
             continue
-        return View(Shape(wanted.get("as", "")), media, wanted.get("v", "v1"))
+        return Representation(Shape(wanted.get("as", "")), media, wanted.get("v", "v1"))
     if known:
         raise not_acceptable(OFFERED)
     listed = ", ".join((*OFFERED, *(f"{media};stream=watch" for media in (OFFERED[0], OFFERED[2]))))
@@ -116,7 +116,7 @@ class Presenter:
     """Makes the answers of one request."""
 
     served: Served
-    view: View
+    view: Representation
     rows: Rows
     decoder: Decoder
     now: datetime
@@ -274,7 +274,7 @@ def _head(group: str, version: str, kind: str) -> bytes:
     return orjson.dumps({"apiVersion": api_version, "kind": kind})[:-1] + b","
 
 
-def _column(column: Column) -> Manifest:
+def _column(column: TableColumn) -> Manifest:
     return {
         "name": column.name,
         "type": column.type,

@@ -19,16 +19,16 @@ import orjson
 from apis.meta import Manifest
 from manager.embedded.apiserver import body, paging, subresources
 from manager.embedded.apiserver.admission import Admission
-from manager.embedded.apiserver.discovery import AGGREGATED, Discovery, openapi_v2, version
+from manager.embedded.apiserver.discovery import AGGREGATED, DiscoveryDocuments, openapi_v2, version
 from manager.embedded.apiserver.presenting import Presenter, accepted
 from manager.embedded.apiserver.verbs import Done, Verbs
 from manager.embedded.apiserver.watching import Watch
 from manager.embedded.auth.authenticate import Authenticator
 from manager.embedded.auth.impersonation import Impersonation
-from manager.embedded.auth.rbac import Authorizer
+from manager.embedded.auth.rbac import RbacAuthorizer
 from manager.embedded.auth.reviews import Reviews
-from manager.embedded.meta.attributes import Attributes, User
-from manager.embedded.meta.request import Place, Request, Response, place
+from manager.embedded.meta.attributes import RequestAttributes, User
+from manager.embedded.meta.request import Reply, Request, Route, place
 from manager.embedded.meta.selectors import fields
 from manager.embedded.meta.served import Served
 from manager.embedded.meta.status import StatusError, bad_request, no_such_path, not_found
@@ -42,7 +42,7 @@ TEXT = "text/plain; charset=utf-8"
 OPEN = ("/healthz", "/livez", "/readyz")
 """Paths that anybody may ask, as on a real cluster: they say nothing but ok."""
 
-Answer = Response | Watch
+Answer = Reply | Watch
 
 
 class ApiServer:
@@ -53,9 +53,9 @@ class ApiServer:
         *,
         store: Store,
         registry: Registry,
-        discovery: Discovery,
+        discovery: DiscoveryDocuments,
         authenticator: Authenticator,
-        authorizer: Authorizer,
+        authorizer: RbacAuthorizer,
         reviews: Reviews,
         admission: Admission,
         strategy: Callable[[Served], Any],
@@ -83,7 +83,7 @@ class ApiServer:
 
     def _handle(self, request: Request) -> Answer:
         if request.path in OPEN or request.path.startswith(tuple(f"{path}/" for path in OPEN)):
-            return Response(200, b"ok", TEXT)
+            return Reply(200, b"ok", TEXT)
         sender = self._authenticator.authenticate(request.headers)
         where = place(request)
         asked = _attributes(sender, request, where)
@@ -95,7 +95,7 @@ class ApiServer:
 
     # Resources.
 
-    def _resource(self, request: Request, user: User, where: Place) -> Answer:
+    def _resource(self, request: Request, user: User, where: Route) -> Answer:
         served = self.registry.find(where.group, where.version, where.resource)
         if served is None or where.rest:
             raise no_such_path()
@@ -114,12 +114,12 @@ class ApiServer:
         stored = self.store.get(about.key)
         if stored is None:
             raise not_found(about.about)
-        return Response(200, presenter.one(stored), presenter.view.media)
+        return Reply(200, presenter.one(stored), presenter.view.media)
 
     def _list(self, request: Request, _user: User, about: Target) -> Answer:
         presenter = self._presenter(request, about.served)
         page = paging.page(self.store, paging.wanted(request, about, self.strategy(about.served).selectable))
-        return Response(200, presenter.page(page), presenter.view.media)
+        return Reply(200, presenter.page(page), presenter.view.media)
 
     def _watch(self, request: Request, _user: User, about: Target) -> Answer:
         asked = paging.wanted(request, about, self.strategy(about.served).selectable)
@@ -148,7 +148,7 @@ class ApiServer:
 
     def _review(self, given: Any, user: User, about: Target) -> Answer:
         asked, _ = self.strategy(about.served).decode(body.check_kind(given, about.served), field_validation="Ignore")
-        return Response(201, orjson.dumps(self._reviews.answer(asked, user, about.namespace)))
+        return Reply(201, orjson.dumps(self._reviews.answer(asked, user, about.namespace)))
 
     def _update(self, request: Request, user: User, about: Target) -> Answer:
         presenter = self._presenter(request, about.served)
@@ -172,7 +172,7 @@ class ApiServer:
         how = target.delete_options(request, user, self._options_body(request))
         done = self.verbs.delete(about, how)
         if done.deleted and about.served.resource not in _SHOWN_WHEN_GONE:
-            return Response(200, orjson.dumps(_gone(done, about)), warnings=done.warnings)
+            return Reply(200, orjson.dumps(_gone(done, about)), warnings=done.warnings)
         answer = _written(done, presenter)
         return replace(answer, status=202) if how.orphan is False else answer
 
@@ -184,7 +184,7 @@ class ApiServer:
         for stored in page.items:
             one = replace(about, namespace=stored.key.namespace, name=stored.key.name)
             warnings += self.verbs.delete(one, replace(how, collection=True)).warnings
-        return Response(200, presenter.page(page), presenter.view.media, warnings)
+        return Reply(200, presenter.page(page), presenter.view.media, warnings)
 
     def _options_body(self, request: Request) -> Any:
         return body.read(request.body, request.header("content-type")) if request.body.strip() else None
@@ -200,11 +200,11 @@ class ApiServer:
                 given = given | {"metadata": {key: value for key, value in (given.get("metadata") or {}).items() if value}}
                 subresources.admit(self.verbs, about, given, target.options(request, user, "CreateOptions"))
                 token = self._reviews.request_token(given, about.namespace, about.name)
-                return Response(201, orjson.dumps(token))
+                return Reply(201, orjson.dumps(token))
             case "eviction":
                 options = target.options(request, user, "CreateOptions")
                 given = body.read(request.body, request.header("content-type"), "Eviction")
-                return Response(201, orjson.dumps(subresources.evict(self.verbs, about, given, options)))
+                return Reply(201, orjson.dumps(subresources.evict(self.verbs, about, given, options)))
             case "finalize":
                 given = body.read(request.body, request.header("content-type"), about.served.kind)
                 options = target.options(request, user, "UpdateOptions")
@@ -218,7 +218,7 @@ class ApiServer:
         presenter = self._presenter(request, subresources.SCALE)
         if verb == "get":
             scale = subresources.scale_of(self.verbs.read(about), about.served)
-            return Response(200, presenter.manifest(scale), presenter.view.media)
+            return Reply(200, presenter.manifest(scale), presenter.view.media)
         media = body.media_type(request.header("content-type")) if verb == "patch" else ""
         if media:
             given = body.read_patch(request.body, media, _patches(about.served))
@@ -229,24 +229,24 @@ class ApiServer:
 
     # What is no resource.
 
-    def _document(self, request: Request) -> Response:
+    def _document(self, request: Request) -> Reply:
         path = request.path.rstrip("/") or "/"
         made = self._discovered(request, path)
         if made is None and path.startswith(("/api/", "/apis/")) and path.count("/") > 2:
             raise no_such_path()
-        return made or Response(404, b"404 page not found\n", TEXT)
+        return made or Reply(404, b"404 page not found\n", TEXT)
 
-    def _discovered(self, request: Request, path: str) -> Response | None:
+    def _discovered(self, request: Request, path: str) -> Reply | None:
         parts = path.strip("/").split("/")
         if path in ("/api", "/apis") and "as=APIGroupDiscoveryList" in request.header("accept").split(",")[0]:
-            return Response(200, self._discovery.aggregated(parts[0]), AGGREGATED)
+            return Reply(200, self._discovery.aggregated(parts[0]), AGGREGATED)
         match parts:
             case ["api"]:
                 reached = [{"clientCIDR": "0.0.0.0/0", "serverAddress": request.header("host")}]
                 versions = {"kind": "APIVersions", "versions": ["v1"], "serverAddressByClientCIDRs": reached}
-                return Response(200, orjson.dumps(versions))
+                return Reply(200, orjson.dumps(versions))
             case ["apis"]:
-                return Response(200, self._discovery.groups())
+                return Reply(200, self._discovery.groups())
             case ["apis", group]:
                 return _or_none(self._discovery.group(group))
             case ["api", name]:
@@ -254,11 +254,11 @@ class ApiServer:
             case ["apis", group, name]:
                 return _or_none(self._discovery.resources(group, name)) or failure(no_such_path())
             case ["version"]:
-                return Response(200, version())
+                return Reply(200, version())
             case ["openapi", "v2"]:
                 return openapi_v2(request.header("accept"))
             case ["openapi", "v3"]:
-                return Response(200, self._discovery.openapi_index())
+                return Reply(200, self._discovery.openapi_index())
             case ["openapi", "v3", *rest]:
                 return _or_none(self._discovery.openapi_document("/".join(rest)))
         return None
@@ -287,13 +287,13 @@ _SUBRESOURCE_VERBS: Mapping[str, tuple[str, ...]] = {
 }
 
 
-def failure(error: StatusError) -> Response:
+def failure(error: StatusError) -> Reply:
     """The answer to a request that failed."""
     headers = {"Retry-After": str(error.retry_after)} if error.retry_after else {}
     told = error.manifest()
     if "details" not in told and error.message in _WITH_EMPTY_DETAILS:
         told = {**told, "details": {}}
-    return Response(error.code, orjson.dumps(told), headers=headers)
+    return Reply(error.code, orjson.dumps(told), headers=headers)
 
 
 _WITH_EMPTY_DETAILS = (
@@ -305,15 +305,17 @@ _WITH_EMPTY_DETAILS = (
 """What the real server says with `details` that are empty."""
 
 
-def _or_none(document: bytes | None) -> Response | None:
-    return None if document is None else Response(200, document)
+def _or_none(document: bytes | None) -> Reply | None:
+    return None if document is None else Reply(200, document)
 
 
-def _attributes(sender: User, request: Request, where: Place | None) -> Attributes:
+def _attributes(sender: User, request: Request, where: Route | None) -> RequestAttributes:
     if where is None:
-        return Attributes(sender, request.method.lower(), path=request.path)
+        return RequestAttributes(sender, request.method.lower(), path=request.path)
     name = where.name or (_selected_name(request.parameter("fieldSelector")) if where.verb in ("list", "watch") else "")
-    return Attributes(sender, where.verb, where.group, where.version, where.resource, where.subresource, where.namespace, name)
+    return RequestAttributes(
+        sender, where.verb, where.group, where.version, where.resource, where.subresource, where.namespace, name
+    )
 
 
 @lru_cache(maxsize=256)
@@ -342,7 +344,7 @@ _SHOWN_WHEN_GONE = frozenset(
 _OF_COLLECTIONS = ("create", "list", "deletecollection")
 
 
-def _check_place(where: Place, served: Served) -> None:
+def _check_place(where: Route, served: Served) -> None:
     """Raises 404 for a path that is not served, 405 for a verb that the resource does not have."""
     if not served.namespaced and where.namespace and not (where.resource == "namespaces" and where.name == where.namespace):
         raise no_such_path()
@@ -368,9 +370,9 @@ def _patches(served: Served) -> list[str]:
     return [each for each in body.PATCHES if not served.custom or each != body.STRATEGIC]
 
 
-def _written(done: Done, presenter: Presenter) -> Response:
+def _written(done: Done, presenter: Presenter) -> Reply:
     shown = presenter.one(done.stored) if done.stored is not None else presenter.manifest(done.manifest)
-    return Response(201 if done.created else 200, shown, presenter.view.media, done.warnings)
+    return Reply(201 if done.created else 200, shown, presenter.view.media, done.warnings)
 
 
 def _gone(done: Done, about: Target) -> Manifest:

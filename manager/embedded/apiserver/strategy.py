@@ -32,20 +32,20 @@ from manager.embedded.kinds import (
     tables,
     warnings,
 )
-from manager.embedded.kinds.kind import ALL_METADATA, Kind
+from manager.embedded.kinds.kind import ALL_METADATA, BuiltinKind
 from manager.embedded.kinds.reading import Converting, Reading, Undecodable
 from manager.embedded.kinds.table import KINDS
 from manager.embedded.kinds.types import facts
 from manager.embedded.meta import causes
 from manager.embedded.meta.served import Served
-from manager.embedded.meta.status import Cause, Named, StatusError, bad_request, invalid
+from manager.embedded.meta.status import Cause, ObjectName, StatusError, bad_request, invalid
 
 IGNORE, WARN, STRICT = "Ignore", "Warn", "Strict"
 
 
 def strategy(served: Served) -> "Strategy":
     """The strategy of a served kind."""
-    return Custom(served, _CUSTOM) if served.custom else Strategy(served, KINDS.get(served.resource, Kind()))
+    return Custom(served, _CUSTOM) if served.custom else Strategy(served, KINDS.get(served.resource, BuiltinKind()))
 
 
 @dataclass(frozen=True)
@@ -53,7 +53,7 @@ class Strategy:
     """The strategy of a built-in kind."""
 
     served: Served
-    kind: Kind
+    kind: BuiltinKind
 
     @property
     def create_on_update(self) -> bool:
@@ -202,7 +202,7 @@ class Strategy:
     def _forget_status(self, obj: Manifest) -> None:
         """The status of a new object: what Go writes of an empty one."""
         member = codec.codec(self._type)
-        assert isinstance(member, codec.Struct)  # noqa: S101 - kinds are structs
+        assert isinstance(member, codec.StructType)  # noqa: S101 - kinds are structs
         obj.pop("status", None)
         zero = member.zero().get("status")
         if zero is not None:
@@ -242,7 +242,7 @@ class Strategy:
         return rows.row(self.served.resource, obj, now)
 
 
-_CUSTOM = Kind(counted=("",), status=True, status_leaves=ALL_METADATA, unconditional=False)
+_CUSTOM = BuiltinKind(counted=("",), status=True, status_leaves=ALL_METADATA, unconditional=False)
 
 
 class Custom(Strategy):
@@ -334,7 +334,7 @@ class Custom(Strategy):
 
 
 def _unpatchable(shown: str, why: str) -> StatusError:
-    return invalid(Named("", ""), [causes.invalid("patch", shown, why)])
+    return invalid(ObjectName("", ""), [causes.invalid("patch", shown, why)])
 
 
 def _copied(obj: Manifest) -> Manifest:

@@ -12,9 +12,9 @@ from manager.embedded.apiserver.body import JSON_PATCH, check_kind
 from manager.embedded.apiserver.verbs import Done, Verbs
 from manager.embedded.kinds import namespaces
 from manager.embedded.meta.served import Served
-from manager.embedded.meta.status import Cause, Named, bad_request, conflict, invalid
+from manager.embedded.meta.status import Cause, ObjectName, bad_request, conflict, invalid
 from manager.embedded.patch import jsonpatch
-from manager.embedded.storage.target import DeleteOptions, Options, Target
+from manager.embedded.storage.target import DeleteOptions, RequestOptions, Target
 
 _BUILTIN = (".spec.replicas", ".status.replicas", "")
 SCALE = Served("autoscaling", "v1", "Scale", "scales", namespaced=True)
@@ -61,7 +61,7 @@ def _selector(live: Manifest, served: Served) -> str:
     return ",".join(f"{key}={value}" for key, value in sorted(labels.items()) if isinstance(value, str))
 
 
-def write_scale(verbs: Verbs, target: Target, media: str, body: Any, options: Options) -> Done:
+def write_scale(verbs: Verbs, target: Target, media: str, body: Any, options: RequestOptions) -> Done:
     """PUT or PATCH of a scale; the answer's manifest is the new Scale. `media` is that of a patch, or empty.
 
     Raises 404, 409, 422.
@@ -77,7 +77,7 @@ def write_scale(verbs: Verbs, target: Target, media: str, body: Any, options: Op
         raise bad_request(f'Scale in version "v1" cannot be handled as a Scale: {said}')
     if replicas < 0:
         cause = Cause("FieldValueInvalid", f"Invalid value: {replicas}: must be greater than or equal to 0", "spec.replicas")
-        raise invalid(Named("autoscaling", "Scale", target.name), [cause])
+        raise invalid(ObjectName("autoscaling", "Scale", target.name), [cause])
     path = ScalePaths.of(target.served).spec
     done = verbs.change(target, lambda old: _with(old, path, replicas), options)
     return replace(done, manifest=scale_of(done.manifest, target.served), stored=None)
@@ -103,13 +103,13 @@ def _with(manifest: Manifest, path: str, value: Any) -> Manifest:
     return manifest | {first: _with(inner if isinstance(inner, dict) else {}, rest, value) if rest else value}
 
 
-def finalize(verbs: Verbs, target: Target, body: Any, options: Options) -> Done:
+def finalize(verbs: Verbs, target: Target, body: Any, options: RequestOptions) -> Done:
     """PUT of a namespace's `finalize`: only its spec.finalizers are taken."""
     given = check_kind(body, target.served)
     return verbs.change(target, lambda old: namespaces.finalized(given, old), options)
 
 
-def evict(verbs: Verbs, target: Target, body: Any, options: Options) -> Manifest:
+def evict(verbs: Verbs, target: Target, body: Any, options: RequestOptions) -> Manifest:
     """POST of a Pod's `eviction`. Disruption budgets have no controller here, so none of them has room or lacks it."""
     live = verbs.read(target)
     admit(verbs, target, body, options)
@@ -121,7 +121,7 @@ def evict(verbs: Verbs, target: Target, body: Any, options: Options) -> Manifest
 _KINDS = {"eviction": ("policy/v1", "Eviction"), "token": ("authentication.k8s.io/v1", "TokenRequest")}
 
 
-def admit(verbs: Verbs, target: Target, body: Any, options: Options) -> None:
+def admit(verbs: Verbs, target: Target, body: Any, options: RequestOptions) -> None:
     """Ask admission about a POST to a subresource, whose body is no object that is stored. Raises what it says."""
     api_version, kind = _KINDS[target.subresource]
     given: Manifest = body if isinstance(body, dict) else {}

@@ -3,7 +3,7 @@
 import ssl
 from datetime import UTC, datetime, timedelta
 
-from manager.transport.pki import Pair, authority, issued, serving
+from manager.transport.pki import Pair, authority, issue, serving
 
 NAMES = ("localhost", "kubernetes", "kubernetes.default", "kubernetes.default.svc")
 ADDRESSES = ("127.0.0.1", "::1")
@@ -19,5 +19,5 @@ def new_authority() -> Authority:
 
 def server_context(authority: Authority) -> ssl.SSLContext:
     """What a server on loopback needs: a fresh key with a certificate of this CA."""
-    made = issued(authority, "kube-apiserver", (*NAMES, *ADDRESSES), datetime.now(UTC), LIFETIME)
+    made = issue(authority, "kube-apiserver", (*NAMES, *ADDRESSES), datetime.now(UTC), LIFETIME)
     return serving(made.certificate + authority.certificate, made.key)

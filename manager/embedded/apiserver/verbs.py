@@ -49,7 +49,7 @@ from manager.embedded.storage.lifecycle import (
     uid_precondition,
 )
 from manager.embedded.storage.store import Store, Stored
-from manager.embedded.storage.target import IGNORE, STRICT, WARN, DeleteOptions, Options, Target
+from manager.embedded.storage.target import IGNORE, STRICT, WARN, DeleteOptions, RequestOptions, Target
 
 SUFFIX = "bcdfghjklmnpqrstvwxz2456789"
 """The letters of generated names: no vowels, so no words."""
@@ -77,7 +77,7 @@ class Verbs:
 
     # Creating.
 
-    def create(self, target: Target, body: Any, options: Options) -> Done:
+    def create(self, target: Target, body: Any, options: RequestOptions) -> Done:
         """POST. `target` has no name: it is in the body."""
         served = target.served
         new, warnings = self._decoded(served, check_kind(body, served), options)
@@ -90,7 +90,7 @@ class Verbs:
         new = self._owned(None, new, target, options)
         return self._create(target, new, options, warnings)
 
-    def _create(self, target: Target, new: Manifest, options: Options, warnings: tuple[str, ...]) -> Done:
+    def _create(self, target: Target, new: Manifest, options: RequestOptions, warnings: tuple[str, ...]) -> Done:
         now = self.clock()
         strategy = self.strategy(target.served)
         self.admission.arrive(target)
@@ -124,7 +124,7 @@ class Verbs:
 
     # Updating.
 
-    def update(self, target: Target, body: Any, options: Options) -> Done:
+    def update(self, target: Target, body: Any, options: RequestOptions) -> Done:
         """PUT, on the object or its status."""
         served = target.served
         new, warnings = self._decoded(served, check_kind(body, served), options)
@@ -141,7 +141,7 @@ class Verbs:
         new = self._owned(live, carried(new, live), target, options)
         return self._update(target, new, live, options, warnings)
 
-    def _put_anew(self, target: Target, new: Manifest, options: Options, warnings: tuple[str, ...]) -> Done:
+    def _put_anew(self, target: Target, new: Manifest, options: RequestOptions, warnings: tuple[str, ...]) -> Done:
         if target.subresource or not self.strategy(target.served).create_on_update:
             raise not_found(target.about)
         uid = new["metadata"].get("uid")
@@ -150,7 +150,7 @@ class Verbs:
         new = self._owned(None, self._default(target.served, new), target, options)
         return self._create(target, new, options, warnings)
 
-    def patch(self, target: Target, media: str, change: Any, options: Options) -> Done:
+    def patch(self, target: Target, media: str, change: Any, options: RequestOptions) -> Done:
         """PATCH with a JSON patch, a merge patch or a strategic merge patch."""
         live = self._live(target)
         if live is None:
@@ -174,7 +174,7 @@ class Verbs:
             said = f'no kind "{kind}" is registered for version "{api_version}" in scheme "pkg/runtime/scheme.go:111"'
         raise jsonpatch.undecodable(go_json(patched), said)
 
-    def apply(self, target: Target, config: Any, options: Options) -> Done:
+    def apply(self, target: Target, config: Any, options: RequestOptions) -> Done:
         """PATCH with server-side apply."""
         served = target.served
         if not isinstance(config, dict):
@@ -197,7 +197,7 @@ class Verbs:
             return self._create(target, new, options, ())
         return self._update(target, new, live, options, ())
 
-    def _applied(self, target: Target, live: Manifest | None, config: Manifest, options: Options) -> Manifest:
+    def _applied(self, target: Target, live: Manifest | None, config: Manifest, options: RequestOptions) -> Manifest:
         strategy = self.strategy(target.served)
 
         return managed.apply(
@@ -213,7 +213,9 @@ class Verbs:
             finish=strategy.finish,
         )
 
-    def change(self, target: Target, make: Callable[[Manifest], Manifest], options: Options, *, owned: bool = True) -> Done:
+    def change(
+        self, target: Target, make: Callable[[Manifest], Manifest], options: RequestOptions, *, owned: bool = True
+    ) -> Done:
         """Update an object by a function of what is there: what subresources and controllers do. Raises 404."""
         live = self._live(target)
         if live is None:
@@ -221,7 +223,7 @@ class Verbs:
         new = make(live)
         return self._update(target, self._owned(live, new, target, options) if owned else new, live, options, ())
 
-    def _update(self, target: Target, new: Manifest, live: Manifest, options: Options, warnings: tuple[str, ...]) -> Done:
+    def _update(self, target: Target, new: Manifest, live: Manifest, options: RequestOptions, warnings: tuple[str, ...]) -> Done:
         strategy = self.strategy(target.served)
         new, shaped = self._shaped(UPDATE, target, options, new, live)
         self._same_version(target, new, live, strategy)
@@ -300,7 +302,7 @@ class Verbs:
             return live
         return in_version(live, target.served)
 
-    def _decoded(self, served: Served, body: Manifest, options: Options) -> tuple[Manifest, tuple[str, ...]]:
+    def _decoded(self, served: Served, body: Manifest, options: RequestOptions) -> tuple[Manifest, tuple[str, ...]]:
         """The object of a body. Raises 400."""
         if not options.doubts or options.validation == IGNORE:
             new, warnings = self.strategy(served).decode(body, field_validation=options.validation)
@@ -313,7 +315,7 @@ class Verbs:
         return with_metadata(new, body), tuple(warnings)
 
     def _read(
-        self, served: Served, media: str, change: Any, patched: Manifest, options: Options
+        self, served: Served, media: str, change: Any, patched: Manifest, options: RequestOptions
     ) -> tuple[Manifest, tuple[str, ...]]:
         """The object that a patch made. Raises 422."""
         strategy, strategic = self.strategy(served), change if media == STRATEGIC else None
@@ -333,7 +335,7 @@ class Verbs:
     def _default(self, served: Served, new: Manifest) -> Manifest:
         return self.strategy(served).default(new)
 
-    def _owned(self, live: Manifest | None, new: Manifest, target: Target, options: Options) -> Manifest:
+    def _owned(self, live: Manifest | None, new: Manifest, target: Target, options: RequestOptions) -> Manifest:
         return managed.update(
             live,
             new,
@@ -346,14 +348,14 @@ class Verbs:
         )
 
     def _shaped(
-        self, operation: str, target: Target, options: Options, new: Manifest, old: Manifest | None
+        self, operation: str, target: Target, options: RequestOptions, new: Manifest, old: Manifest | None
     ) -> tuple[Manifest, tuple[str, ...]]:
         """The object as mutating webhooks want it, with defaults; whose the fields are is not looked at again."""
         made, warnings = self.admission.shape(_attempt(operation, target, options, new, old), new)
         return (new if made is new else self._default(target.served, made)), warnings
 
     def _judge(
-        self, operation: str, target: Target, options: Options, new: Manifest | None, old: Manifest | None
+        self, operation: str, target: Target, options: RequestOptions, new: Manifest | None, old: Manifest | None
     ) -> tuple[str, ...]:
         return self.admission.judge(_attempt(operation, target, options, new, old))
 
@@ -380,7 +382,7 @@ class Verbs:
         return Done(in_version(self.store.decode(stored), served), stored, created=created, warnings=warnings)
 
 
-def _attempt(operation: str, target: Target, options: Options, new: Manifest | None, old: Manifest | None) -> Attempt:
+def _attempt(operation: str, target: Target, options: RequestOptions, new: Manifest | None, old: Manifest | None) -> Attempt:
     return Attempt(operation, target, options.user, new, old, options.dry_run, options.manifest())
 
 

@@ -14,14 +14,14 @@ from apis.meta import Manifest
 from manager.embedded.apiserver.presenting import Presenter
 from manager.embedded.meta.selectors import FieldTerm, Test, everything, matches
 from manager.embedded.meta.status import StatusError
-from manager.embedded.storage.store import Change, Kind, Store, Stored
+from manager.embedded.storage.store import ChangeType, Store, StoreChange, Stored
 
 BEHIND = 20_000
 """Changes that may wait for a client before its watch is ended: it reads too slowly."""
 
 
 @dataclass(frozen=True, slots=True)
-class Selection:
+class ObjectFilter:
     """Which objects of a resource a request means."""
 
     resource: str
@@ -53,14 +53,14 @@ class Watch:
     """A running watch. `seconds` is how long the client wants it (0: the server decides); `wake` is called when lines wait."""
 
     store: Store
-    selection: Selection
+    selection: ObjectFilter
     presenter: Presenter
     seconds: float = 0.0
     bookmarks: bool = False
     wake: Callable[[], None] = lambda: None
     ended: bool = False
     _initial: deque[bytes] = field(default_factory=deque)
-    _changes: deque[Change] = field(default_factory=deque)
+    _changes: deque[StoreChange] = field(default_factory=deque)
     _since: int = 0
     _first: bool = True
     _stop: Callable[[], None] = lambda: None
@@ -83,11 +83,11 @@ class Watch:
         self._since = self.store.revision
         for stored in self.store.members(self.selection.resource, self.selection.namespace):
             if self.selection.holds(stored, self.store.decode):
-                self._initial.append(self._line(Kind.ADDED, stored))
+                self._initial.append(self._line(ChangeType.ADDED, stored))
         if initial_bookmark:
             self._initial.append(self.presenter.bookmark(self._since, initial=True))
 
-    def _hear(self, change: Change) -> None:
+    def _hear(self, change: StoreChange) -> None:
         self._changes.append(change)
         if len(self._changes) > BEHIND:
             self.ended = True
@@ -116,22 +116,22 @@ class Watch:
         self._stop()
         self._stop = lambda: None
 
-    def _seen(self, change: Change) -> bytes | None:
+    def _seen(self, change: StoreChange) -> bytes | None:
         if change.stored.key.resource != self.selection.resource:
             return None
         decode = self.store.decode
         before = change.previous is not None and self.selection.holds(change.previous, decode)
-        if change.kind is Kind.DELETED:
-            return self._line(Kind.DELETED, change.stored) if before else None
+        if change.kind is ChangeType.DELETED:
+            return self._line(ChangeType.DELETED, change.stored) if before else None
         after = self.selection.holds(change.stored, decode)
         if after:
-            return self._line(Kind.MODIFIED if before else Kind.ADDED, change.stored)
+            return self._line(ChangeType.MODIFIED if before else ChangeType.ADDED, change.stored)
         if before and change.previous is not None:
             # The last state that matched, at the revision at which that ended.
-            return self._line(Kind.DELETED, at_revision(change.previous, change.revision, decode))
+            return self._line(ChangeType.DELETED, at_revision(change.previous, change.revision, decode))
         return None
 
-    def _line(self, kind: Kind, stored: Stored) -> bytes:
+    def _line(self, kind: ChangeType, stored: Stored) -> bytes:
         line = self.presenter.event(kind, stored, first=self._first)
         self._first = False
         return line

@@ -8,19 +8,19 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from apis.meta import Manifest
-from manager.embedded.auth.rbac import GROUP, Authorizer
+from manager.embedded.auth.rbac import GROUP, RbacAuthorizer
 from manager.embedded.auth.refusal import quoted_list
-from manager.embedded.auth.rule import ALL, Rule
-from manager.embedded.meta.attributes import MASTERS, Attributes
+from manager.embedded.auth.rule import ALL, RbacRule
+from manager.embedded.meta.attributes import MASTERS, RequestAttributes
 from manager.embedded.meta.causes import quote
-from manager.embedded.meta.status import Named, StatusError, forbidden, not_found
+from manager.embedded.meta.status import ObjectName, StatusError, forbidden, not_found
 
 KINDS = frozenset({"roles", "clusterroles", "rolebindings", "clusterrolebindings"})
-EVERYTHING = (Rule((ALL,), (ALL,), (ALL,)), Rule((ALL,), urls=(ALL,)))
+EVERYTHING = (RbacRule((ALL,), (ALL,), (ALL,)), RbacRule((ALL,), urls=(ALL,)))
 _OF_THE_COLLECTOR = ("ownerReferences", "finalizers", "selfLink", "managedFields")
 
 
-def check_escalation(asked: Attributes, new: Manifest, old: Manifest | None, authorizer: Authorizer) -> None:
+def check_escalation(asked: RequestAttributes, new: Manifest, old: Manifest | None, authorizer: RbacAuthorizer) -> None:
     """Refuse to create or change a Role, ClusterRole or binding that gives more than the user has. Other kinds pass.
 
     `asked` is the request as it came: its name is that of the path, empty for a POST. Called before the object is validated.
@@ -34,17 +34,17 @@ def check_escalation(asked: Attributes, new: Manifest, old: Manifest | None, aut
         _check_binding(asked, new, old, authorizer)
 
 
-def _check_role(asked: Attributes, new: Manifest, old: Manifest | None, authorizer: Authorizer) -> None:
+def _check_role(asked: RequestAttributes, new: Manifest, old: Manifest | None, authorizer: RbacAuthorizer) -> None:
     if authorizer.decide(replace(asked, verb="escalate", version="*")).allowed or _only_collected(new, old):
         return
-    about = Named(GROUP, asked.resource, new["metadata"].get("name", ""))
-    _require_rules(asked, about, map(Rule.of, new.get("rules") or ()), authorizer)
+    about = ObjectName(GROUP, asked.resource, new["metadata"].get("name", ""))
+    _require_rules(asked, about, map(RbacRule.of, new.get("rules") or ()), authorizer)
     aggregates = _aggregates(new) or (old is not None and _aggregates(old))
     if asked.resource == "clusterroles" and aggregates and _missing(asked, EVERYTHING, authorizer)[0]:
         raise forbidden(about, "must have cluster-admin privileges to use the aggregationRule")
 
 
-def _check_binding(asked: Attributes, new: Manifest, old: Manifest | None, authorizer: Authorizer) -> None:
+def _check_binding(asked: RequestAttributes, new: Manifest, old: Manifest | None, authorizer: RbacAuthorizer) -> None:
     if _only_collected(new, old):
         return
     reference = new.get("roleRef") or {}
@@ -54,20 +54,20 @@ def _check_binding(asked: Attributes, new: Manifest, old: Manifest | None, autho
         rules = authorizer.rules_of(reference, asked.namespace)
     except StatusError as error:
         # The real server names the kind that is written, with the name of the role that it missed.
-        raise not_found(Named(GROUP, asked.resource, reference.get("name", ""))) if error.code == 404 else error from error
-    _require_rules(asked, Named(GROUP, asked.resource, new["metadata"].get("name", "")), rules, authorizer)
+        raise not_found(ObjectName(GROUP, asked.resource, reference.get("name", ""))) if error.code == 404 else error from error
+    _require_rules(asked, ObjectName(GROUP, asked.resource, new["metadata"].get("name", "")), rules, authorizer)
 
 
-def _may_bind(asked: Attributes, reference: Manifest, authorizer: Authorizer) -> bool:
+def _may_bind(asked: RequestAttributes, reference: Manifest, authorizer: RbacAuthorizer) -> bool:
     resource = {"ClusterRole": "clusterroles", "Role": "roles"}.get(reference.get("kind", ""))
     if resource is None:
         return False
     group, name = reference.get("apiGroup", ""), reference.get("name", "")
-    bind = Attributes(asked.user, "bind", group, "*", resource, namespace=asked.namespace, name=name)
+    bind = RequestAttributes(asked.user, "bind", group, "*", resource, namespace=asked.namespace, name=name)
     return authorizer.decide(bind).allowed
 
 
-def _require_rules(asked: Attributes, about: Named, rules: Iterable[Rule], authorizer: Authorizer) -> None:
+def _require_rules(asked: RequestAttributes, about: ObjectName, rules: Iterable[RbacRule], authorizer: RbacAuthorizer) -> None:
     missing, trouble = _missing(asked, rules, authorizer)
     if not missing:
         return
@@ -79,15 +79,15 @@ def _require_rules(asked: Attributes, about: Named, rules: Iterable[Rule], autho
     raise forbidden(about, f"{who} is attempting to grant RBAC permissions not currently held:\n{listed}{resolution}")
 
 
-def _missing(asked: Attributes, rules: Iterable[Rule], authorizer: Authorizer) -> tuple[list[Rule], str]:
+def _missing(asked: RequestAttributes, rules: Iterable[RbacRule], authorizer: RbacAuthorizer) -> tuple[list[RbacRule], str]:
     held, trouble = authorizer.rules(asked.user, asked.namespace)
     parts = (part for rule in rules for part in rule.parts())
     return [part for part in parts if not any(own.covers(part) for own in held)], trouble
 
 
-def _compact(parts: Iterable[Rule]) -> list[Rule]:
+def _compact(parts: Iterable[RbacRule]) -> list[RbacRule]:
     """Parts that differ in their verb alone become one rule."""
-    paths: list[Rule] = []
+    paths: list[RbacRule] = []
     verbs: dict[tuple[tuple[str, ...], ...], tuple[str, ...]] = {}
     for part in parts:
         if part.urls:
@@ -95,7 +95,7 @@ def _compact(parts: Iterable[Rule]) -> list[Rule]:
             continue
         place = (part.groups, part.resources, part.names)
         verbs[place] = (*verbs.get(place, ()), *part.verbs)
-    return paths + [Rule(said, *place) for place, said in verbs.items()]
+    return paths + [RbacRule(said, *place) for place, said in verbs.items()]
 
 
 def _aggregates(role: Manifest) -> bool:

@@ -12,9 +12,9 @@ from dataclasses import dataclass, replace
 from functools import lru_cache
 from urllib.parse import unquote
 
-from manager.embedded.auth.rbac import ACCOUNT_PREFIX, Authorizer
+from manager.embedded.auth.rbac import ACCOUNT_PREFIX, RbacAuthorizer
 from manager.embedded.auth.refusal import refusal
-from manager.embedded.meta.attributes import AUTHENTICATED, MASTERS, Attributes, User
+from manager.embedded.meta.attributes import AUTHENTICATED, MASTERS, RequestAttributes, User
 from manager.embedded.meta.causes import quote
 from manager.embedded.meta.status import StatusError, bad_request
 
@@ -42,11 +42,11 @@ _ENCODED = re.compile(r"%(?![0-9a-f]{2})")
 class Impersonation:
     """Turns whoever sent a request into the user that the request names."""
 
-    def __init__(self, authorizer: Authorizer) -> None:
+    def __init__(self, authorizer: RbacAuthorizer) -> None:
         self._authorizer = authorizer
         self._worked: dict[str, _Mode] = {}
 
-    def acting(self, asked: Attributes, headers: Headers) -> User:
+    def acting(self, asked: RequestAttributes, headers: Headers) -> User:
         """Whom the request acts as: `asked.user` himself when no header names another.
 
         Raises 403 when a right is missing, 400 for groups or extras without a user.
@@ -66,7 +66,7 @@ class Impersonation:
         # The old way fits everybody, so there was an error.
         raise first or refusal(asked)
 
-    def _modes(self, asked: Attributes, wanted: User) -> list["_Mode"]:
+    def _modes(self, asked: RequestAttributes, wanted: User) -> list["_Mode"]:
         fitting = [mode for mode in _MODES if _fits(mode, asked.user, wanted)]
         worked = self._worked.get(asked.user.name)
         return sorted(fitting, key=lambda mode: mode is not worked)
@@ -112,9 +112,9 @@ def _fits(mode: _Mode, sender: User, wanted: User) -> bool:
 class _Check:
     """The questions that one mode asks of one request, in the server's order."""
 
-    authorizer: Authorizer
+    authorizer: RbacAuthorizer
     mode: _Mode
-    asked: Attributes
+    asked: RequestAttributes
 
     def user(self, wanted: User) -> User:
         if self.mode.name:
@@ -165,11 +165,11 @@ class _Check:
         """The API group of users, groups and accounts: the constrained modes moved them."""
         return GROUP if self.mode.name else ""
 
-    def _question(self, group: str, resource: str, name: str, *, namespace: str = "", subresource: str = "") -> Attributes:
-        asked = Attributes(self.asked.user, self.mode.verb, group, "v1", resource, subresource, namespace, name)
+    def _question(self, group: str, resource: str, name: str, *, namespace: str = "", subresource: str = "") -> RequestAttributes:
+        asked = RequestAttributes(self.asked.user, self.mode.verb, group, "v1", resource, subresource, namespace, name)
         return self._masked(asked)
 
-    def _masked(self, asked: Attributes) -> Attributes:
+    def _masked(self, asked: RequestAttributes) -> RequestAttributes:
         # The answer counts for every node, so the authorizer must not see which one it is.
         return asked if self.mode.name != "associated-node" else replace(asked, user=replace(asked.user, extra={}))
 

@@ -4,13 +4,13 @@ from collections.abc import Iterator
 from typing import Protocol
 
 from apis.meta import Manifest
-from manager.embedded.storage.store import Key
+from manager.embedded.storage.store import StoreKey
 
 
 class Objects(Protocol):
     """Stored objects, decoded and shared: nobody changes them. A resource is written `roles.rbac.authorization.k8s.io`."""
 
-    def read(self, key: Key) -> Manifest | None:
+    def read(self, key: StoreKey) -> Manifest | None:
         """One object, or None."""
 
     def manifests(self, resource: str, namespace: str = "") -> Iterator[Manifest]:

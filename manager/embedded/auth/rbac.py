@@ -7,11 +7,11 @@ from dataclasses import dataclass
 from apis.meta import Manifest
 from manager.embedded.auth.objects import Objects
 from manager.embedded.auth.refusal import refusal
-from manager.embedded.auth.rule import Rule
-from manager.embedded.meta.attributes import MASTERS, Attributes, Decision, User
+from manager.embedded.auth.rule import RbacRule
+from manager.embedded.meta.attributes import MASTERS, AuthDecision, RequestAttributes, User
 from manager.embedded.meta.causes import quote
 from manager.embedded.meta.status import StatusError
-from manager.embedded.storage.store import Key
+from manager.embedded.storage.store import StoreKey
 
 GROUP = "rbac.authorization.k8s.io"
 ROLES = f"roles.{GROUP}"
@@ -26,10 +26,10 @@ KEPT = 20_000
 
 
 @dataclass(frozen=True, slots=True)
-class Grant:
+class GrantedRule:
     """A rule that a user has; `source` says by which binding."""
 
-    rule: Rule
+    rule: RbacRule
     source: str
 
 
@@ -47,7 +47,7 @@ _Bindings = dict[tuple[str, str], list[_Bound]]
 """The bindings of a namespace, or of the cluster, by subject: ("User" or "Group", name)."""
 
 
-class Authorizer:
+class RbacAuthorizer:
     """RBAC over stored objects.
 
     Guarantees: an answer is that of the objects as they are now. Members of `system:masters` may everything.
@@ -58,41 +58,41 @@ class Authorizer:
     def __init__(self, objects: Objects) -> None:
         self._objects = objects
         self._stamp: tuple[int, ...] = ()
-        self._answers: OrderedDict[tuple[object, ...], tuple[list[Grant], str]] = OrderedDict()
+        self._answers: OrderedDict[tuple[object, ...], tuple[list[GrantedRule], str]] = OrderedDict()
         self._bindings: dict[str, tuple[int, _Bindings]] = {}
-        self._rules: dict[Key, tuple[str, tuple[Rule, ...]]] = {}
+        self._rules: dict[StoreKey, tuple[str, tuple[RbacRule, ...]]] = {}
 
-    def decide(self, asked: Attributes) -> Decision:
+    def decide(self, asked: RequestAttributes) -> AuthDecision:
         """Whether the user may. The reason of a refusal names roles that are bound but do not exist."""
         if MASTERS in asked.user.groups:
-            return Decision(True)
+            return AuthDecision(True)
         grants, trouble = self._answer(asked)
         for grant in grants:
             if not grant.rule.names or asked.path or asked.name in grant.rule.names:
-                return Decision(True, f"RBAC: allowed by {grant.source}")
-        return Decision(False, trouble)
+                return AuthDecision(True, f"RBAC: allowed by {grant.source}")
+        return AuthDecision(False, trouble)
 
-    def require(self, asked: Attributes) -> None:
+    def require(self, asked: RequestAttributes) -> None:
         """Raises 403 when the user may not."""
         decision = self.decide(asked)
         if not decision.allowed:
             raise refusal(asked, decision.reason)
 
-    def rules(self, user: User, namespace: str) -> tuple[tuple[Rule, ...], str]:
+    def rules(self, user: User, namespace: str) -> tuple[tuple[RbacRule, ...], str]:
         """All rules that a user has in a namespace (or in none), and what could not be resolved, in words."""
         found, errors = self._resolve(user, namespace)
         return tuple(grant.rule for grant in found), _together(errors)
 
-    def rules_of(self, reference: Manifest, namespace: str) -> tuple[Rule, ...]:
+    def rules_of(self, reference: Manifest, namespace: str) -> tuple[RbacRule, ...]:
         """The rules of the role that a binding in `namespace` ("": a ClusterRoleBinding) refers to. Raises 404."""
         kind, name = reference.get("kind", ""), reference.get("name", "")
         if kind == "ClusterRole":
-            return self._role(Key(CLUSTER_ROLES, "", name), "clusterrole")
+            return self._role(StoreKey(CLUSTER_ROLES, "", name), "clusterrole")
         if kind == "Role":
-            return self._role(Key(ROLES, namespace, name), "role")
+            return self._role(StoreKey(ROLES, namespace, name), "role")
         raise StatusError(500, "", f"unsupported role reference kind: {quote(kind)}")
 
-    def _answer(self, asked: Attributes) -> tuple[list[Grant], str]:
+    def _answer(self, asked: RequestAttributes) -> tuple[list[GrantedRule], str]:
         stamp = tuple(map(self._objects.touched, RESOURCES))
         if stamp != self._stamp:
             self._answers.clear()
@@ -119,8 +119,8 @@ class Authorizer:
                 self._answers.popitem(last=False)
         return known
 
-    def _resolve(self, user: User, namespace: str) -> tuple[list[Grant], list[str]]:
-        found: list[Grant] = []
+    def _resolve(self, user: User, namespace: str) -> tuple[list[GrantedRule], list[str]]:
+        found: list[GrantedRule] = []
         errors: list[str] = []
         for place in ("", namespace) if namespace else ("",):
             for bound in _applying(self._bindings_in(place), user):
@@ -129,7 +129,7 @@ class Authorizer:
                 except StatusError as error:
                     errors.append(error.message)
                     continue
-                found.extend(Grant(rule, bound.source) for rule in rules)
+                found.extend(GrantedRule(rule, bound.source) for rule in rules)
         return found, errors
 
     def _bindings_in(self, namespace: str) -> _Bindings:
@@ -141,14 +141,14 @@ class Authorizer:
             self._bindings[namespace] = known
         return known[1]
 
-    def _role(self, key: Key, kind: str) -> tuple[Rule, ...]:
+    def _role(self, key: StoreKey, kind: str) -> tuple[RbacRule, ...]:
         role = self._objects.read(key)
         if role is None:
             raise StatusError(404, "NotFound", f"{kind}.{GROUP} {quote(key.name)} not found")
         version = f"{role['metadata'].get('uid')} {role['metadata'].get('resourceVersion')}"
         known = self._rules.get(key)
         if known is None or known[0] != version:
-            known = version, tuple(map(Rule.of, role.get("rules") or ()))
+            known = version, tuple(map(RbacRule.of, role.get("rules") or ()))
             if len(self._rules) > KEPT:
                 self._rules.clear()
             self._rules[key] = known

@@ -3,9 +3,9 @@
 from collections.abc import Iterable
 
 from apis.meta import Manifest
-from manager.embedded.meta.attributes import Attributes
+from manager.embedded.meta.attributes import RequestAttributes
 from manager.embedded.meta.causes import quote
-from manager.embedded.meta.status import Named, StatusError
+from manager.embedded.meta.status import ObjectName, StatusError
 
 _MARKUP = str.maketrans({"&": "&amp;", "<": "&lt;", ">": "&gt;"})
 
@@ -15,13 +15,13 @@ def quoted_list(texts: Iterable[str]) -> str:
     return f"[{' '.join(map(quote, texts))}]"
 
 
-def refusal(asked: Attributes, reason: str = "") -> StatusError:
+def refusal(asked: RequestAttributes, reason: str = "") -> StatusError:
     """403 for what was asked; `reason` is what the authorizer had to say, such as a role that does not exist."""
     # As in the real server: what looks like HTML is masked, since browsers may show this. The reason is its own text.
     said = _said(asked).translate(_MARKUP) + (f": {reason}" if reason else "")
     if not asked.resource and not asked.group:
         return _OfNothing(403, "Forbidden", f"forbidden: {said}")
-    about = Named(asked.group, asked.resource, asked.name)
+    about = ObjectName(asked.group, asked.resource, asked.name)
     subject = f"{about} {quote(asked.name)}" if asked.name else f"{about}"
     return StatusError(403, "Forbidden", f"{subject} is forbidden: {said}", about)
 
@@ -34,7 +34,7 @@ class _OfNothing(StatusError):
         return {key: value for key, value in status.items() if key != "code"} | {"details": {}, "code": self.code}
 
 
-def _said(asked: Attributes) -> str:
+def _said(asked: RequestAttributes) -> str:
     who = f"User {quote(asked.user.name)} cannot {asked.verb}"
     if asked.path:
         return f"{who} path {quote(asked.path)}"

@@ -17,13 +17,13 @@ from datetime import UTC, datetime, timedelta
 from apis.meta import Manifest, split_api_version
 from manager.embedded.auth.authenticate import Authenticator
 from manager.embedded.auth.objects import Objects
-from manager.embedded.auth.rbac import Authorizer
-from manager.embedded.auth.rule import Rule
-from manager.embedded.auth.tokens import AUDIENCE, BadToken, Bound, Tokens
-from manager.embedded.meta.attributes import Attributes, User
+from manager.embedded.auth.rbac import RbacAuthorizer
+from manager.embedded.auth.rule import RbacRule
+from manager.embedded.auth.tokens import AUDIENCE, BadToken, BoundObject, Tokens
+from manager.embedded.meta.attributes import RequestAttributes, User
 from manager.embedded.meta.causes import quote
-from manager.embedded.meta.status import Cause, Named, bad_request, conflict, invalid, not_found
-from manager.embedded.storage.store import Key
+from manager.embedded.meta.status import Cause, ObjectName, bad_request, conflict, invalid, not_found
+from manager.embedded.storage.store import StoreKey
 
 ACCESS = "authorization.k8s.io"
 IDENTITY = "authentication.k8s.io"
@@ -37,7 +37,7 @@ BINDABLE = {"Pod": "pods", "Secret": "secrets", "Node": "nodes"}
 class Reviews:
     """Answers reviews. Each method takes the decoded body and returns the body of a 201, without managedFields."""
 
-    authorizer: Authorizer
+    authorizer: RbacAuthorizer
     authenticator: Authenticator
     tokens: Tokens
     objects: Objects
@@ -71,14 +71,14 @@ class Reviews:
         Raises 404 without that account, 422 for a time that is too short or too long, 400 or 409 for what it cannot be bound to.
         """
         metadata, spec = body.get("metadata") or {}, body.get("spec") or {}
-        kind = Named(IDENTITY, "TokenRequest", name)
+        kind = ObjectName(IDENTITY, "TokenRequest", name)
         for field, given, wanted in (("name", metadata.get("name"), name), ("namespace", metadata.get("namespace"), namespace)):
             if given and given != wanted:
                 why = f"Invalid value: {quote(given)}: must match the service account {field} if specified"
                 raise invalid(kind, [Cause("FieldValueInvalid", why, f"metadata.{field}")])
-        account = self.objects.read(Key("serviceaccounts", namespace, name))
+        account = self.objects.read(StoreKey("serviceaccounts", namespace, name))
         if account is None:
-            raise not_found(Named("", "serviceaccounts", name))
+            raise not_found(ObjectName("", "serviceaccounts", name))
         uid = account["metadata"]["uid"]
         if metadata.get("uid", uid) != uid:
             why = f"the UID in the token request ({metadata['uid']}) does not match the UID of the service account ({uid})"
@@ -129,7 +129,7 @@ class Reviews:
             status = {"user": {}, "error": f"[invalid bearer token, {why}]" if why != "invalid bearer token" else why}
         return {**body, "metadata": body.get("metadata") or {}, "status": status}
 
-    def _bound(self, reference: Manifest | None, namespace: str, account: str) -> Bound | None:
+    def _bound(self, reference: Manifest | None, namespace: str, account: str) -> BoundObject | None:
         if reference is None:
             return None
         group, version = split_api_version(reference.get("apiVersion", ""))
@@ -137,9 +137,9 @@ class Reviews:
         resource = BINDABLE.get(kind) if not group else None
         if resource is None:
             raise bad_request(f"cannot bind token to object of type {group}/{version}, Kind={kind}")
-        live = self.objects.read(Key(resource, "" if resource == "nodes" else namespace, name))
+        live = self.objects.read(StoreKey(resource, "" if resource == "nodes" else namespace, name))
         if live is None:
-            raise not_found(Named("", resource, name))
+            raise not_found(ObjectName("", resource, name))
         if resource == "pods" and live["spec"].get("serviceAccountName") != account:
             raise bad_request(
                 f"cannot bind token for serviceaccount {quote(account)} to pod running with different serviceaccount name."
@@ -147,11 +147,11 @@ class Reviews:
         uid = live["metadata"]["uid"]
         if reference.get("uid") and reference["uid"] != uid:
             raise conflict(
-                Named("", kind, name),
+                ObjectName("", kind, name),
                 f"the UID in the bound object reference ({reference['uid']}) does not match the UID in record."
                 " The object might have been deleted and then recreated",
             )
-        return Bound(resource, name, uid)
+        return BoundObject(resource, name, uid)
 
 
 def user_info(user: User) -> Manifest:
@@ -192,7 +192,7 @@ def _checked(body: Manifest, *, self_review: bool) -> Manifest:
         causes.append(_cause("nonResourceAttributes", shown, "disallowed on this kind of request"))
     if causes:
         # The real server names the group alone here.
-        raise invalid(Named(ACCESS, ""), causes)
+        raise invalid(ObjectName(ACCESS, ""), causes)
     return dict(spec)
 
 
@@ -200,16 +200,16 @@ def _cause(field: str, value: str, said: str) -> Cause:
     return Cause("FieldValueInvalid", f"Invalid value: {value}: {said}", f"spec.{field}")
 
 
-def _attributes(user: User, spec: Manifest) -> Attributes:
+def _attributes(user: User, spec: Manifest) -> RequestAttributes:
     if (path := spec.get("nonResourceAttributes")) is not None:
-        return Attributes(user, path.get("verb", ""), path=path.get("path", ""))
+        return RequestAttributes(user, path.get("verb", ""), path=path.get("path", ""))
     asked = spec["resourceAttributes"]
     fields = ("verb", "group", "version", "resource", "subresource", "namespace", "name")
     verb, *rest = (asked.get(field) or "" for field in fields)
-    return Attributes(user, verb, *rest)
+    return RequestAttributes(user, verb, *rest)
 
 
-def _resource_rule(rule: Rule) -> Manifest:
+def _resource_rule(rule: RbacRule) -> Manifest:
     shown = {
         "verbs": list(rule.verbs),
         "apiGroups": list(rule.groups),
@@ -228,7 +228,7 @@ def _seconds(spec: Manifest) -> int:
         why = "may not specify a duration larger than 2^32 seconds"
     if why:
         cause = Cause("FieldValueInvalid", f"Invalid value: {seconds}: {why}", "spec.expirationSeconds")
-        raise invalid(Named(IDENTITY, "TokenRequest"), [cause])
+        raise invalid(ObjectName(IDENTITY, "TokenRequest"), [cause])
     return seconds
 
 

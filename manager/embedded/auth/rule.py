@@ -9,13 +9,13 @@ from itertools import product
 
 from apis.meta import Manifest
 from manager.embedded.auth.refusal import quoted_list
-from manager.embedded.meta.attributes import Attributes
+from manager.embedded.meta.attributes import RequestAttributes
 
 ALL = "*"
 
 
 @dataclass(frozen=True, slots=True)
-class Rule:
+class RbacRule:
     """One PolicyRule. Empty `names` mean every name; `urls` are paths that are no resources."""
 
     verbs: tuple[str, ...] = ()
@@ -25,7 +25,7 @@ class Rule:
     urls: tuple[str, ...] = ()
 
     @classmethod
-    def of(cls, manifest: Manifest) -> "Rule":
+    def of(cls, manifest: Manifest) -> "RbacRule":
         """Read one of `rules`."""
         fields = ("verbs", "apiGroups", "resources", "resourceNames", "nonResourceURLs")
         return cls(*(tuple(manifest.get(field) or ()) for field in fields))
@@ -41,7 +41,7 @@ class Rule:
         )
         return "{" + ", ".join(f"{name}:{quoted_list(values)}" for name, values in parts if values) + "}"
 
-    def concerns(self, asked: Attributes) -> bool:
+    def concerns(self, asked: RequestAttributes) -> bool:
         """Does the rule allow this, for some name at least?"""
         if not _has(self.verbs, asked.verb):
             return False
@@ -49,7 +49,7 @@ class Rule:
             return any(_covers_path(url, asked.path) for url in self.urls)
         return _has(self.groups, asked.group) and self._has_resource(asked.resource, asked.subresource)
 
-    def allows(self, asked: Attributes) -> bool:
+    def allows(self, asked: RequestAttributes) -> bool:
         """Does the rule allow this? A rule with names allows nothing that has no name, as a list or a create."""
         return self.concerns(asked) and (bool(asked.path) or not self.names or asked.name in self.names)
 
@@ -58,15 +58,15 @@ class Rule:
             return _has(self.resources, resource)
         return _has(self.resources, f"{resource}/{subresource}") or f"*/{subresource}" in self.resources
 
-    def parts(self) -> Iterator["Rule"]:
+    def parts(self) -> Iterator["RbacRule"]:
         """The rule as rules of one verb, one resource and at most one name each."""
         for group, resource, verb in product(self.groups, self.resources, self.verbs):
             for name in self.names or (None,):
-                yield Rule((verb,), (group,), (resource,), () if name is None else (name,))
+                yield RbacRule((verb,), (group,), (resource,), () if name is None else (name,))
         for url, verb in product(self.urls, self.verbs):
-            yield Rule((verb,), urls=(url,))
+            yield RbacRule((verb,), urls=(url,))
 
-    def covers(self, part: "Rule") -> bool:
+    def covers(self, part: "RbacRule") -> bool:
         """Does the rule give all that one of the `parts` of another gives?"""
         return (
             _has_all(self.verbs, part.verbs)

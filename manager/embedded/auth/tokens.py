@@ -21,7 +21,7 @@ from manager.embedded.auth.objects import Objects
 from manager.embedded.auth.rbac import ACCOUNT_PREFIX
 from manager.embedded.auth.refusal import quoted_list
 from manager.embedded.meta.attributes import AUTHENTICATED, User
-from manager.embedded.storage.store import Key
+from manager.embedded.storage.store import StoreKey
 
 ISSUER = "https://kubernetes.default.svc"
 AUDIENCE = ISSUER
@@ -38,7 +38,7 @@ class BadToken(Exception):
 
 
 @dataclass(frozen=True, slots=True)
-class Bound:
+class BoundObject:
     """The object besides the account that must live for a token to be good."""
 
     resource: str  # pods, secrets, nodes
@@ -57,7 +57,7 @@ class Tokens:
         self._objects = objects
         self._clock = clock
 
-    def issue(self, account: Manifest, *, audiences: Sequence[str], seconds: int, bound: Bound | None = None) -> str:
+    def issue(self, account: Manifest, *, audiences: Sequence[str], seconds: int, bound: BoundObject | None = None) -> str:
         """A token of a stored ServiceAccount that is good for `seconds` from now."""
         metadata = account["metadata"]
         now = int(self._clock().timestamp())
@@ -124,7 +124,7 @@ class Tokens:
 
     def _alive(self, resource: str, namespace: str, claimed: Manifest) -> None:
         """The object that a token was made for must still be that object, and not have been on its way out for a minute."""
-        live = self._objects.read(Key(resource, namespace, claimed["name"]))
+        live = self._objects.read(StoreKey(resource, namespace, claimed["name"]))
         if live is None:
             raise BadToken("service account token has been invalidated")
         if live["metadata"]["uid"] != claimed["uid"]:

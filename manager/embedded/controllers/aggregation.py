@@ -7,7 +7,7 @@ from apis.meta import Manifest
 from manager.embedded.apiserver.server import ApiServer
 from manager.embedded.controllers.work import acting
 from manager.embedded.meta.label_selector import selects
-from manager.embedded.storage.store import Change, Key
+from manager.embedded.storage.store import StoreChange, StoreKey
 from manager.embedded.storage.target import Target
 
 GROUP = "rbac.authorization.k8s.io"
@@ -21,14 +21,14 @@ class Aggregation:
     def __init__(self, server: ApiServer) -> None:
         self._server = server
 
-    def concerns(self, change: Change) -> Iterable[Key]:
+    def concerns(self, change: StoreChange) -> Iterable[StoreKey]:
         """Any role may be part of any aggregated one."""
         if change.stored.key.resource != ROLES:
             return ()
         roles = self._server.store.manifests(ROLES)
-        return [Key(ROLES, "", role["metadata"]["name"]) for role in roles if role.get("aggregationRule")]
+        return [StoreKey(ROLES, "", role["metadata"]["name"]) for role in roles if role.get("aggregationRule")]
 
-    def sync(self, key: Key) -> bool:
+    def sync(self, key: StoreKey) -> bool:
         """Write the rules of one role."""
         role = self._server.store.read(key)
         served = self._server.registry.find(GROUP, "v1", "clusterroles")

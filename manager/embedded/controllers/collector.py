@@ -15,7 +15,7 @@ from manager.embedded.meta.served import Served
 from manager.embedded.meta.status import StatusError
 from manager.embedded.storage.lifecycle import FOREGROUND_DELETION, ORPHANING, stamp
 from manager.embedded.storage.registry import place_of
-from manager.embedded.storage.store import Change, Key, Kind
+from manager.embedded.storage.store import ChangeType, StoreChange, StoreKey
 from manager.embedded.storage.target import BACKGROUND, FOREGROUND, ORPHAN, Target
 
 NAME = "generic-garbage-collector"
@@ -37,19 +37,19 @@ class Collector:
 
     def __init__(self, server: ApiServer) -> None:
         self._server = server
-        self._keys: dict[str, Key] = {}
-        self._dependents: dict[str, set[Key]] = {}
-        self._owned: dict[Key, frozenset[str]] = {}
+        self._keys: dict[str, StoreKey] = {}
+        self._dependents: dict[str, set[StoreKey]] = {}
+        self._owned: dict[StoreKey, frozenset[str]] = {}
 
     # What changed.
 
-    def concerns(self, change: Change) -> Iterable[Key]:
+    def concerns(self, change: StoreChange) -> Iterable[StoreKey]:
         """Whatever has owners, ends, or depends on something that ended."""
         stored = change.stored
         metadata = self._server.store.decode(stored)["metadata"]
         uid, key = metadata["uid"], stored.key
         before = self._owned.get(key, frozenset())
-        if change.kind is Kind.DELETED:
+        if change.kind is ChangeType.DELETED:
             self._keys.pop(uid, None)
             self._link(key, frozenset())
             return [*self._dependents.get(uid, ()), *self._owners(before)]
@@ -62,7 +62,7 @@ class Collector:
             return [key, *self._owners(owners), *released]
         return [key, *released] if owners else released
 
-    def _link(self, key: Key, owners: frozenset[str]) -> None:
+    def _link(self, key: StoreKey, owners: frozenset[str]) -> None:
         for uid in self._owned.pop(key, frozenset()) - owners:
             known = self._dependents.get(uid)
             if known is not None:
@@ -74,12 +74,12 @@ class Collector:
         if owners:
             self._owned[key] = owners
 
-    def _owners(self, uids: Iterable[str]) -> list[Key]:
+    def _owners(self, uids: Iterable[str]) -> list[StoreKey]:
         return [self._keys[uid] for uid in uids if uid in self._keys]
 
     # What there is to do.
 
-    def sync(self, key: Key) -> bool:
+    def sync(self, key: StoreKey) -> bool:
         """Look at one object."""
         live = self._server.store.read(key)
         if live is None:
@@ -94,7 +94,7 @@ class Collector:
             self._judge(key, live, served)
         return True
 
-    def _ending(self, key: Key, live: Manifest, served: Served) -> bool:
+    def _ending(self, key: StoreKey, live: Manifest, served: Served) -> bool:
         finalizers = live["metadata"].get("finalizers") or ()
         uid = live["metadata"]["uid"]
         if ORPHANING in finalizers:
@@ -105,7 +105,7 @@ class Collector:
             self._foreground(key, uid, served)
         return True
 
-    def _foreground(self, key: Key, uid: str, served: Served) -> None:
+    def _foreground(self, key: StoreKey, uid: str, served: Served) -> None:
         blocking = 0
         for dependent in sorted(self._dependents.get(uid, ())):
             live = self._server.store.read(dependent)
@@ -119,7 +119,7 @@ class Collector:
         if not blocking:
             self._drop_finalizer(key, served, FOREGROUND_DELETION)
 
-    def _judge(self, key: Key, live: Manifest, served: Served) -> None:
+    def _judge(self, key: StoreKey, live: Manifest, served: Served) -> None:
         """Delete what has no owner left; take the references to owners that are gone off what has."""
         owners = self._sorted(key, live)
         for reference in owners.misplaced:
@@ -141,7 +141,7 @@ class Collector:
         how = deleting(NAME, uid=uid, propagation=policy)
         self._server.verbs.delete(Target(served, key.namespace, key.name), how)
 
-    def _sorted(self, key: Key, live: Manifest) -> _Owners:
+    def _sorted(self, key: StoreKey, live: Manifest) -> _Owners:
         owners = _Owners()
         for reference in live["metadata"].get("ownerReferences") or ():
             uid = reference["uid"]
@@ -150,7 +150,7 @@ class Collector:
                 # Nobody can tell whether it is there: nothing is deleted on a guess.
                 owners.solid.append(uid)
                 continue
-            place = Key(place_of(served), key.namespace if served.namespaced else "", reference["name"])
+            place = StoreKey(place_of(served), key.namespace if served.namespaced else "", reference["name"])
             owner = self._server.store.read(place)
             if owner is None or owner["metadata"]["uid"] != uid:
                 owners.gone.append(uid)
@@ -164,10 +164,10 @@ class Collector:
 
     # How it is done.
 
-    def _kind(self, key: Key) -> Served | None:
+    def _kind(self, key: StoreKey) -> Served | None:
         return next((served for served in self._server.registry.stored() if place_of(served) == key.resource), None)
 
-    def _unown(self, key: Key, uids: Iterable[str]) -> None:
+    def _unown(self, key: StoreKey, uids: Iterable[str]) -> None:
         served = self._kind(key)
         if served is None or self._server.store.get(key) is None:
             return
@@ -179,13 +179,13 @@ class Collector:
 
         self._server.verbs.change(Target(served, key.namespace, key.name), without, acting(NAME))
 
-    def _drop_finalizer(self, key: Key, served: Served, finalizer: str) -> None:
+    def _drop_finalizer(self, key: StoreKey, served: Served, finalizer: str) -> None:
         def without(live: Manifest) -> Manifest:
             return _with(live, "finalizers", [each for each in live["metadata"].get("finalizers") or () if each != finalizer])
 
         self._server.verbs.change(Target(served, key.namespace, key.name), without, acting(NAME))
 
-    def _complain(self, key: Key, live: Manifest, reference: Manifest) -> None:
+    def _complain(self, key: StoreKey, live: Manifest, reference: Manifest) -> None:
         """Say in an Event that an owner was named where it cannot be."""
         events = self._server.registry.find("", "v1", "events")
         metadata = live["metadata"]
@@ -206,7 +206,7 @@ class Collector:
             "lastTimestamp": now,
             "count": 1,
         }
-        name = Key("events", namespace, str(event["metadata"]["name"]))  # type: ignore[index]
+        name = StoreKey("events", namespace, str(event["metadata"]["name"]))  # type: ignore[index]
         if events is not None and self._server.store.get(name) is None:
             try:
                 self._server.verbs.create(Target(events, namespace), event, acting(NAME))

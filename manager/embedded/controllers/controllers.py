@@ -5,12 +5,12 @@ import asyncio
 from manager.embedded.apiserver.server import ApiServer
 from manager.embedded.controllers.aggregation import Aggregation
 from manager.embedded.controllers.collector import Collector
-from manager.embedded.controllers.definitions import Definitions
+from manager.embedded.controllers.definitions import CrdController
 from manager.embedded.controllers.namespaces import Namespaces
 from manager.embedded.controllers.slices import Slices
-from manager.embedded.controllers.work import Controller
+from manager.embedded.controllers.work import ControlLoop
 from manager.embedded.meta.status import StatusError
-from manager.embedded.storage.store import Change, Key, Kind
+from manager.embedded.storage.store import ChangeType, StoreChange, StoreKey
 
 AT_ONCE = 50
 """Pieces of work between two looks at the requests that wait."""
@@ -19,7 +19,7 @@ RETRY = 1.0
 """Seconds until work that failed is tried again; doubled each time, up to `LONGEST`."""
 LONGEST = 30.0
 
-Work = tuple[Controller, Key]
+Work = tuple[ControlLoop, StoreKey]
 
 
 class Controllers:
@@ -30,8 +30,8 @@ class Controllers:
 
     def __init__(self, server: ApiServer, *, authority: str) -> None:
         self._server = server
-        self._parts: tuple[Controller, ...] = (
-            Definitions(server),
+        self._parts: tuple[ControlLoop, ...] = (
+            CrdController(server),
             Namespaces(server, authority),
             Aggregation(server),
             Slices(server),
@@ -79,11 +79,11 @@ class Controllers:
         resources = sorted(store.resources(), key=lambda resource: not resource.startswith("customresourcedefinitions."))
         for resource in resources:
             for stored in store.members(resource):
-                self._hear(Change(Kind.ADDED, stored, None))
+                self._hear(StoreChange(ChangeType.ADDED, stored, None))
             if resource.startswith("customresourcedefinitions."):
                 self.run()
 
-    def _hear(self, change: Change) -> None:
+    def _hear(self, change: StoreChange) -> None:
         for part in self._parts:
             for key in part.concerns(change):
                 self._queue[part, key] = None

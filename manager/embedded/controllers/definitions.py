@@ -9,35 +9,35 @@ from manager.embedded.crd import definitions
 from manager.embedded.meta.attributes import MASTERS, User
 from manager.embedded.meta.status import StatusError
 from manager.embedded.storage.lifecycle import is_ending, stamp
-from manager.embedded.storage.store import Change, Key
-from manager.embedded.storage.target import DeleteOptions, Options, Target
+from manager.embedded.storage.store import StoreChange, StoreKey
+from manager.embedded.storage.target import DeleteOptions, RequestOptions, Target
 
 GROUP = "apiextensions.k8s.io"
 CRDS = f"customresourcedefinitions.{GROUP}"
 CLEANUP = "customresourcecleanup.apiextensions.k8s.io"
-SERVER = Options(User("system:apiserver", groups=(MASTERS,)), manager="kube-apiserver")
+SERVER = RequestOptions(User("system:apiserver", groups=(MASTERS,)), manager="kube-apiserver")
 
 
-class Definitions:
+class CrdController:
     """Serves what is defined."""
 
     def __init__(self, server: ApiServer) -> None:
         self._server = server
         self._served: dict[str, Manifest] = {}  # the specs for which kinds are served
 
-    def concerns(self, change: Change) -> Iterable[Key]:
+    def concerns(self, change: StoreChange) -> Iterable[StoreKey]:
         """A definition that changed, one that waits for names, or one whose last instance may have gone."""
         key = change.stored.key
         if key.resource == CRDS:
             # A name that was let go may be another's.
-            return [key, *(Key(CRDS, "", name) for name in self._names() if name != key.name)]
+            return [key, *(StoreKey(CRDS, "", name) for name in self._names() if name != key.name)]
         group = key.resource.partition(".")[2]
-        return [Key(CRDS, "", key.resource)] if group and self._server.store.get(Key(CRDS, "", key.resource)) else ()
+        return [StoreKey(CRDS, "", key.resource)] if group and self._server.store.get(StoreKey(CRDS, "", key.resource)) else ()
 
     def _names(self) -> list[str]:
         return [stored.key.name for stored in self._server.store.members(CRDS)]
 
-    def sync(self, key: Key) -> bool:
+    def sync(self, key: StoreKey) -> bool:
         """Look after one definition."""
         crd = self._server.store.read(key)
         if crd is None:
@@ -48,7 +48,7 @@ class Definitions:
             return self._end(key, crd)
         return self._accept(key, crd)
 
-    def _accept(self, key: Key, crd: Manifest) -> bool:
+    def _accept(self, key: StoreKey, crd: Manifest) -> bool:
         others = [each for each in self._server.store.manifests(CRDS) if each["metadata"]["name"] != key.name]
         naming = definitions.naming(crd, others)
         now = stamp(self._server.clock())
@@ -75,7 +75,7 @@ class Definitions:
             self._served[name] = wanted
             self._server.registry.define(name, definitions.served_of(crd))
 
-    def _end(self, key: Key, crd: Manifest) -> bool:
+    def _end(self, key: StoreKey, crd: Manifest) -> bool:
         """Delete the instances; when the last is gone, the definition may go."""
         served = next(iter(self._server.registry.of_definition(key.name)), None)
         done = True
@@ -94,7 +94,7 @@ class Definitions:
         self._change(key, lambda live: live | {"metadata": live["metadata"] | {"finalizers": finalizers}}, "")
         return True
 
-    def _terminating(self, key: Key, crd: Manifest) -> None:
+    def _terminating(self, key: StoreKey, crd: Manifest) -> None:
         status = crd.get("status") or {}
         told = ("InstanceDeletionInProgress", "CustomResource deletion is in progress")
         now = stamp(self._server.clock())
@@ -102,10 +102,10 @@ class Definitions:
         if conditions != status.get("conditions"):
             self._write(key, status | {"conditions": conditions})
 
-    def _write(self, key: Key, status: Manifest) -> Manifest:
+    def _write(self, key: StoreKey, status: Manifest) -> Manifest:
         return self._change(key, lambda live: live | {"status": status}, "status")
 
-    def _change(self, key: Key, make: Callable[[Manifest], Manifest], subresource: str) -> Manifest:
+    def _change(self, key: StoreKey, make: Callable[[Manifest], Manifest], subresource: str) -> Manifest:
         served = self._server.registry.find(GROUP, "v1", "customresourcedefinitions")
         assert served is not None  # noqa: S101 - it is built in
         target = Target(served, name=key.name, subresource=subresource)

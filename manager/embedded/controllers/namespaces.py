@@ -11,7 +11,7 @@ from manager.embedded.meta.served import Served
 from manager.embedded.meta.status import StatusError
 from manager.embedded.storage.lifecycle import stamp
 from manager.embedded.storage.registry import place_of
-from manager.embedded.storage.store import Change, Key, Kind
+from manager.embedded.storage.store import ChangeType, StoreChange, StoreKey
 from manager.embedded.storage.target import Target
 
 NAMESPACES = "namespaces"
@@ -41,21 +41,21 @@ class Namespaces:
         self._authority = authority
         self._ending: set[str] = set()  # uids
 
-    def concerns(self, change: Change) -> Iterable[Key]:
+    def concerns(self, change: StoreChange) -> Iterable[StoreKey]:
         """A namespace, and what happens in one that ends or misses what it should hold."""
         key = change.stored.key
         if key.resource == NAMESPACES:
             return [key]
         if not key.namespace:
             return ()
-        home = Key(NAMESPACES, "", key.namespace)
+        home = StoreKey(NAMESPACES, "", key.namespace)
         namespace = self._server.store.read(home)
         if namespace is None:
             return ()
         ours = key in (_account(key.namespace), _root_ca(key.namespace))
-        return [home] if ours or (change.kind is not Kind.ADDED and _terminating(namespace)) else ()
+        return [home] if ours or (change.kind is not ChangeType.ADDED and _terminating(namespace)) else ()
 
-    def sync(self, key: Key) -> bool:
+    def sync(self, key: StoreKey) -> bool:
         """Look after one namespace."""
         namespace = self._server.store.read(key)
         if namespace is None:
@@ -97,7 +97,7 @@ class Namespaces:
 
     # One that ends.
 
-    def _end(self, key: Key, namespace: Manifest) -> bool:
+    def _end(self, key: StoreKey, namespace: Manifest) -> bool:
         left = self._clear(key.name)
         if left.failures or left.remaining:
             self._tell(key, namespace, left)
@@ -127,13 +127,13 @@ class Namespaces:
                 left.finalizers[finalizer] = left.finalizers.get(finalizer, 0) + 1
         return left
 
-    def _content(self, name: str) -> Iterator[tuple[Served, Key]]:
+    def _content(self, name: str) -> Iterator[tuple[Served, StoreKey]]:
         for served in self._server.registry.stored():
             if served.namespaced:
                 for stored in self._server.store.members(place_of(served), name):
                     yield served, stored.key
 
-    def _tell(self, key: Key, namespace: Manifest, left: _Left) -> None:
+    def _tell(self, key: StoreKey, namespace: Manifest, left: _Left) -> None:
         status = namespace.get("status") or {}
         now = stamp(self._server.clock())
         conditions = status.get("conditions") or []
@@ -184,9 +184,9 @@ def _terminating(namespace: Manifest) -> bool:
     return bool(namespace["metadata"].get("deletionTimestamp"))
 
 
-def _account(namespace: str) -> Key:
-    return Key("serviceaccounts", namespace, "default")
+def _account(namespace: str) -> StoreKey:
+    return StoreKey("serviceaccounts", namespace, "default")
 
 
-def _root_ca(namespace: str) -> Key:
-    return Key("configmaps", namespace, ROOT_CA)
+def _root_ca(namespace: str) -> StoreKey:
+    return StoreKey("configmaps", namespace, ROOT_CA)

@@ -6,7 +6,7 @@ from apis.meta import Manifest
 from manager.embedded.apiserver.server import ApiServer
 from manager.embedded.controllers.work import acting
 from manager.embedded.meta.served import Served
-from manager.embedded.storage.store import Change, Key
+from manager.embedded.storage.store import StoreChange, StoreKey
 from manager.embedded.storage.target import Target
 
 SERVICES, GROUP = "services", "discovery.k8s.io"
@@ -23,16 +23,16 @@ class Slices:
     def __init__(self, server: ApiServer) -> None:
         self._server = server
 
-    def concerns(self, change: Change) -> Iterable[Key]:
+    def concerns(self, change: StoreChange) -> Iterable[StoreKey]:
         """A Service, and the slice of one."""
         key = change.stored.key
         if key.resource == SERVICES:
             return [key]
         if key.resource == SLICES and change.stored.labels.get(MANAGED_BY) == CONTROLLER:
-            return [Key(SERVICES, key.namespace, change.stored.labels.get(OF_SERVICE, ""))]
+            return [StoreKey(SERVICES, key.namespace, change.stored.labels.get(OF_SERVICE, ""))]
         return ()
 
-    def sync(self, key: Key) -> bool:
+    def sync(self, key: StoreKey) -> bool:
         """Look after one Service."""
         service = self._server.store.read(key)
         served = self._server.registry.find(GROUP, "v1", "endpointslices")
@@ -50,13 +50,13 @@ class Slices:
             self._follow(served, found, service)
         return True
 
-    def _of(self, service: Key) -> Key | None:
+    def _of(self, service: StoreKey) -> StoreKey | None:
         for stored in self._server.store.members(SLICES, service.namespace):
             if stored.labels.get(OF_SERVICE) == service.name and stored.labels.get(MANAGED_BY) == CONTROLLER:
                 return stored.key
         return None
 
-    def _follow(self, served: Served, key: Key, service: Manifest) -> None:
+    def _follow(self, served: Served, key: StoreKey, service: Manifest) -> None:
         wanted = _metadata(service)
         live = self._server.store.read(key) or {"metadata": {}}
         if {field: live["metadata"].get(field) for field in wanted} != wanted:

@@ -4,20 +4,20 @@ from collections.abc import Iterable
 from typing import Protocol
 
 from manager.embedded.meta.attributes import AUTHENTICATED, User
-from manager.embedded.storage.store import Change, Key
-from manager.embedded.storage.target import DeleteOptions, Options
+from manager.embedded.storage.store import StoreChange, StoreKey
+from manager.embedded.storage.target import DeleteOptions, RequestOptions
 
 ACCOUNTS = "system:serviceaccounts"
 SYSTEM = "kube-system"
 
 
-class Controller(Protocol):
+class ControlLoop(Protocol):
     """One of them."""
 
-    def concerns(self, change: Change) -> Iterable[Key]:
+    def concerns(self, change: StoreChange) -> Iterable[StoreKey]:
         """What a change gives to do; it writes nothing."""
 
-    def sync(self, key: Key) -> bool:
+    def sync(self, key: StoreKey) -> bool:
         """Do what there is to do about one object. False: it has to be tried again after a while. Raises StatusError likewise."""
 
 
@@ -26,9 +26,9 @@ def account(name: str) -> User:
     return User(f"system:serviceaccount:{SYSTEM}:{name}", groups=(ACCOUNTS, f"{ACCOUNTS}:{SYSTEM}", AUTHENTICATED))
 
 
-def acting(name: str, *, manager: str = "kube-controller-manager") -> Options:
+def acting(name: str, *, manager: str = "kube-controller-manager") -> RequestOptions:
     """How a controller writes."""
-    return Options(account(name), manager=manager)
+    return RequestOptions(account(name), manager=manager)
 
 
 def deleting(name: str, *, uid: str | None = None, propagation: str | None = None) -> DeleteOptions:

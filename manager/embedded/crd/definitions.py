@@ -8,14 +8,14 @@ from apis.meta import Manifest
 from manager.embedded.crd.definition_checks import stored_versions, validate_crd
 from manager.embedded.crd.structural import from_crd_version
 from manager.embedded.meta.causes import quote
-from manager.embedded.meta.served import Column, Served
+from manager.embedded.meta.served import Served, TableColumn
 from manager.embedded.storage.lifecycle import is_ending
 
 __all__ = ["Naming", "columns_of", "default_crd", "naming", "served_of", "stored_versions", "validate_crd"]
 
 VERBS = frozenset({"create", "delete", "deletecollection", "get", "list", "patch", "update", "watch"})
-NAME_COLUMN = Column("Name", "string", ".metadata.name", 0, "name")
-AGE_COLUMN = Column("Age", "date", ".metadata.creationTimestamp")
+NAME_COLUMN = TableColumn("Name", "string", ".metadata.name", 0, "name")
+AGE_COLUMN = TableColumn("Age", "date", ".metadata.creationTimestamp")
 
 
 def default_crd(crd: Manifest) -> Manifest:
@@ -64,8 +64,8 @@ def _served(crd: Manifest, version: Manifest, names: Manifest, storage: str) -> 
     )
 
 
-def _column(column: Manifest) -> Column:
-    return Column(
+def _column(column: Manifest) -> TableColumn:
+    return TableColumn(
         column["name"],
         column["type"],
         column["jsonPath"],
@@ -75,7 +75,7 @@ def _column(column: Manifest) -> Column:
     )
 
 
-def columns_of(version: Manifest) -> tuple[Column, ...]:
+def columns_of(version: Manifest) -> tuple[TableColumn, ...]:
     """The columns of a version: the name, then its own, or the age where it has none."""
     own = tuple(_column(column) for column in version.get("additionalPrinterColumns") or ())
     return (NAME_COLUMN, *(own or (AGE_COLUMN,)))

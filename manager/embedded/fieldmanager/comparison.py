@@ -3,7 +3,7 @@
 from typing import Any, NamedTuple
 
 from manager.embedded.fieldmanager.fields import HERE, LEAF, Tree, union
-from manager.embedded.fieldmanager.typed import ABSENT, DEDUCED, Type, grouped, part_of, same
+from manager.embedded.fieldmanager.typed import ABSENT, DEDUCED, MergeType, grouped, part_of, same
 from manager.embedded.meta.schema import ListType
 
 
@@ -19,7 +19,7 @@ _MODIFIED = Difference({}, LEAF, {})
 SAME = Difference({}, {}, {})
 
 
-def compare(old: Any, new: Any, of: Type) -> Difference:
+def compare(old: Any, new: Any, of: MergeType) -> Difference:
     """The difference between two values of one type. What both have as the same object is not looked at."""
     if old is new:
         return SAME
@@ -41,7 +41,7 @@ def compare(old: Any, new: Any, of: Type) -> Difference:
     return result
 
 
-def _compare_as(part: str, old: Any, new: Any, of: Type) -> Difference:
+def _compare_as(part: str, old: Any, new: Any, of: MergeType) -> Difference:
     """The comparison of two values that are read as a map, a list or a scalar; what is none counts as empty."""
     if part == "map":
         mine, theirs = old if isinstance(old, dict) else {}, new if isinstance(new, dict) else {}
@@ -58,7 +58,7 @@ def _sum(one: Difference, other: Difference) -> Difference:
     return Difference(union(one.removed, other.removed), union(one.modified, other.modified), union(one.added, other.added))
 
 
-def _compare_maps(old: dict[str, Any], new: dict[str, Any], of: Type) -> Difference:
+def _compare_maps(old: dict[str, Any], new: dict[str, Any], of: MergeType) -> Difference:
     if not of.granular or not (old or new):
         return SAME if same(old, new) else _MODIFIED
     removed: Tree = {}
@@ -91,7 +91,7 @@ def _put(element: str, below: Difference, removed: Tree, modified: Tree, added: 
         added[element] = below.added
 
 
-def _compare_lists(old: list[Any], new: list[Any], of: Type) -> Difference:
+def _compare_lists(old: list[Any], new: list[Any], of: MergeType) -> Difference:
     if of.list_type is ListType.ATOMIC or not (old or new):
         return SAME if same(old, new) else _MODIFIED
     removed: Tree = {}
@@ -121,7 +121,7 @@ def _compare_lists(old: list[Any], new: list[Any], of: Type) -> Difference:
     return Difference(removed, modified, added) if removed or modified or added else SAME
 
 
-def whole(value: Any, of: Type) -> Tree:
+def whole(value: Any, of: MergeType) -> Tree:
     """All fields of a value that came or went as a whole, the place itself included."""
     if value.__class__ is dict and of.map and of.granular and value:
         out: Tree = {HERE: {}}

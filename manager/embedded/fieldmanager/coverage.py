@@ -4,11 +4,11 @@ from collections.abc import Callable
 from typing import Any
 
 from manager.embedded.fieldmanager.fields import HERE, LEAF, FieldSet, Tree
-from manager.embedded.fieldmanager.typed import ABSENT, DEDUCED, Type, element_of, grouped, part_of
+from manager.embedded.fieldmanager.typed import ABSENT, DEDUCED, MergeType, element_of, grouped, part_of
 from manager.embedded.meta.schema import ListType
 
 
-def field_set(value: Any, of: Type) -> Tree:
+def field_set(value: Any, of: MergeType) -> Tree:
     """The fields that a configuration names: leaves, items, and keys of maps; structs only when they are empty or null."""
     if value.__class__ is dict and of.map:
         return _map_field_set(value, of) if of.granular else LEAF
@@ -19,7 +19,7 @@ def field_set(value: Any, of: Type) -> Tree:
     return LEAF if leaf else {}
 
 
-def _map_field_set(value: dict[str, Any], of: Type) -> Tree:
+def _map_field_set(value: dict[str, Any], of: MergeType) -> Tree:
     out: Tree = {}
     fields = of.fields
     for name, below in value.items():
@@ -32,7 +32,7 @@ def _map_field_set(value: dict[str, Any], of: Type) -> Tree:
     return out
 
 
-def _list_field_set(value: list[Any], of: Type) -> Tree:
+def _list_field_set(value: list[Any], of: MergeType) -> Tree:
     out: Tree = {}
     for element, items in grouped(value, of).items():
         # Of items that repeat, nothing but the item is owned.
@@ -44,17 +44,17 @@ def _list_field_set(value: list[Any], of: Type) -> Tree:
 # Removing and extracting
 
 
-def remove(value: Any, unwanted: Tree, of: Type) -> Any:
+def remove(value: Any, unwanted: Tree, of: MergeType) -> Any:
     """The value without the members of a set. What is emptied by that is null."""
     return _walk(value, unwanted, of, _without) if unwanted else value
 
 
-def extract(value: Any, wanted: Tree, of: Type) -> Any:
+def extract(value: Any, wanted: Tree, of: MergeType) -> Any:
     """Nothing but the members of a set; a member that is a leaf of the set brings all that is below it."""
     return _walk(value, wanted, of, _only)
 
 
-def _walk(value: Any, tree: Tree, of: Type, choose: Callable[[Any, Tree | None, Type], Any]) -> Any:
+def _walk(value: Any, tree: Tree, of: MergeType, choose: Callable[[Any, Tree | None, MergeType], Any]) -> Any:
     if value.__class__ is dict and of.map:
         if not of.granular or not value:
             return value if choose is _only else None
@@ -68,13 +68,13 @@ def _walk(value: Any, tree: Tree, of: Type, choose: Callable[[Any, Tree | None, 
     return value if of.scalar or value is None else None
 
 
-def _without(value: Any, tree: Tree | None, of: Type) -> Any:
+def _without(value: Any, tree: Tree | None, of: MergeType) -> Any:
     if tree is None:
         return value
     return ABSENT if HERE in tree else _walk(value, tree, of, _without)
 
 
-def _only(value: Any, tree: Tree | None, of: Type) -> Any:
+def _only(value: Any, tree: Tree | None, of: MergeType) -> Any:
     if tree is None:
         return ABSENT
     return value if tree.keys() == {HERE} else _walk(value, tree, of, _only)
@@ -83,7 +83,7 @@ def _only(value: Any, tree: Tree | None, of: Type) -> Any:
 # Sets and their types
 
 
-def named(tree: Tree, of: Type) -> Tree:
+def named(tree: Tree, of: MergeType) -> Tree:
     """The set, and the fields that the schema names above its members: `a.b.c` brings `a` and `a.b`, but no key of a map."""
     out: Tree = {}
     for element, below in tree.items():
@@ -99,7 +99,7 @@ def named(tree: Tree, of: Type) -> Tree:
     return out
 
 
-def _below(element: str, of: Type) -> tuple[bool, Type, bool]:
+def _below(element: str, of: MergeType) -> tuple[bool, MergeType, bool]:
     """Whether a type is known below an element, that type, and whether the element is a field that the schema names."""
     if element[0] == "f" and of.map:
         field = of.fields.get(element[2:])
@@ -110,7 +110,7 @@ def _below(element: str, of: Type) -> tuple[bool, Type, bool]:
     return False, DEDUCED, False
 
 
-def reconcile(fields: FieldSet, of: Type) -> FieldSet:
+def reconcile(fields: FieldSet, of: MergeType) -> FieldSet:
     """The set after a change of schema: where a map or list has become atomic, what owned parts of it owns it."""
     if fields.fitting is of:
         return fields
@@ -120,7 +120,7 @@ def reconcile(fields: FieldSet, of: Type) -> FieldSet:
     return made
 
 
-def _reconcile(tree: Tree, of: Type, *, root: bool = False) -> Tree:
+def _reconcile(tree: Tree, of: MergeType, *, root: bool = False) -> Tree:
     leaf = not root and tree.keys() == {HERE}
     atomic = not of.granular if of.map else not of.scalar and of.list_type is ListType.ATOMIC
     if of.map and of.element is DEDUCED and not of.fields:
@@ -136,6 +136,6 @@ def _reconcile(tree: Tree, of: Type, *, root: bool = False) -> Tree:
     return out
 
 
-def _field_type(element: str, of: Type) -> tuple[bool, Type]:
+def _field_type(element: str, of: MergeType) -> tuple[bool, MergeType]:
     child = of.fields.get(element[2:]) or of.element if element[0] == "f" else of.element
     return child is not None, child or DEDUCED

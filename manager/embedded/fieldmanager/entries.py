@@ -16,7 +16,7 @@ APPLY, UPDATE = "Apply", "Update"
 
 
 @dataclass(frozen=True, slots=True)
-class Key:
+class ManagerKey:
     """Whose entry it is: a manager has one that he applies, and one for each version in which he updates; per subresource."""
 
     manager: str
@@ -37,10 +37,10 @@ class Key:
 
 
 @dataclass(frozen=True, slots=True)
-class Entry:
+class ManagedEntry:
     """What one manager owns, since when (RFC 3339, whole seconds), in which version."""
 
-    key: Key
+    key: ManagerKey
     api_version: str
     fields: FieldSet
     time: str = ""
@@ -58,7 +58,7 @@ class Entry:
         return out
 
 
-Managed = dict[Key, Entry]
+Managed = dict[ManagerKey, ManagedEntry]
 
 
 class BadEntry(ValueError):
@@ -77,7 +77,7 @@ def _checked(entries: Iterable[Any]) -> list[Mapping[str, Any]]:
     return listed
 
 
-def _entry(entry: Mapping[str, Any]) -> Entry:
+def _entry(entry: Mapping[str, Any]) -> ManagedEntry:
     operation, version = entry.get("operation", ""), entry.get("apiVersion", "")
     if operation not in (APPLY, UPDATE):
         raise BadEntry("operation must be `Apply` or `Update`")
@@ -85,9 +85,11 @@ def _entry(entry: Mapping[str, Any]) -> Entry:
         raise BadEntry("apiVersion must not be empty")
     if entry.get("fieldsType") != "FieldsV1":
         raise BadEntry(f"fieldsType {entry.get('fieldsType', '')!r} in a managed fields entry")
-    key = Key(entry.get("manager") or "", operation, version if operation == UPDATE else "", entry.get("subresource") or "")
+    key = ManagerKey(
+        entry.get("manager") or "", operation, version if operation == UPDATE else "", entry.get("subresource") or ""
+    )
     try:
-        return Entry(key, version, FieldSet.parse(entry.get("fieldsV1") or {}), _seconds(entry.get("time") or ""))
+        return ManagedEntry(key, version, FieldSet.parse(entry.get("fieldsV1") or {}), _seconds(entry.get("time") or ""))
     except (ValueError, TypeError) as error:
         raise BadEntry(f"error decoding a managed fields entry: {error}") from error
 
@@ -98,7 +100,7 @@ def encode(managed: Managed) -> list[Manifest]:
     return [entry.manifest() for entry in ordered]
 
 
-def _place(entry: Entry) -> tuple[str, ...]:
+def _place(entry: ManagedEntry) -> tuple[str, ...]:
     return entry.key.operation, entry.time, entry.key.manager, entry.api_version, entry.key.subresource
 
 

@@ -25,7 +25,7 @@ _MARKS = str.maketrans({"<": "\\u003c", ">": "\\u003e", "&": "\\u0026", "\u2028"
 _MARKED = re.compile("[<>&\u2028\u2029]")
 
 
-class Malformed(ValueError):
+class BadFieldSet(ValueError):
     """Text that is no field set."""
 
 
@@ -304,7 +304,7 @@ def _parse(text: bytes) -> FieldSet:
 
 def _decode(fields: Any) -> Tree:
     if not isinstance(fields, dict):
-        raise Malformed(f"an object was expected, not {fields!r}")
+        raise BadFieldSet(f"an object was expected, not {fields!r}")
     out: Tree = {}
     for key, below in fields.items():
         if key == HERE:
@@ -324,7 +324,7 @@ def _decode(fields: Any) -> Tree:
 def _canonical(key: str) -> str | None:
     """An element as we write it; None for a kind of element that is not known."""
     if key[1:2] != ":":
-        raise Malformed(f"missing colon: {key}")
+        raise BadFieldSet(f"missing colon: {key}")
     kind, text = key[0], key[2:]
     if kind not in _ORDER:
         return None
@@ -335,4 +335,4 @@ def _canonical(key: str) -> str | None:
             return value_element(orjson.loads(text))
         return key if kind == "f" else f"i:{int(text)}"
     except (ValueError, AttributeError) as error:
-        raise Malformed(f"{key}: {error}") from error
+        raise BadFieldSet(f"{key}: {error}") from error

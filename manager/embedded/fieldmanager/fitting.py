@@ -4,11 +4,11 @@ from collections.abc import Iterator
 from typing import Any
 
 from manager.embedded.fieldmanager.fields import quoted, readable
-from manager.embedded.fieldmanager.typed import BOOLEAN, NUMERIC, STRING, UNTYPED, NoKey, Type, element_of, part_of
+from manager.embedded.fieldmanager.typed import BOOLEAN, NUMERIC, STRING, UNTYPED, MergeType, NoKey, element_of, part_of
 from manager.embedded.meta.schema import ListType
 
 
-def fits(value: Any, of: Type, *, duplicates: bool) -> bool:
+def fits(value: Any, of: MergeType, *, duplicates: bool) -> bool:
     """Does a value fit its type? `duplicates` lets items of a list repeat, as in live objects."""
     if value is None:
         return True
@@ -31,7 +31,7 @@ def fits(value: Any, of: Type, *, duplicates: bool) -> bool:
     return of.scalar in (NUMERIC, UNTYPED)
 
 
-def _list_fits(value: list[Any], of: Type, *, duplicates: bool) -> bool:
+def _list_fits(value: list[Any], of: MergeType, *, duplicates: bool) -> bool:
     item_type = of.item
     if of.list_type is not ListType.ATOMIC:
         try:
@@ -43,7 +43,7 @@ def _list_fits(value: list[Any], of: Type, *, duplicates: bool) -> bool:
     return all(fits(item, item_type, duplicates=duplicates) for item in value)
 
 
-def validate(value: Any, of: Type, *, duplicates: bool = False) -> str:
+def validate(value: Any, of: MergeType, *, duplicates: bool = False) -> str:
     """What does not fit, in the words of the server; empty when all does."""
     if fits(value, of, duplicates=duplicates):
         return ""
@@ -51,7 +51,7 @@ def validate(value: Any, of: Type, *, duplicates: bool = False) -> str:
     return said[0] if len(said) == 1 else "\n  ".join(["errors:", *said])
 
 
-def _errors(value: Any, of: Type, path: str, duplicates: bool) -> Iterator[tuple[str, str]]:
+def _errors(value: Any, of: MergeType, path: str, duplicates: bool) -> Iterator[tuple[str, str]]:
     part = part_of(value, of)
     if part == "map":
         yield from _map_errors(value, of, path, duplicates)
@@ -63,7 +63,7 @@ def _errors(value: Any, of: Type, path: str, duplicates: bool) -> Iterator[tuple
             yield path, words
 
 
-def _map_errors(value: Any, of: Type, path: str, duplicates: bool) -> Iterator[tuple[str, str]]:
+def _map_errors(value: Any, of: MergeType, path: str, duplicates: bool) -> Iterator[tuple[str, str]]:
     if value is None:
         return
     if not isinstance(value, dict):
@@ -77,7 +77,7 @@ def _map_errors(value: Any, of: Type, path: str, duplicates: bool) -> Iterator[t
         yield from _errors(value[name], child, f"{path}.{name}", duplicates)
 
 
-def _list_errors(value: Any, of: Type, path: str, duplicates: bool) -> Iterator[tuple[str, str]]:
+def _list_errors(value: Any, of: MergeType, path: str, duplicates: bool) -> Iterator[tuple[str, str]]:
     if value is None:
         return
     if not isinstance(value, list):

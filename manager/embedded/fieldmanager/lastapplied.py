@@ -8,13 +8,13 @@ from manager.embedded.fieldmanager.coverage import field_set
 from manager.embedded.fieldmanager.entries import metadata_of
 from manager.embedded.fieldmanager.fields import Tree, difference, json_text
 from manager.embedded.fieldmanager.fitting import validate
-from manager.embedded.fieldmanager.typed import Type
+from manager.embedded.fieldmanager.typed import MergeType
 
 LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 MAX_ANNOTATIONS = 256 * 1024  # bytes, keys and values of all annotations
 
 
-def applied_before(live: Manifest, of: Type, api_version: str) -> Tree | None:
+def applied_before(live: Manifest, of: MergeType, api_version: str) -> Tree | None:
     """The fields of kubectl's annotation that still have the value which it gave them; None when there is no such annotation."""
     text = (metadata_of(live).get("annotations") or {}).get(LAST_APPLIED)
     if not text:

@@ -28,9 +28,9 @@ from manager.embedded.fieldmanager.entries import (
     APPLY,
     UPDATE,
     BadEntry,
-    Entry,
-    Key,
     Managed,
+    ManagedEntry,
+    ManagerKey,
     bare,
     decode,
     encode,
@@ -43,7 +43,7 @@ from manager.embedded.fieldmanager.fields import FieldSet, Tree, difference, int
 from manager.embedded.fieldmanager.fitting import fits, validate
 from manager.embedded.fieldmanager.lastapplied import applied_before, kept_up
 from manager.embedded.fieldmanager.merging import merge
-from manager.embedded.fieldmanager.typed import Type, same, type_of
+from manager.embedded.fieldmanager.typed import MergeType, same, type_of
 from manager.embedded.kinds.codec import codec
 from manager.embedded.kinds.types import facts
 from manager.embedded.meta.schema import Schema
@@ -121,7 +121,7 @@ def update(
     content = bare(new)
     if not managed and live is not None:
         return content
-    key = Key(manager or "unknown", operation, api_version, subresource)
+    key = ManagerKey(manager or "unknown", operation, api_version, subresource)
     request = _Request(type_of(schema), api_version, key, reset.tree, stamp(now))
     old = bare(live) if live is not None else _nothing(api_version, new.get("kind") or "")
     # What is stored of a built-in kind fits; of a custom kind its definition may have changed since.
@@ -134,14 +134,14 @@ def update(
 
 @dataclass(frozen=True, slots=True)
 class _Request:
-    type: Type
+    type: MergeType
     api_version: str
-    key: Key
+    key: ManagerKey
     reset: Tree
     time: str
 
 
-def _scaled(before: Managed, after: Managed, key: Key) -> Managed:
+def _scaled(before: Managed, after: Managed, key: ManagerKey) -> Managed:
     """After a write through a scale.
 
     The server manages the fields of the Scale, whose entries are those of the object that own replicas: without any, nothing is
@@ -186,7 +186,7 @@ def _updated(old: Manifest, new: Manifest, managed: Managed, request: _Request) 
         return managed
     previous = managed.get(request.key)
     fields = union(mine, previous.fields.tree) if previous else mine
-    return {**managed, request.key: Entry(request.key, request.api_version, FieldSet(fields), request.time)}
+    return {**managed, request.key: ManagedEntry(request.key, request.api_version, FieldSet(fields), request.time)}
 
 
 def _reconciled(managed: Managed, request: _Request) -> Managed:
@@ -207,7 +207,7 @@ def _filtered(change: Difference, reset: Tree) -> Difference:
     return Difference(without(change.removed, reset), without(change.modified, reset), without(change.added, reset))
 
 
-def _less(entry: Entry, change: Difference) -> Entry | None:
+def _less(entry: ManagedEntry, change: Difference) -> ManagedEntry | None:
     """The entry of a manager after somebody else's change; None when nothing is left of it."""
     tree = entry.fields.tree
     if change.modified or change.added:
@@ -227,7 +227,7 @@ def _capped(managed: Managed) -> Managed:
         return managed
     out = dict(managed)
     excess = len(updaters) - MAX_UPDATES
-    first: dict[str, Key] = {}
+    first: dict[str, ManagerKey] = {}
     for entry in sorted(updaters, key=lambda each: (each.time, each.key.identifier)):
         if not excess:
             break
@@ -235,13 +235,13 @@ def _capped(managed: Managed) -> Managed:
         if version not in first:
             first[version] = entry.key
             continue
-        bucket = Key(ANCIENT, UPDATE, version)
+        bucket = ManagerKey(ANCIENT, UPDATE, version)
         gathered = out.get(bucket) or out.pop(first[version])
         if entry.key != bucket:
             del out[entry.key]
         fields = entry.fields.union(gathered.fields)
         # The younger of the two times.
-        out[bucket] = Entry(bucket, version, fields, entry.time)
+        out[bucket] = ManagedEntry(bucket, version, fields, entry.time)
         excess -= 1
     return out
 
@@ -272,7 +272,9 @@ def apply(
     the schema, 409 for conflicts, one cause for each manager and field.
     """
     _check(config, api_version)
-    request = _Request(type_of(schema), api_version, Key(manager or "unknown", APPLY, "", subresource), reset.tree, stamp(now))
+    request = _Request(
+        type_of(schema), api_version, ManagerKey(manager or "unknown", APPLY, "", subresource), reset.tree, stamp(now)
+    )
     patch = _Patch(bare(live) if live is not None else None, config, _before(live, request), request, not schema.reference)
     _fit(patch)
     merged, managed = _applied(patch, manager=manager, force=force)
@@ -324,7 +326,7 @@ def _before(live: Manifest | None, request: _Request) -> Managed:
         raise StatusError(500, "", f"failed to decode managed fields: {error}") from error
     if managed:
         return managed
-    first = replace(request, key=Key(BEFORE, UPDATE, request.api_version, request.key.subresource))
+    first = replace(request, key=ManagerKey(BEFORE, UPDATE, request.api_version, request.key.subresource))
     return _updated(_nothing(request.api_version, live["kind"]), bare(live), {}, first)
 
 
@@ -350,12 +352,12 @@ def _applied(patch: _Patch, *, manager: str, force: bool) -> tuple[Manifest | No
 class _Conflicts(Exception):
     """It carries fields; `_applied` makes an error of them, or not."""
 
-    def __init__(self, trees: dict[Key, Tree]) -> None:
+    def __init__(self, trees: dict[ManagerKey, Tree]) -> None:
         super().__init__()
         self.trees = trees
 
 
-def _conflict(trees: dict[Key, Tree]) -> StatusError:
+def _conflict(trees: dict[ManagerKey, Tree]) -> StatusError:
     found = [(key, path) for key in sorted(trees, key=lambda each: each.identifier) for path in paths(trees[key])]
     causes = [Cause("FieldManagerConflict", f"conflict with {key}", path) for key, path in found]
     if len(found) == 1:
@@ -387,7 +389,7 @@ def _merged(patch: _Patch, *, force: bool) -> tuple[Manifest | None, Managed]:
         # The same set again: its text is made already.
         fields = last.fields if last is not None and last.fields.tree == own else FieldSet(own)
         time = (last.time if last else "") if unchanged else request.time
-        others[request.key] = Entry(request.key, request.api_version, fields, time)
+        others[request.key] = ManagedEntry(request.key, request.api_version, fields, time)
     return (None if unchanged else merged), others
 
 
@@ -421,7 +423,7 @@ def _pruned(merged: Manifest, last: Tree, tree: Tree, managed: Managed, request:
     return pruned
 
 
-def _fields_of(value: Any, of: Type) -> Tree:
+def _fields_of(value: Any, of: MergeType) -> Tree:
     return named(field_set(value, of), of)
 
 

@@ -2,11 +2,11 @@
 
 from typing import Any
 
-from manager.embedded.fieldmanager.typed import ABSENT, Type, booleans_agree, element_of, part_of
+from manager.embedded.fieldmanager.typed import ABSENT, MergeType, booleans_agree, element_of, part_of
 from manager.embedded.meta.schema import ListType
 
 
-def merge(live: Any, config: Any, of: Type) -> Any:
+def merge(live: Any, config: Any, of: MergeType) -> Any:
     """The configuration over the live value: nothing is removed, and of a leaf in both the configuration's value stays.
 
     Items of lists stand in the order of the configuration where it says one. Returns `live` itself when nothing changes.
@@ -26,7 +26,7 @@ def merge(live: Any, config: Any, of: Type) -> Any:
     return config
 
 
-def _merge_null(live: Any, of: Type) -> Any:
+def _merge_null(live: Any, of: MergeType) -> Any:
     """Null empties a leaf, but nothing is removed of maps and lists that are more than one field."""
     part = part_of(None, of)
     if part == "map" and of.granular and live.__class__ is dict and live:
@@ -36,7 +36,7 @@ def _merge_null(live: Any, of: Type) -> Any:
     return None
 
 
-def _merge_maps(live: dict[str, Any], config: dict[str, Any], of: Type) -> dict[str, Any]:
+def _merge_maps(live: dict[str, Any], config: dict[str, Any], of: MergeType) -> dict[str, Any]:
     out = live
     for name, value in config.items():
         mine = live.get(name, ABSENT)
@@ -52,7 +52,7 @@ def _identical(one: Any, other: Any) -> bool:
     return one.__class__ is other.__class__ and bool(one == other) and booleans_agree(one, other)
 
 
-def _merge_lists(live: list[Any], config: list[Any], of: Type) -> list[Any]:
+def _merge_lists(live: list[Any], config: list[Any], of: MergeType) -> list[Any]:
     theirs = [element_of(item, of) for item in live]
     ours = [element_of(item, of) for item in config]
     merged = _ListMerge(live, config, of, theirs, ours).run()
@@ -70,7 +70,7 @@ class _ListMerge:
     order of the configuration; a live item that waits for its turn there is left out where it stood.
     """
 
-    def __init__(self, live: list[Any], config: list[Any], of: Type, theirs: list[str], ours: list[str]) -> None:
+    def __init__(self, live: list[Any], config: list[Any], of: MergeType, theirs: list[str], ours: list[str]) -> None:
         self.live, self.config, self.of = live, config, of
         self.theirs, self.ours = theirs, ours
         self.live_items = _observed(live, theirs)

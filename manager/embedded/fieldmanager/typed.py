@@ -36,7 +36,7 @@ ABSENT: Final = Absent()
 NUMERIC, STRING, BOOLEAN, UNTYPED = "numeric", "string", "boolean", "untyped"
 
 
-class Type:
+class MergeType:
     """What a value may be under server-side apply: a map, a list, a scalar, or any of these by what is found."""
 
     __slots__ = ("element", "fields", "granular", "item", "key_defaults", "keys", "list_type", "map", "prefix", "scalar")
@@ -45,34 +45,34 @@ class Type:
         self.scalar = ""
         self.map = False
         self.granular = True
-        self.fields: dict[str, Type] = {}
-        self.element: Type | None = None
+        self.fields: dict[str, MergeType] = {}
+        self.element: MergeType | None = None
         self.list_type: ListType | None = None
         self.keys: tuple[str, ...] = ()
         self.prefix = ""  # of the elements of items that have a single key
         self.key_defaults: dict[str, Any] = {}
-        self.item: Type = self
+        self.item: MergeType = self
 
-    def child(self, name: str) -> "Type":
+    def child(self, name: str) -> "MergeType":
         """The type of a field; unknown ones are anything."""
         return self.fields.get(name) or self.element or DEDUCED
 
 
-def _scalar_type(scalar: str) -> Type:
-    made = Type()
+def _scalar_type(scalar: str) -> MergeType:
+    made = MergeType()
     made.scalar = scalar
     return made
 
 
-def _map_of(element: Type | None, fields: dict[str, Type] | None = None, *, granular: bool = True) -> Type:
-    made = Type()
+def _map_of(element: MergeType | None, fields: dict[str, MergeType] | None = None, *, granular: bool = True) -> MergeType:
+    made = MergeType()
     made.map, made.element, made.granular = True, element, granular
     made.fields = fields or {}
     return made
 
 
-def _list_of(item: Type, list_type: ListType, *keys: str) -> Type:
-    made = Type()
+def _list_of(item: MergeType, list_type: ListType, *keys: str) -> MergeType:
+    made = MergeType()
     made.list_type, made.item, made.keys = list_type, item, keys
     made.prefix = _prefix(keys)
     return made
@@ -82,7 +82,7 @@ def _prefix(keys: tuple[str, ...]) -> str:
     return f"k:{{{scalar_text(keys[0])}:" if len(keys) == 1 else ""
 
 
-def _anything(*, granular: bool) -> Type:
+def _anything(*, granular: bool) -> MergeType:
     made = _map_of(None, granular=granular)
     made.scalar, made.list_type = UNTYPED, ListType.ATOMIC
     made.element = made
@@ -130,7 +130,7 @@ _OBJECT = {"apiVersion": _TEXT, "kind": _TEXT, "metadata": METADATA}
 
 
 @lru_cache(maxsize=1024)
-def type_of(schema: Schema) -> Type:
+def type_of(schema: Schema) -> MergeType:
     """The type of an object of a kind; `schema` is that of its root, and has a `reference` when the kind is built in."""
     made = _compile(schema, {}, preserve=False)
     if not schema.reference:
@@ -142,7 +142,7 @@ def type_of(schema: Schema) -> Type:
     return made
 
 
-def _compile(schema: Schema, known: dict[tuple[int, bool], Type], *, preserve: bool) -> Type:
+def _compile(schema: Schema, known: dict[tuple[int, bool], MergeType], *, preserve: bool) -> MergeType:
     """`preserve`: unknown fields are kept here, since they are above (references to definitions do not inherit that)."""
     preserve = (preserve and not schema.reference) or schema.preserve_unknown
     if (id(schema), preserve) in known:
@@ -151,7 +151,7 @@ def _compile(schema: Schema, known: dict[tuple[int, bool], Type], *, preserve: b
         return _SCALAR
     if schema.reference.endswith(".runtime.RawExtension"):
         return ATOM
-    made = known[id(schema), preserve] = Type()
+    made = known[id(schema), preserve] = MergeType()
     kind = "" if schema.int_or_string and schema.type != "string" else schema.type
     if kind in ("", "object"):
         _compile_map(made, schema, known, preserve=preserve)
@@ -171,7 +171,7 @@ def _scalar_of(kind: str, form: str) -> str:
     return STRING if kind == "string" and form in ("", "byte") else UNTYPED
 
 
-def _compile_map(made: Type, schema: Schema, known: dict[tuple[int, bool], Type], *, preserve: bool) -> None:
+def _compile_map(made: MergeType, schema: Schema, known: dict[tuple[int, bool], MergeType], *, preserve: bool) -> None:
     made.map = True
     made.granular = not schema.atomic
     made.fields = {name: _compile(child, known, preserve=preserve) for name, child in schema.properties.items()}
@@ -183,7 +183,7 @@ def _compile_map(made: Type, schema: Schema, known: dict[tuple[int, bool], Type]
         made.element = DEDUCED
 
 
-def _compile_list(made: Type, schema: Schema, known: dict[tuple[int, bool], Type], *, preserve: bool) -> None:
+def _compile_list(made: MergeType, schema: Schema, known: dict[tuple[int, bool], MergeType], *, preserve: bool) -> None:
     made.list_type = schema.list_type
     made.keys = tuple(sorted(schema.list_keys)) if schema.list_type is ListType.MAP else ()
     made.prefix = _prefix(made.keys)
@@ -200,7 +200,7 @@ class NoKey(ValueError):
     """An item that cannot stand in a list of its type."""
 
 
-def element_of(item: Any, of: Type) -> str:
+def element_of(item: Any, of: MergeType) -> str:
     """The element of an item of a set or of an associative list of this type. Raises NoKey."""
     if of.list_type is ListType.MAP:
         return _keyed_element(item, of)
@@ -213,7 +213,7 @@ def element_of(item: Any, of: Type) -> str:
     return value_element(item)
 
 
-def _keyed_element(item: Any, of: Type) -> str:
+def _keyed_element(item: Any, of: MergeType) -> str:
     if item is None:
         raise NoKey("associative list with keys may not have a null element")
     if not isinstance(item, dict):
@@ -238,7 +238,7 @@ def _keyed_element(item: Any, of: Type) -> str:
 # Values
 
 
-def part_of(value: Any, of: Type) -> str:
+def part_of(value: Any, of: MergeType) -> str:
     """Which of the things that a type may be a value is: for null and misfits the first of map, scalar, list."""
     kind = value.__class__
     if kind is dict and of.map:
@@ -268,7 +268,7 @@ def booleans_agree(one: Any, other: Any) -> bool:
     return isinstance(one, bool) is isinstance(other, bool)
 
 
-def grouped(value: list[Any], of: Type) -> dict[str, list[Any]]:
+def grouped(value: list[Any], of: MergeType) -> dict[str, list[Any]]:
     """The items of a list by element, in the order of their first appearance."""
     out: dict[str, list[Any]] = {}
     for item in value:

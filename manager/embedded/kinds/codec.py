@@ -44,7 +44,7 @@ class Codec(Protocol):
 
 
 @dataclass(slots=True)
-class Text:
+class StringType:
     """A string, or a type that is one."""
 
     name: str
@@ -95,7 +95,7 @@ _LIMITS = {"int": 2**63, "int64": 2**63, "int32": 2**31, "int16": 2**15, "uint32
 
 
 @dataclass(slots=True)
-class Whole:
+class IntType:
     """An integer of a size."""
 
     name: str
@@ -201,7 +201,7 @@ class Pointer:
 
 
 @dataclass(slots=True)
-class Items:
+class SliceType:
     """A slice."""
 
     of: Codec
@@ -283,7 +283,7 @@ class Member:
 
 
 @dataclass(slots=True)
-class Struct:
+class StructType:
     """A struct. Its members are compiled when it is first looked into: it may contain itself, and most are never met."""
 
     whole: str  # with its path
@@ -334,7 +334,7 @@ class Struct:
 
 
 @dataclass(slots=True)
-class Own:
+class Unmarshaler:
     """A type that reads itself: what it does not like ends the reading."""
 
     name: str
@@ -462,12 +462,12 @@ def codec(written: str) -> Codec:
     if written == "[]uint8":
         return Bytes(shown)
     if written.startswith("[]"):
-        return Items(codec(written[2:]), shown, written[2:])
+        return SliceType(codec(written[2:]), shown, written[2:])
     if written.startswith("map["):
         value = written[written.index("]") + 1 :]
         return Entries(codec(value), shown, value)
     if written in _OWN:
-        return Own(shown, *_OWN[written])
+        return Unmarshaler(shown, *_OWN[written])
     if written in facts().structs:
         return _structs()[written]
     return _scalar(written, shown)
@@ -480,21 +480,21 @@ def _scalar(written: str, shown: str) -> Codec:
         raise LookupError(f"{written} reads itself, and nobody here knows how")
     if underlying.startswith(("[]", "map[")):
         of = codec(underlying)
-        of = Items(of.of, shown, of.written) if isinstance(of, Items) else of
+        of = SliceType(of.of, shown, of.written) if isinstance(of, SliceType) else of
         return Entries(of.of, shown, of.written) if isinstance(of, Entries) else of
     match underlying:
         case "string":
-            return Text(shown)
+            return StringType(shown)
         case "bool":
             return Truth(shown)
         case "float64":
             return Real(shown)
-    return Whole(shown, underlying)
+    return IntType(shown, underlying)
 
 
 @cache
-def _structs() -> dict[str, Struct]:
-    return {name: Struct(name, shown := _PACKAGES.sub("", name), shown.rpartition(".")[2]) for name in facts().structs}
+def _structs() -> dict[str, StructType]:
+    return {name: StructType(name, shown := _PACKAGES.sub("", name), shown.rpartition(".")[2]) for name in facts().structs}
 
 
 def _member(key: str, told: Field) -> Member:
@@ -504,4 +504,4 @@ def _member(key: str, told: Field) -> Member:
 
 def _always(member: Member, told: Field) -> bool:
     """Is the field written although nobody set it? Structs are, whatever `omitempty` says."""
-    return not told.omitzero and (not told.omitempty or isinstance(member.codec, Struct | Own))
+    return not told.omitzero and (not told.omitempty or isinstance(member.codec, StructType | Unmarshaler))

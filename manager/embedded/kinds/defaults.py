@@ -10,7 +10,7 @@ from functools import cache
 from typing import Any, TypeAlias
 
 from apis.meta import Manifest
-from manager.embedded.kinds.codec import Entries, Items, Pointer, Struct, canonical_quantity, codec
+from manager.embedded.kinds.codec import Entries, Pointer, SliceType, StructType, canonical_quantity, codec
 from policy.kube import quantity
 
 Setter: TypeAlias = Callable[[Any], None]
@@ -449,9 +449,9 @@ def _follow(written: str, within: frozenset[str]) -> Setter | None:
         written, of = written.lstrip("*"), of.to
     own = _own(RULES.get(written))
     match of:
-        case Struct() if written not in within:
+        case StructType() if written not in within:
             return _of_struct(own, _members(of, within | {written}))
-        case Items():
+        case SliceType():
             return _each(_follow(of.written, within), lambda value: value)
         case Entries():
             return own or _each(_follow(of.written, within), dict.values)
@@ -464,7 +464,7 @@ def _own(rule: Rule | None) -> Setter | None:
     return lambda obj: _set(obj, rule)
 
 
-def _members(of: Struct, within: frozenset[str]) -> list[tuple[str, Setter]]:
+def _members(of: StructType, within: frozenset[str]) -> list[tuple[str, Setter]]:
     found = ((name, _follow(member.written, within)) for name, member in of.members.items())
     return [(name, setter) for name, setter in found if setter is not None]
 

@@ -43,7 +43,7 @@ def unchecked(new: Manifest, old: Manifest) -> Iterable[Cause]:
 
 
 @dataclass(frozen=True, slots=True)
-class Kind:
+class BuiltinKind:
     """The facts of a kind. `counted` are the paths whose change raises `metadata.generation`; it is then 1 at the beginning."""
 
     counted: tuple[str, ...] = NOWHERE

@@ -14,7 +14,7 @@ import orjson
 
 from apis.meta import Manifest
 from manager.embedded.meta.schema import ListType, Schema
-from manager.embedded.meta.served import Column, Served
+from manager.embedded.meta.served import Served, TableColumn
 
 DATA = Path(__file__).parent.with_name("data")
 SUFFIX = ".json.z"
@@ -121,8 +121,8 @@ def _served(item: Manifest, resource: Manifest, columns: Mapping[str, Any]) -> S
     )
 
 
-def _column(column: Manifest) -> Column:
-    return Column(column["name"], column["type"], "", column.get("priority", 0), column.get("format", ""))
+def _column(column: Manifest) -> TableColumn:
+    return TableColumn(column["name"], column["type"], "", column.get("priority", 0), column.get("format", ""))
 
 
 class Later(Schema):

@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any, TypeAlias
 
 from apis.meta import Manifest
-from manager.embedded.meta.status import Named, StatusError, forbidden
+from manager.embedded.meta.status import ObjectName, StatusError, forbidden
 from policy.kube import quantity
 from policy.kube.quantity import Quantity
 
@@ -78,7 +78,7 @@ def _annotation(obj: Manifest, key: str) -> Any:
 
 
 def _refused(resource: str, obj: Manifest, why: str) -> StatusError:
-    return forbidden(Named("", resource, obj["metadata"].get("name", "")), why)
+    return forbidden(ObjectName("", resource, obj["metadata"].get("name", "")), why)
 
 
 def _refuse(resource: str, obj: Manifest, wrong: list[str]) -> None:

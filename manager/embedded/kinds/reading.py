@@ -16,7 +16,7 @@ class Undecodable(Exception):
     """A body that the Go type does not take; the message is Go's."""
 
 
-class Named(Protocol):
+class GoType(Protocol):
     """What a complaint tells of a Go type: its name, and what Go calls its kind."""
 
     name: str
@@ -35,7 +35,7 @@ class Reading:
     unknown: list[str] = field(default_factory=list)
     storing: bool = False
 
-    def wrong(self, value: Any, of: "Named", at: At, *, literal: bool = False) -> None:
+    def wrong(self, value: Any, of: "GoType", at: At, *, literal: bool = False) -> None:
         """Note a value of the wrong type; only the first is told. `literal` when it is a number that does not fit."""
         self.mismatch = self.mismatch or mismatch(value, of.name, at, literal=literal)
 
@@ -65,7 +65,7 @@ class Converting(Reading):
     https://pkg.go.dev/k8s.io/apimachinery/pkg/runtime#DefaultUnstructuredConverter
     """
 
-    def wrong(self, value: Any, of: "Named", at: At, *, literal: bool = False) -> None:
+    def wrong(self, value: Any, of: "GoType", at: At, *, literal: bool = False) -> None:
         """Note a value that cannot be converted."""
         del at, literal
         given = _GO.get(type(value), "<nil>")

@@ -9,7 +9,7 @@ from ipaddress import IPv4Address, IPv4Network
 
 from apis.meta import Manifest
 from manager.embedded.meta import causes
-from manager.embedded.meta.status import Cause, Named, invalid
+from manager.embedded.meta.status import Cause, ObjectName, invalid
 
 ADDRESSES = IPv4Network("10.0.0.0/16")
 FIRST_ADDRESS = 10
@@ -48,7 +48,7 @@ def allot(service: Manifest, old: Manifest | None, others: Iterable[Manifest]) -
     rest = [each for each in others if each["metadata"].get("uid") != service["metadata"].get("uid")]
     wrong = [*_allot_address(spec, rest), *_allot_ports(spec, old, rest)]
     if wrong:
-        raise invalid(Named("", "Service", service["metadata"]["name"]), wrong)
+        raise invalid(ObjectName("", "Service", service["metadata"]["name"]), wrong)
     return service | {"spec": spec}
 
 

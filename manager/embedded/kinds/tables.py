@@ -7,7 +7,7 @@ from typing import Any
 from apis.meta import Manifest
 from manager.embedded.kinds import times
 from manager.embedded.meta import causes
-from manager.embedded.meta.served import Column
+from manager.embedded.meta.served import TableColumn
 from policy.kube import jsonpath
 
 UNKNOWN = "<unknown>"
@@ -21,7 +21,7 @@ def plain(obj: Manifest, now: datetime) -> list[Any]:
     return [obj["metadata"]["name"], obj["metadata"].get("creationTimestamp", UNKNOWN)]
 
 
-def custom(columns: Sequence[Column], obj: Manifest, now: datetime) -> list[Any]:
+def custom(columns: Sequence[TableColumn], obj: Manifest, now: datetime) -> list[Any]:
     """The cells of a custom resource: what the columns' paths find; the first column is the name, and has none."""
     return [
         _cell(column, jsonpath.parse(column.path).find(obj), now) if column.path else obj["metadata"]["name"]
@@ -29,11 +29,11 @@ def custom(columns: Sequence[Column], obj: Manifest, now: datetime) -> list[Any]
     ]
 
 
-def _found(column: Column, obj: Manifest, now: datetime) -> Any:
+def _found(column: TableColumn, obj: Manifest, now: datetime) -> Any:
     return _cell(column, jsonpath.parse(column.path).find(obj), now)
 
 
-def _cell(column: Column, found: list[Any], now: datetime) -> Any:
+def _cell(column: TableColumn, found: list[Any], now: datetime) -> Any:
     if not found:
         return None
     value = found[0]

@@ -18,7 +18,7 @@ class User:
 
 
 @dataclass(frozen=True, slots=True)
-class Attributes:
+class RequestAttributes:
     """A request, as RBAC sees it. `path` alone is set when it is about no resource (`/healthz`, `/apis`)."""
 
     user: User
@@ -33,7 +33,7 @@ class Attributes:
 
 
 @dataclass(frozen=True, slots=True)
-class Decision:
+class AuthDecision:
     """The answer of an authorizer; `reason` names the binding that allowed it."""
 
     allowed: bool

@@ -44,7 +44,7 @@ class Request:
 
 
 @dataclass(frozen=True, slots=True)
-class Response:
+class Reply:
     """An answer. `warnings` go out as Warning headers (code 299)."""
 
     status: int
@@ -60,7 +60,7 @@ _VERBS = {"POST": "create", "PUT": "update", "PATCH": "patch"}
 
 
 @dataclass(frozen=True, slots=True)
-class Place:
+class Route:
     """The resource that a path names, and the verb that RBAC judges. `collection` is True when no name is given."""
 
     verb: str
@@ -73,7 +73,7 @@ class Place:
     rest: str = ""  # what follows the subresource: a proxied path
 
 
-def place(request: Request) -> Place | None:
+def place(request: Request) -> Route | None:
     """The resource a request is about, or None for a path that is none (`/healthz`, `/apis/apps`)."""
     parts = request.path.strip("/").split("/")
     if parts[0] == "api" and len(parts) >= 3:
@@ -95,7 +95,7 @@ def place(request: Request) -> Place | None:
             parts = parts[2:]
     resource, name, subresource = (*parts[:3], "", "")[:3] if len(parts) > 1 else (parts[0], "", "")
     rest = "/".join(parts[3:])
-    return Place(verb or _verb(request, name), group, version, resource, namespace, name, subresource, rest)
+    return Route(verb or _verb(request, name), group, version, resource, namespace, name, subresource, rest)
 
 
 def _verb(request: Request, name: str) -> str:

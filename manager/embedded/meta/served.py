@@ -7,7 +7,7 @@ from manager.embedded.meta.schema import ANYTHING, Schema
 
 
 @dataclass(frozen=True, slots=True)
-class Column:
+class TableColumn:
     """A column of `kubectl get` (additionalPrinterColumns, or that of a built-in kind). `priority` > 0 is shown with -o wide."""
 
     name: str
@@ -35,7 +35,7 @@ class Served:
     scale: Any = None  # the scale subresource of a definition: specReplicasPath, statusReplicasPath, labelSelectorPath
     storage: str = ""
     schema: Schema = field(default=ANYTHING, repr=False)
-    columns: tuple[Column, ...] = ()
+    columns: tuple[TableColumn, ...] = ()
     definition: str = ""  # the name of the CustomResourceDefinition; "" for a built-in kind
     ending: bool = False  # the definition is being deleted: nothing new is taken
     selectable: tuple[str, ...] = ()  # further paths for fieldSelector: `status.phase`, `spec.nodeName`

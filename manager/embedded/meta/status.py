@@ -23,7 +23,7 @@ class Cause:
 
 
 @dataclass(frozen=True, slots=True)
-class Named:
+class ObjectName:
     """What an answer is about: `resource` is the plural (in errors of validation, the kind)."""
 
     group: str
@@ -43,7 +43,7 @@ class StatusError(Exception):
         code: int,
         reason: str,
         message: str,
-        about: Named | None = None,
+        about: ObjectName | None = None,
         causes: Sequence[Cause] = (),
         retry_after: int = 0,
     ) -> None:
@@ -71,7 +71,7 @@ class StatusError(Exception):
         return status | ({"details": details} if details else {}) | {"code": self.code}
 
 
-def not_found(about: Named) -> StatusError:
+def not_found(about: ObjectName) -> StatusError:
     """404: the object is not there."""
     return StatusError(404, "NotFound", f'{about} "{about.name}" not found', about)
 
@@ -81,7 +81,7 @@ def no_such_path() -> StatusError:
     return StatusError(404, "NotFound", "the server could not find the requested resource")
 
 
-def already_exists(about: Named) -> StatusError:
+def already_exists(about: ObjectName) -> StatusError:
     """409: a create of what is there."""
     return StatusError(409, "AlreadyExists", f'{about} "{about.name}" already exists', about)
 
@@ -89,12 +89,12 @@ def already_exists(about: Named) -> StatusError:
 MODIFIED = "the object has been modified; please apply your changes to the latest version and try again"
 
 
-def conflict(about: Named, why: str = MODIFIED) -> StatusError:
+def conflict(about: ObjectName, why: str = MODIFIED) -> StatusError:
     """409: a precondition does not hold."""
     return StatusError(409, "Conflict", f'Operation cannot be fulfilled on {about} "{about.name}": {why}', about)
 
 
-def forbidden(about: Named, why: str, causes: Sequence[Cause] = ()) -> StatusError:
+def forbidden(about: ObjectName, why: str, causes: Sequence[Cause] = ()) -> StatusError:
     """403: not allowed, by RBAC or by admission."""
     subject = f'{about} "{about.name}"' if about.name else f"{about}"
     return StatusError(403, "Forbidden", f"{subject} is forbidden: {why}", about, causes)
@@ -105,7 +105,7 @@ def unauthorized() -> StatusError:
     return StatusError(401, "Unauthorized", "Unauthorized")
 
 
-def invalid(about: Named, causes: Sequence[Cause]) -> StatusError:
+def invalid(about: ObjectName, causes: Sequence[Cause]) -> StatusError:
     """422: the object breaks rules; `about.resource` is its kind."""
     said = [f"{cause.field}: {cause.message}" if cause.field else cause.message for cause in causes]
     text = said[0] if len(said) == 1 else f"[{', '.join(said)}]"

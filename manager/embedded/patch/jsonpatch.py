@@ -11,7 +11,7 @@ from typing import Any, TypeAlias
 from apis.meta import Manifest
 from manager.embedded.crd.correlation import same
 from manager.embedded.meta import causes
-from manager.embedded.meta.status import Named, StatusError, bad_request, invalid, too_large
+from manager.embedded.meta.status import ObjectName, StatusError, bad_request, invalid, too_large
 from manager.embedded.patch.strategic import strategic_merge_patch
 
 __all__ = ["json_patch", "merge_patch", "strategic_merge_patch", "undecodable"]
@@ -53,7 +53,7 @@ def merge_patch(obj: Manifest, patch: Any) -> Manifest:
 
 def undecodable(patched: str, why: str) -> StatusError:
     """422: what a patch made is no object of its kind; `patched` is its JSON."""
-    return invalid(Named("", ""), [causes.invalid("patch", patched, why)])
+    return invalid(ObjectName("", ""), [causes.invalid("patch", patched, why)])
 
 
 def _check(operations: Any) -> None:

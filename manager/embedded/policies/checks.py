@@ -12,7 +12,7 @@ from manager.embedded.kinds import names
 from manager.embedded.kinds.metadata import selector
 from manager.embedded.meta.causes import child, duplicate, forbidden, index, invalid, not_supported, required, too_many
 from manager.embedded.meta.status import Cause
-from manager.embedded.policies.expression import Expression
+from manager.embedded.policies.expression import CelExpression
 from manager.embedded.policies.policy import compile_policy
 from policy.cel.parse import RESERVED
 
@@ -87,7 +87,7 @@ def _complete(policy: Manifest) -> Manifest:
     return {**policy, "spec": {**spec, **lists, "matchConstraints": {}}}
 
 
-def _conditions(written: Sequence[Manifest], read: Sequence[Expression]) -> Iterator[Cause]:
+def _conditions(written: Sequence[Manifest], read: Sequence[CelExpression]) -> Iterator[Cause]:
     if len(written) > MOST_CONDITIONS:
         yield too_many("spec.matchConditions", len(written), MOST_CONDITIONS)
     seen: set[str] = set()
@@ -102,7 +102,7 @@ def _conditions(written: Sequence[Manifest], read: Sequence[Expression]) -> Iter
         seen.add(name)
 
 
-def _variables(written: Sequence[Manifest], read: Mapping[str, Expression]) -> Iterator[Cause]:
+def _variables(written: Sequence[Manifest], read: Mapping[str, CelExpression]) -> Iterator[Cause]:
     for place, variable in enumerate(written):
         path, name = index("spec.variables", place), variable.get("name") or ""
         if not name.strip():
@@ -112,7 +112,7 @@ def _variables(written: Sequence[Manifest], read: Mapping[str, Expression]) -> I
         yield from _text(read[name], path, "expression", UNSPECIFIED)
 
 
-def _validation(written: Manifest, must: Expression, explain: Expression | None, path: str) -> Iterator[Cause]:
+def _validation(written: Manifest, must: CelExpression, explain: CelExpression | None, path: str) -> Iterator[Cause]:
     yield from _text(must, path, "expression", UNSPECIFIED)
     message, explanation = written.get("message") or "", written.get("messageExpression") or ""
     if explanation and explain is None:
@@ -127,7 +127,7 @@ def _validation(written: Manifest, must: Expression, explain: Expression | None,
         yield not_supported(child(path, "reason"), written["reason"], REASONS)
 
 
-def _annotations(written: Sequence[Manifest], read: Sequence[Expression], policy: str) -> Iterator[Cause]:
+def _annotations(written: Sequence[Manifest], read: Sequence[CelExpression], policy: str) -> Iterator[Cause]:
     if len(written) > MOST_ANNOTATIONS:
         yield invalid("spec.auditAnnotations", list(written), f"must not have more than {MOST_ANNOTATIONS} auditAnnotations")
     seen: set[str] = set()
@@ -144,7 +144,7 @@ def _annotations(written: Sequence[Manifest], read: Sequence[Expression], policy
         seen.add(name)
 
 
-def _text(expression: Expression, path: str, name: str, missing: str) -> Iterator[Cause]:
+def _text(expression: CelExpression, path: str, name: str, missing: str) -> Iterator[Cause]:
     if not expression.text.strip():
         yield required(child(path, name), missing)
     elif expression.program is None:

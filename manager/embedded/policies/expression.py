@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from manager.embedded.meta import gocel
-from manager.embedded.policies.scope import OutOfBudget, Scope
+from manager.embedded.policies.scope import OutOfBudget, VariableScope
 from policy.cel.budget import LIMIT, Budget
 from policy.cel.environment import Environment, default
 from policy.cel.error import CelError, Exhausted
@@ -20,7 +20,7 @@ class NoResult(Exception):
 
 
 @dataclass(frozen=True, slots=True)
-class Expression:
+class CelExpression:
     """A text with its program; without one, `problem` says what is wrong with the text."""
 
     text: str
@@ -32,7 +32,7 @@ class Expression:
         """The type of its result."""
         return DYN if self.program is None else self.program.result_type
 
-    def value(self, scope: Scope) -> Any:
+    def value(self, scope: VariableScope) -> Any:
         """What the text says in a scope. Raises NoResult, and OutOfBudget when nothing more may be evaluated there."""
         if self.program is None:
             raise NoResult(f"compilation error: {self.problem}")
@@ -41,7 +41,7 @@ class Expression:
         except CelError as error:
             raise NoResult(f"expression '{self.text}' resulted in error: {gocel.failed(error)}") from error
 
-    def compute(self, scope: Scope) -> Any:
+    def compute(self, scope: VariableScope) -> Any:
         """The same for who reads it as a variable. Raises CelError and OutOfBudget."""
         if self.program is None:
             raise CelError(self.problem)
@@ -58,14 +58,14 @@ class Expression:
         return result
 
 
-def compiled(text: str, variables: Mapping[str, Type], results: Collection[Type] = ()) -> Expression:
+def compiled(text: str, variables: Mapping[str, Type], results: Collection[Type] = ()) -> CelExpression:
     """Compile a text that sees these variables and must result in one of the types; without any, in whatever it likes."""
     try:
         found = program(text, Environment(variables, default()))
     except CelError as error:
-        return Expression(text, None, f"compilation failed: {gocel.refused(error, text)}")
+        return CelExpression(text, None, f"compilation failed: {gocel.refused(error, text)}")
     if results and found.result_type not in results:
         listed = list(map(str, results))
         wanted = listed[0] if len(listed) == 1 else f"one of [{' '.join(listed)}]"
-        return Expression(text, None, f"must evaluate to {wanted} but got {found.result_type}")
-    return Expression(text, found)
+        return CelExpression(text, None, f"must evaluate to {wanted} but got {found.result_type}")
+    return CelExpression(text, found)

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 from apis.meta import Manifest
 from apis.selector import Requirement, Selector
-from manager.embedded.policies.request import AdmissionRequest, Kind, Operation, Resource
+from manager.embedded.policies.request import AdmissionRequest, Operation, VersionedKind, VersionedResource
 
 ALL = "*"
 Labels = Mapping[str, str]
@@ -17,12 +17,12 @@ NamespaceLabels = Callable[[str], Labels]
 class Matched:
     """The version in which a policy wants to see the request."""
 
-    resource: Resource
-    kind: Kind
+    resource: VersionedResource
+    kind: VersionedKind
 
 
 @dataclass(frozen=True, slots=True)
-class Rule:
+class MatchRule:
     """One `NamedRuleWithOperations`. Resources are pairs of plural and subresource, either of which may be `*`."""
 
     operations: frozenset[str]
@@ -33,7 +33,7 @@ class Rule:
     names: frozenset[str]
 
     @classmethod
-    def of(cls, manifest: Manifest) -> "Rule":
+    def of(cls, manifest: Manifest) -> "MatchRule":
         """Read one rule."""
         resources = (each.partition("/") for each in manifest.get("resources") or ())
         return cls(
@@ -45,7 +45,7 @@ class Rule:
             names=frozenset(manifest.get("resourceNames") or ()),
         )
 
-    def concerns(self, operation: Operation, resource: Resource, subresource: str) -> bool:
+    def concerns(self, operation: Operation, resource: VersionedResource, subresource: str) -> bool:
         """Is it about such requests, in some place and with some name?"""
         return (
             _has(self.operations, operation)
@@ -69,8 +69,8 @@ def _has(values: frozenset[str], value: str) -> bool:
 class Constraints:
     """`matchConstraints` of a policy, or `matchResources` of a binding (which may have no rules, and then match all)."""
 
-    rules: tuple[Rule, ...]
-    excluded: tuple[Rule, ...]
+    rules: tuple[MatchRule, ...]
+    excluded: tuple[MatchRule, ...]
     namespaces: Selector
     objects: Selector
     equivalent: bool
@@ -79,14 +79,14 @@ class Constraints:
     def of(cls, manifest: Manifest) -> "Constraints":
         """Read them. Raises ValueError for an operator of a selector that does not exist."""
         return cls(
-            rules=tuple(map(Rule.of, manifest.get("resourceRules") or ())),
-            excluded=tuple(map(Rule.of, manifest.get("excludeResourceRules") or ())),
+            rules=tuple(map(MatchRule.of, manifest.get("resourceRules") or ())),
+            excluded=tuple(map(MatchRule.of, manifest.get("excludeResourceRules") or ())),
             namespaces=selector(manifest.get("namespaceSelector")),
             objects=selector(manifest.get("objectSelector")),
             equivalent=manifest.get("matchPolicy", "Equivalent") == "Equivalent",
         )
 
-    def concern(self, operation: Operation, resources: Sequence[Resource], subresource: str) -> bool:
+    def concern(self, operation: Operation, resources: Sequence[VersionedResource], subresource: str) -> bool:
         """Might a request of this sort match? `resources` are its own and those of the other versions."""
         if not self.rules:
             return True
@@ -106,7 +106,7 @@ class Constraints:
         # Last, because an absent namespace is an error only of a request that the rules are about.
         return matched if matched is not None and self._selects_namespace(request, labels_of) else None
 
-    def _rule(self, rules: tuple[Rule, ...], request: AdmissionRequest) -> Matched | None:
+    def _rule(self, rules: tuple[MatchRule, ...], request: AdmissionRequest) -> Matched | None:
         own = request.resource
         for rule in rules:
             if rule.concerns(request.operation, own, request.subresource) and rule.fits(request):

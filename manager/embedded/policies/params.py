@@ -7,9 +7,9 @@ from apis.meta import Manifest, split_api_version
 from manager.embedded.auth.objects import Objects
 from manager.embedded.meta.served import Served
 from manager.embedded.policies.matching import labels, selector
-from manager.embedded.policies.request import Kind
+from manager.embedded.policies.request import VersionedKind
 from manager.embedded.storage.registry import place_of
-from manager.embedded.storage.store import Key
+from manager.embedded.storage.store import StoreKey
 
 Kinds = Callable[[str, str, str], Served | None]
 """The served kind of a group, a version and a kind."""
@@ -31,7 +31,7 @@ class Params:
         group, version = split_api_version(param_kind["apiVersion"])
         served = self.kinds(group, version, param_kind["kind"])
         if served is None:
-            named = Kind(group, version, param_kind["kind"])
+            named = VersionedKind(group, version, param_kind["kind"])
             raise Misconfigured(f"failed to find resource referenced by paramKind: '{named}'")
         return served
 
@@ -44,7 +44,7 @@ class Params:
             return [None]
         home = self._home(served, reference, namespace)
         if name := reference.get("name"):
-            named = self.objects.read(Key(place_of(served), home, name))
+            named = self.objects.read(StoreKey(place_of(served), home, name))
             found = [] if named is None else [named]
         else:
             wanted = selector(reference.get("selector"))

@@ -5,14 +5,14 @@ from dataclasses import dataclass
 
 from apis.meta import Manifest
 from manager.embedded.auth.objects import Objects
-from manager.embedded.auth.rbac import Authorizer
-from manager.embedded.meta.status import Cause, Named, StatusError, forbidden, not_found
+from manager.embedded.auth.rbac import RbacAuthorizer
+from manager.embedded.meta.status import Cause, ObjectName, StatusError, forbidden, not_found
 from manager.embedded.policies.matching import Constraints, Labels, Matched, NamespaceLabels, labels
 from manager.embedded.policies.params import Kinds, Misconfigured, Params
-from manager.embedded.policies.policy import Denial, Policy, Subject, compile_policy
+from manager.embedded.policies.policy import CompiledPolicy, Denial, Subject, compile_policy
 from manager.embedded.policies.request import AdmissionRequest
 from manager.embedded.policies.variables import questions, values
-from manager.embedded.storage.store import Key
+from manager.embedded.storage.store import StoreKey
 
 GROUP = "admissionregistration.k8s.io"
 POLICIES = f"validatingadmissionpolicies.{GROUP}"
@@ -41,7 +41,7 @@ UNPROCESSABLE = 422
 
 
 @dataclass(frozen=True, slots=True)
-class Binding:
+class PolicyBinding:
     """Where a policy is in force, with which parameters, and what a denial does there."""
 
     name: str
@@ -50,7 +50,7 @@ class Binding:
     actions: frozenset[str]
 
     @classmethod
-    def of(cls, manifest: Manifest) -> "Binding":
+    def of(cls, manifest: Manifest) -> "PolicyBinding":
         """Read a stored binding."""
         spec = manifest["spec"]
         matched = spec.get("matchResources")
@@ -63,15 +63,15 @@ class Binding:
 
 
 @dataclass(frozen=True, slots=True)
-class Bound:
+class BoundPolicy:
     """A policy with the bindings that name it."""
 
-    policy: Policy
-    bindings: tuple[Binding, ...]
+    policy: CompiledPolicy
+    bindings: tuple[PolicyBinding, ...]
 
 
 @dataclass(frozen=True, slots=True)
-class Refused:
+class PolicyRefusal:
     """A denial, and by which policy and binding; without a binding, the policy itself cannot be asked."""
 
     policy: str
@@ -90,23 +90,23 @@ class Policies:
     Policies are asked in the order of their names; the refusal is that of the first that has something against the request.
     """
 
-    def __init__(self, objects: Objects, kinds: Kinds, authorizer: Authorizer) -> None:
+    def __init__(self, objects: Objects, kinds: Kinds, authorizer: RbacAuthorizer) -> None:
         self._objects = objects
         self._params = Params(objects, kinds)
         self._authorizer = authorizer
         self._stamp: tuple[int, int] | None = None
-        self._bound: tuple[Bound, ...] = ()
-        self._compiled: dict[str, tuple[str, Policy]] = {}
-        self._concerned: dict[object, tuple[Bound, ...]] = {}
+        self._bound: tuple[BoundPolicy, ...] = ()
+        self._compiled: dict[str, tuple[str, CompiledPolicy]] = {}
+        self._concerned: dict[object, tuple[BoundPolicy, ...]] = {}
 
     def admit(self, request: AdmissionRequest) -> list[str]:
         """Ask all policies; the warnings that go with the answer. Raises StatusError when one denies the request."""
-        refused: list[Refused] = []
+        refused: list[PolicyRefusal] = []
         warnings: list[str] = []
         for bound in self._about(request):
             for binding, denial in self._denials(bound, request):
                 actions = {"Deny"} if binding is None else binding.actions
-                found = Refused(bound.policy.name, binding.name if binding else "", denial)
+                found = PolicyRefusal(bound.policy.name, binding.name if binding else "", denial)
                 if "Warn" in actions:
                     warnings.append(_warning(found))
                 if "Deny" in actions:
@@ -115,7 +115,7 @@ class Policies:
             raise _denied(request.about, refused[0])
         return warnings
 
-    def _about(self, request: AdmissionRequest) -> tuple[Bound, ...]:
+    def _about(self, request: AdmissionRequest) -> tuple[BoundPolicy, ...]:
         """The policies whose rules name such requests: remembered until a policy or a binding changes."""
         stamp = self._objects.touched(POLICIES), self._objects.touched(BINDINGS)
         if stamp != self._stamp:
@@ -134,10 +134,10 @@ class Policies:
             self._concerned[sort] = known
         return known
 
-    def _read(self) -> Iterator[Bound]:
-        bindings: dict[str, list[Binding]] = {}
+    def _read(self) -> Iterator[BoundPolicy]:
+        bindings: dict[str, list[PolicyBinding]] = {}
         for manifest in self._objects.manifests(BINDINGS):
-            bindings.setdefault(manifest["spec"].get("policyName", ""), []).append(Binding.of(manifest))
+            bindings.setdefault(manifest["spec"].get("policyName", ""), []).append(PolicyBinding.of(manifest))
         before, self._compiled = self._compiled, {}
         for manifest in self._objects.manifests(POLICIES):
             metadata = manifest["metadata"]
@@ -146,9 +146,9 @@ class Policies:
                 known = before.get(name)
                 policy = known[1] if known is not None and known[0] == version else compile_policy(manifest)
                 self._compiled[name] = version, policy
-                yield Bound(policy, tuple(bindings[name]))
+                yield BoundPolicy(policy, tuple(bindings[name]))
 
-    def _denials(self, bound: Bound, request: AdmissionRequest) -> Iterator[tuple[Binding | None, Denial]]:
+    def _denials(self, bound: BoundPolicy, request: AdmissionRequest) -> Iterator[tuple[PolicyBinding | None, Denial]]:
         policy = bound.policy
         try:
             matched = _match(policy.constraints, request, self._labels)
@@ -177,9 +177,9 @@ class Policies:
         return Subject(known, questions(request, self._authorizer))
 
     def _namespace(self, name: str) -> Manifest:
-        namespace = self._objects.read(Key("namespaces", "", name))
+        namespace = self._objects.read(StoreKey("namespaces", "", name))
         if namespace is None:
-            raise not_found(Named("", "namespaces", name))
+            raise not_found(ObjectName("", "namespaces", name))
         return namespace
 
     def _labels(self, namespace: str) -> Labels:
@@ -193,9 +193,9 @@ def _match(constraints: Constraints, request: AdmissionRequest, labels_of: Names
         raise Misconfigured(error.message) from error
 
 
-def _always(binding: Binding) -> Binding:
+def _always(binding: PolicyBinding) -> PolicyBinding:
     """A binding that cannot be asked denies, whatever its actions are."""
-    return Binding(binding.name, binding.constraints, binding.params, frozenset({"Deny"}))
+    return PolicyBinding(binding.name, binding.constraints, binding.params, frozenset({"Deny"}))
 
 
 def _unseen(request: AdmissionRequest) -> bool:
@@ -203,7 +203,7 @@ def _unseen(request: AdmissionRequest) -> bool:
     return (kind.group, kind.kind) in EXEMPT or (resource.group, resource.plural) in UNSEEN
 
 
-def _warning(found: Refused) -> str:
+def _warning(found: PolicyRefusal) -> str:
     by = f"'{found.policy}' with binding '{found.binding}'"
     return f"Validation failed for ValidatingAdmissionPolicy {by}: {found.denial.message}"
 
@@ -215,7 +215,7 @@ class _Bare(Cause):
         return {"message": self.message}
 
 
-def _denied(about: Named, found: Refused) -> StatusError:
+def _denied(about: ObjectName, found: PolicyRefusal) -> StatusError:
     error = forbidden(about, str(found), [_Bare("", str(found))])
     error.reason = found.denial.reason
     error.code = CODES.get(found.denial.reason, UNPROCESSABLE)

@@ -6,9 +6,9 @@ from typing import Any
 
 from apis.meta import Manifest
 from manager.embedded.policies import structures
-from manager.embedded.policies.expression import Expression, NoResult, compiled
+from manager.embedded.policies.expression import CelExpression, NoResult, compiled
 from manager.embedded.policies.matching import Constraints
-from manager.embedded.policies.scope import VARIABLES, OutOfBudget, Scope
+from manager.embedded.policies.scope import VARIABLES, OutOfBudget, VariableScope
 from manager.embedded.policies.variables import declared
 from policy.cel.types import BOOL, NULL, STRING, Type
 
@@ -29,20 +29,20 @@ class Denial:
 
 
 @dataclass(frozen=True, slots=True)
-class Validation:
+class CelValidation:
     """What must be true, and what is said when it is not."""
 
-    must: Expression
+    must: CelExpression
     message: str
-    explain: Expression | None
+    explain: CelExpression | None
     reason: str
 
-    def denial(self, messages: Scope) -> Denial:
+    def denial(self, messages: VariableScope) -> Denial:
         """The words for a request that breaks it: those of `explain`, else the fixed ones, else the expression."""
         said = self._explained(messages) or self.message.strip() or f"failed expression: {self.must.text.strip()}"
         return Denial(said, self.reason)
 
-    def _explained(self, messages: Scope) -> str:
+    def _explained(self, messages: VariableScope) -> str:
         if self.explain is None:
             return ""
         try:
@@ -62,17 +62,17 @@ class Subject:
 
 
 @dataclass(frozen=True, slots=True)
-class Policy:
+class CompiledPolicy:
     """A stored policy, compiled. `lenient` is failurePolicy Ignore: an expression that fails then lets the request pass."""
 
     name: str
     lenient: bool
     constraints: Constraints
     param_kind: Manifest | None
-    conditions: tuple[Expression, ...]
-    variables: Mapping[str, Expression]  # its own
-    validations: tuple[Validation, ...]
-    annotations: tuple[Expression, ...]
+    conditions: tuple[CelExpression, ...]
+    variables: Mapping[str, CelExpression]  # its own
+    validations: tuple[CelValidation, ...]
+    annotations: tuple[CelExpression, ...]
 
     def denials(self, subject: Subject) -> Iterator[Denial]:
         """What it has against a request that its constraints are about."""
@@ -89,15 +89,15 @@ class Policy:
         return holds(self.conditions, {**subject.known, **subject.rights})
 
     def _broken(self, subject: Subject) -> Iterator[Denial]:
-        scope = Scope({**subject.known, **subject.rights}, self.variables, BUDGET)
-        results: list[tuple[Validation, Any]] = []
+        scope = VariableScope({**subject.known, **subject.rights}, self.variables, BUDGET)
+        results: list[tuple[CelValidation, Any]] = []
         for validation in self.validations:
             try:
                 results.append((validation, validation.must.value(scope)))
             except NoResult as error:
                 results.append((validation, error))
         # Messages do not ask for rights, so they have a scope of their own, with what is left of the budget.
-        messages = Scope(subject.known, self.variables, scope.left)
+        messages = VariableScope(subject.known, self.variables, scope.left)
         for validation, result in results:
             if isinstance(result, NoResult):
                 if not self.lenient:
@@ -105,7 +105,7 @@ class Policy:
             elif result is not True:
                 yield self._said(validation, messages)
 
-    def _said(self, validation: Validation, messages: Scope) -> Denial:
+    def _said(self, validation: CelValidation, messages: VariableScope) -> Denial:
         try:
             return validation.denial(messages)
         except OutOfBudget as error:
@@ -115,7 +115,7 @@ class Policy:
         """Audit annotations go nowhere here, but one that cannot be computed is a reason to refuse."""
         if self.lenient or not self.annotations:
             return
-        scope = Scope({**subject.known, **subject.rights}, self.variables, BUDGET)
+        scope = VariableScope({**subject.known, **subject.rights}, self.variables, BUDGET)
         for annotation in self.annotations:
             try:
                 annotation.value(scope)
@@ -123,14 +123,14 @@ class Policy:
                 yield Denial(str(error))
 
 
-def holds(conditions: Sequence[Expression], known: Mapping[str, Any]) -> bool:
+def holds(conditions: Sequence[CelExpression], known: Mapping[str, Any]) -> bool:
     """Do all match conditions hold? One that is false decides, whatever the others do. They see no namespace.
 
     Raises NoResult when none is false and some have no result, and OutOfBudget.
     """
     if not conditions:
         return True
-    scope = Scope({**known, "namespaceObject": None}, {}, CONDITIONS_BUDGET)
+    scope = VariableScope({**known, "namespaceObject": None}, {}, CONDITIONS_BUDGET)
     failed = []
     for condition in conditions:
         try:
@@ -143,19 +143,19 @@ def holds(conditions: Sequence[Expression], known: Mapping[str, Any]) -> bool:
     return True
 
 
-def compile_policy(manifest: Manifest) -> Policy:
+def compile_policy(manifest: Manifest) -> CompiledPolicy:
     """Compile a stored policy. What is wrong with its expressions is told when they are evaluated; see `checks`."""
     spec = manifest["spec"]
     params = spec.get("paramKind")
     visible = declared(params=params is not None, authorizer=True)
     conditions = tuple(compiled(each["expression"].strip(), visible, (BOOL,)) for each in spec.get("matchConditions") or ())
-    variables: dict[str, Expression] = {}
+    variables: dict[str, CelExpression] = {}
     for each in spec.get("variables") or ():
         # A variable sees those before it.
         variables[each["name"]] = compiled(each["expression"], visible)
         visible = {**visible, VARIABLES: structures.variables({name: known.type for name, known in variables.items()})}
     in_messages = {name: kind for name, kind in visible.items() if not name.startswith("authorizer")}
-    return Policy(
+    return CompiledPolicy(
         name=manifest["metadata"]["name"],
         lenient=spec.get("failurePolicy") == "Ignore",
         constraints=Constraints.of(spec.get("matchConstraints") or {}),
@@ -169,9 +169,9 @@ def compile_policy(manifest: Manifest) -> Policy:
     )
 
 
-def _validation(manifest: Manifest, visible: Mapping[str, Type], in_messages: Mapping[str, Type]) -> Validation:
+def _validation(manifest: Manifest, visible: Mapping[str, Type], in_messages: Mapping[str, Type]) -> CelValidation:
     explain = manifest.get("messageExpression") or ""
-    return Validation(
+    return CelValidation(
         must=compiled(manifest["expression"], visible, (BOOL,)),
         message=manifest.get("message") or "",
         explain=compiled(explain, in_messages, (STRING,)) if explain.strip() else None,

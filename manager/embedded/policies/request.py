@@ -8,7 +8,7 @@ from typing import Any
 from apis.meta import Manifest
 from manager.embedded.auth.reviews import user_info
 from manager.embedded.meta.attributes import User
-from manager.embedded.meta.status import Named
+from manager.embedded.meta.status import ObjectName
 
 NAMESPACES = ("", "namespaces")
 
@@ -26,7 +26,7 @@ _OPTIONS = {Operation.CREATE: "CreateOptions", Operation.UPDATE: "UpdateOptions"
 
 
 @dataclass(frozen=True, slots=True)
-class Kind:
+class VersionedKind:
     """A kind in a version."""
 
     group: str
@@ -42,7 +42,7 @@ class Kind:
 
 
 @dataclass(frozen=True, slots=True)
-class Resource:
+class VersionedResource:
     """A resource in a version."""
 
     group: str
@@ -65,8 +65,8 @@ class AdmissionRequest:
     """
 
     operation: Operation
-    kind: Kind
-    resource: Resource
+    kind: VersionedKind
+    resource: VersionedResource
     user: User
     object: Manifest | None
     old: Manifest | None
@@ -75,16 +75,16 @@ class AdmissionRequest:
     subresource: str = ""
     options: Manifest = field(default_factory=dict)
     dry_run: bool = False
-    others: Mapping[Resource, Kind] = field(default_factory=dict)
+    others: Mapping[VersionedResource, VersionedKind] = field(default_factory=dict)
 
     @property
-    def about(self) -> Named:
+    def about(self) -> ObjectName:
         """What a refusal calls the object."""
         name = self.name or "Unknown"
         if not self.name and self.object is not None:
             metadata = self.object.get("metadata") or {}
             name = metadata.get("name") or metadata.get("generateName") or name
-        return Named(self.resource.group, self.resource.plural, name)
+        return ObjectName(self.resource.group, self.resource.plural, name)
 
     @property
     def home(self) -> str:
@@ -105,7 +105,7 @@ class AdmissionRequest:
             return self.options or None
         return {key: value for key, value in self.options.items() if key != "force"} | {"kind": kind}
 
-    def shown(self, resource: Resource, kind: Kind) -> Manifest:
+    def shown(self, resource: VersionedResource, kind: VersionedKind) -> Manifest:
         """The variable `request`; `resource` and `kind` are the versions that the policy matched. Empty fields are left out."""
         always: dict[str, Any] = {
             "kind": kind.manifest(),

@@ -20,11 +20,11 @@ class OutOfBudget(Exception):
 class Computed(Protocol):
     """How a variable is computed."""
 
-    def compute(self, scope: "Scope") -> Any:
+    def compute(self, scope: "VariableScope") -> Any:
         """Its value, as CEL has it. Raises CelError."""
 
 
-class Scope(dict[str, Any]):
+class VariableScope(dict[str, Any]):
     """Names and their values. One scope is one evaluation, with one budget of `left` units for everything in it."""
 
     def __init__(self, known: Mapping[str, Any], variables: Mapping[str, Computed], budget: int) -> None:
@@ -42,7 +42,7 @@ class Scope(dict[str, Any]):
 class Variables(Mapping[str, Any]):
     """A policy's own variables: each is computed once, when it is first asked for; a failure is kept, too."""
 
-    def __init__(self, scope: Scope, computed: Mapping[str, Computed]) -> None:
+    def __init__(self, scope: VariableScope, computed: Mapping[str, Computed]) -> None:
         self._scope = scope
         self._computed = computed
         self._values: dict[str, Any] = {}

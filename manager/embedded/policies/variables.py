@@ -5,7 +5,7 @@ from typing import Any, Protocol
 
 from apis.meta import Manifest
 from manager.embedded.auth.rbac import ACCOUNT_PREFIX
-from manager.embedded.meta.attributes import Attributes, Decision, User
+from manager.embedded.meta.attributes import AuthDecision, RequestAttributes, User
 from manager.embedded.policies.matching import Matched
 from manager.embedded.policies.request import AdmissionRequest
 from manager.embedded.policies.structures import NAMESPACE, REQUEST
@@ -16,10 +16,10 @@ _ALWAYS: Mapping[str, Type] = {"object": DYN, "oldObject": DYN, "request": REQUE
 _AUTHORIZER = {"authorizer": cel.AUTHORIZER, "authorizer.requestResource": cel.RESOURCE_CHECK}
 
 
-class Authorizer(Protocol):
+class AccessChecker(Protocol):
     """Who knows the rights of users."""
 
-    def decide(self, asked: Attributes) -> Decision:
+    def decide(self, asked: RequestAttributes) -> AuthDecision:
         """Whether the user may."""
 
 
@@ -40,7 +40,7 @@ def values(request: AdmissionRequest, matched: Matched, params: Manifest | None,
     }
 
 
-def questions(request: AdmissionRequest, authorizer: Authorizer) -> dict[str, Any]:
+def questions(request: AdmissionRequest, authorizer: AccessChecker) -> dict[str, Any]:
     """The variables that ask about rights, of the one who sends the request."""
     check = _check(request.user, authorizer)
     about = cel.request_resource(
@@ -54,10 +54,10 @@ def questions(request: AdmissionRequest, authorizer: Authorizer) -> dict[str, An
     return {"authorizer": cel.Authorizer(check), "authorizer.requestResource": about}
 
 
-def _check(user: User, authorizer: Authorizer) -> Callable[[cel.Attributes], tuple[bool, str]]:
+def _check(user: User, authorizer: AccessChecker) -> Callable[[cel.Attributes], tuple[bool, str]]:
     def check(asked: cel.Attributes) -> tuple[bool, str]:
         decision = authorizer.decide(
-            Attributes(
+            RequestAttributes(
                 user if asked.account is None else _account(*asked.account),
                 asked.verb,
                 asked.group,

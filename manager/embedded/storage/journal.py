@@ -16,7 +16,7 @@ from contextlib import closing
 from pathlib import Path
 from typing import IO
 
-from manager.embedded.storage.store import Change, Key, Kind, Store
+from manager.embedded.storage.store import ChangeType, Store, StoreChange, StoreKey
 
 FILE = "cluster.db"
 
@@ -65,11 +65,13 @@ class Journal:
         """Write a fact; it is on disk when this returns."""
         self._database.execute(_FACT, (key, value))
 
-    def commit(self, changes: Sequence[Change]) -> None:
+    def commit(self, changes: Sequence[StoreChange]) -> None:
         """Write changes, oldest first, in one transaction. It may run in a thread; only the newest state of an object counts."""
         newest = {change.stored.key: change for change in changes}
-        puts = [(*key, change.revision, change.stored.raw) for key, change in newest.items() if change.kind is not Kind.DELETED]
-        gone = [key for key, change in newest.items() if change.kind is Kind.DELETED]
+        puts = [
+            (*key, change.revision, change.stored.raw) for key, change in newest.items() if change.kind is not ChangeType.DELETED
+        ]
+        gone = [key for key, change in newest.items() if change.kind is ChangeType.DELETED]
         with closing(self._database.cursor()) as cursor:
             cursor.execute("BEGIN IMMEDIATE")
             try:
@@ -86,9 +88,9 @@ class Journal:
         self._database.close()
         self._lock.close()
 
-    def _objects(self) -> Iterator[tuple[Key, int, bytes]]:
+    def _objects(self) -> Iterator[tuple[StoreKey, int, bytes]]:
         for resource, namespace, name, revision, body in self._database.execute("SELECT * FROM object"):
-            yield Key(resource, namespace, name), revision, body
+            yield StoreKey(resource, namespace, name), revision, body
 
 
 def _locked(path: Path) -> IO[bytes]:

@@ -6,7 +6,7 @@ from datetime import datetime
 import orjson
 
 from apis.meta import Manifest
-from manager.embedded.meta.status import Named, bad_request, conflict
+from manager.embedded.meta.status import ObjectName, bad_request, conflict
 from manager.embedded.storage.target import BACKGROUND, FOREGROUND, ORPHAN, DeleteOptions, Target
 
 ORPHANING, FOREGROUND_DELETION = "orphan", "foregroundDeletion"
@@ -96,7 +96,7 @@ def finished(new: Manifest) -> bool:
 def check_preconditions(target: Target, live: Manifest, how: DeleteOptions) -> None:
     """Refuse to delete another object, or another version of it, than was meant. Raises 409."""
     metadata = live["metadata"]
-    kind = Named(target.served.group, target.served.kind, target.name)
+    kind = ObjectName(target.served.group, target.served.kind, target.name)
     if how.uid is not None and how.uid != metadata["uid"]:
         said = f"the UID in the precondition ({how.uid}) does not match the UID in record ({metadata['uid']})."
         raise conflict(kind, f"{said} The object might have been deleted and then recreated")

@@ -31,7 +31,7 @@ FIRST = 100
 """The revision of an empty store: an apply with resourceVersion "1" means create-only, so no object may ever have that."""
 
 
-class Key(NamedTuple):
+class StoreKey(NamedTuple):
     """Where an object is: the resource as in `Served.resource`, the namespace ("" for cluster scope) and the name."""
 
     resource: str
@@ -43,13 +43,13 @@ class Key(NamedTuple):
 class Stored:
     """One state of one object. `raw` is its JSON, resourceVersion and all; `labels` are at hand for selectors."""
 
-    key: Key
+    key: StoreKey
     revision: int
     raw: bytes
     labels: Mapping[str, str]
 
 
-class Kind(StrEnum):
+class ChangeType(StrEnum):
     """What happened to an object, in the words of a watch."""
 
     ADDED = "ADDED"
@@ -58,10 +58,10 @@ class Kind(StrEnum):
 
 
 @dataclass(eq=False, slots=True)
-class Change:
+class StoreChange:
     """One write. Of a deletion, `stored` is the last state with the revision at which it ended."""
 
-    kind: Kind
+    kind: ChangeType
     stored: Stored
     previous: Stored | None
 
@@ -78,7 +78,7 @@ _ORDER = (
 )
 """Metadata as Go writes them."""
 
-Listener = Callable[[Change], None]
+Listener = Callable[[StoreChange], None]
 """Told of each change in the step that makes it; it must not write."""
 
 Objects = dict[str, dict[str, Stored]]
@@ -90,16 +90,16 @@ class Store:
 
     def __init__(self, *, window: int = WINDOW, keeping: bool = False) -> None:
         self.revision = FIRST
-        self.journal: list[Change] = []
+        self.journal: list[StoreChange] = []
         self._keeping = keeping
         self._objects: dict[str, Objects] = {}
-        self._ring: deque[Change] = deque(maxlen=window)
+        self._ring: deque[StoreChange] = deque(maxlen=window)
         self._forgotten = FIRST  # the newest revision whose change is not kept
         self._decoded: OrderedDict[int, tuple[Stored, Manifest]] = OrderedDict()
         self._listeners: dict[str, list[Listener]] = {}
         self._touched: dict[str, int] = {}
 
-    def restore(self, objects: Iterator[tuple[Key, int, bytes]], revision: int) -> None:
+    def restore(self, objects: Iterator[tuple[StoreKey, int, bytes]], revision: int) -> None:
         """Fill an empty store with what a journal kept. Revisions go on from there; older changes are forgotten."""
         for key, made, raw in objects:
             self._place(Stored(key, made, raw, _labels(orjson.loads(raw))))
@@ -108,11 +108,11 @@ class Store:
 
     # Reading.
 
-    def get(self, key: Key) -> Stored | None:
+    def get(self, key: StoreKey) -> Stored | None:
         """The object, or None."""
         return self._objects.get(key.resource, {}).get(key.namespace, {}).get(key.name)
 
-    def read(self, key: Key) -> Manifest | None:
+    def read(self, key: StoreKey) -> Manifest | None:
         """The object decoded, or None. It is shared: whoever wants another makes a copy."""
         stored = self.get(key)
         return None if stored is None else self.decode(stored)
@@ -163,7 +163,7 @@ class Store:
                 names[key.name] = change.previous
         return _ordered(places, namespace)
 
-    def since(self, revision: int) -> list[Change]:
+    def since(self, revision: int) -> list[StoreChange]:
         """The changes after a revision, oldest first. Raises 410 when some of them are not kept any more."""
         if revision < self._forgotten:
             raise expired(f"too old resource version: {revision} ({self._forgotten})")
@@ -176,7 +176,7 @@ class Store:
 
     # Writing.
 
-    def put(self, key: Key, manifest: Manifest) -> Stored:
+    def put(self, key: StoreKey, manifest: Manifest) -> Stored:
         """Store an object, new or in place of what is there; `metadata.resourceVersion` is set on a copy.
 
         Preconditions were checked by the caller in the same step.
@@ -185,10 +185,10 @@ class Store:
         stored, manifest = self._next(key, manifest)
         self._place(stored)
         self._remember(stored, manifest)
-        self._record(Change(Kind.ADDED if previous is None else Kind.MODIFIED, stored, previous))
+        self._record(StoreChange(ChangeType.ADDED if previous is None else ChangeType.MODIFIED, stored, previous))
         return stored
 
-    def delete(self, key: Key) -> Stored:
+    def delete(self, key: StoreKey) -> Stored:
         """Drop an object that is there; its last state, with the revision at which it ended."""
         names = self._objects[key.resource][key.namespace]
         previous = names[key.name]
@@ -196,7 +196,7 @@ class Store:
         del names[key.name]
         if not names:
             del self._objects[key.resource][key.namespace]
-        self._record(Change(Kind.DELETED, stored, previous))
+        self._record(StoreChange(ChangeType.DELETED, stored, previous))
         return stored
 
     def listen(self, listener: Listener, resource: str = "") -> Callable[[], None]:
@@ -207,7 +207,7 @@ class Store:
 
     # Parts.
 
-    def _next(self, key: Key, manifest: Manifest) -> tuple[Stored, Manifest]:
+    def _next(self, key: StoreKey, manifest: Manifest) -> tuple[Stored, Manifest]:
         revision = self.revision + 1
         # In this order, so that the head of `raw` can be told (and left out in lists) without decoding it.
         given = manifest["metadata"] | {"resourceVersion": str(revision)}
@@ -220,7 +220,7 @@ class Store:
         key = stored.key
         self._objects.setdefault(key.resource, {}).setdefault(key.namespace, {})[key.name] = stored
 
-    def _record(self, change: Change) -> None:
+    def _record(self, change: StoreChange) -> None:
         self.revision = change.revision
         self._touched[change.stored.key.resource] = change.revision
         if len(self._ring) == self._ring.maxlen:
@@ -231,7 +231,7 @@ class Store:
         for listener in (*self._listeners.get("", ()), *self._listeners.get(change.stored.key.resource, ())):
             listener(change)
 
-    def _undoing(self, revision: int) -> Iterator[Change]:
+    def _undoing(self, revision: int) -> Iterator[StoreChange]:
         """The kept changes after a revision, newest first. They are numbered without gaps."""
         return islice(reversed(self._ring), max(0, self.revision - revision))
 

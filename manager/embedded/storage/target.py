@@ -7,9 +7,9 @@ from apis.meta import Manifest
 from manager.embedded.meta.attributes import User
 from manager.embedded.meta.request import Request
 from manager.embedded.meta.served import Served
-from manager.embedded.meta.status import Cause, Named, StatusError, bad_request, invalid
+from manager.embedded.meta.status import Cause, ObjectName, StatusError, bad_request, invalid
 from manager.embedded.storage.registry import place_of
-from manager.embedded.storage.store import Key
+from manager.embedded.storage.store import StoreKey
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,19 +22,19 @@ class Target:
     subresource: str = ""
 
     @property
-    def key(self) -> Key:
+    def key(self) -> StoreKey:
         """Where it is stored."""
-        return Key(place_of(self.served), self.namespace if self.served.namespaced else "", self.name)
+        return StoreKey(place_of(self.served), self.namespace if self.served.namespaced else "", self.name)
 
     @property
-    def about(self) -> Named:
+    def about(self) -> ObjectName:
         """What an answer calls it."""
-        return Named(self.served.group, self.served.plural, self.name)
+        return ObjectName(self.served.group, self.served.plural, self.name)
 
     @property
-    def kind(self) -> Named:
+    def kind(self) -> ObjectName:
         """What an error of validation calls it."""
-        return Named(self.served.group, self.served.kind, self.name)
+        return ObjectName(self.served.group, self.served.kind, self.name)
 
     def named(self, name: str) -> "Target":
         """Another object of the same collection."""
@@ -47,7 +47,7 @@ APPLY = "application/apply-patch+yaml"
 
 
 @dataclass(frozen=True, slots=True)
-class Options:
+class RequestOptions:
     """How a write is meant. `manager` is the field manager that the client named, `agent` its User-Agent.
 
     `doubts` is what strict validation has against the text of the body itself.
@@ -75,14 +75,14 @@ class Options:
         return given | self.further
 
 
-def options(request: Request, user: User, kind: str, *, patch: str = "") -> Options:
+def options(request: Request, user: User, kind: str, *, patch: str = "") -> RequestOptions:
     """Read the query of a write. `kind` is CreateOptions, UpdateOptions or PatchOptions. Raises 422."""
     manager, validation = request.parameter("fieldManager"), request.parameter("fieldValidation")
     dry_run = [value for value in request.parameters.get("dryRun", ()) if value]
     causes = [*_force(request, patch), *_manager(manager, patch), *_dry_run(dry_run), *_validation(validation)]
     if causes:
-        raise invalid(Named("meta.k8s.io", kind), causes)
-    return Options(
+        raise invalid(ObjectName("meta.k8s.io", kind), causes)
+    return RequestOptions(
         user=user,
         manager=manager,
         agent=request.header("user-agent"),
@@ -133,7 +133,7 @@ BACKGROUND, FOREGROUND, ORPHAN = "Background", "Foreground", "Orphan"
 class DeleteOptions:
     """How a deletion is meant. None is: not said."""
 
-    options: Options
+    options: RequestOptions
     uid: str | None = None
     resource_version: str | None = None
     propagation: str | None = None
@@ -154,7 +154,7 @@ def delete_options(request: Request, user: User, body: object) -> DeleteOptions:
         orphan = request.flag("orphanDependents")
     causes = [*_dry_run(dry_run), *_propagation(propagation, orphan)]
     if causes:
-        raise invalid(Named("meta.k8s.io", "DeleteOptions"), causes)
+        raise invalid(ObjectName("meta.k8s.io", "DeleteOptions"), causes)
     grace = _grace(given.get("gracePeriodSeconds"), request.parameter("gracePeriodSeconds"))
     told = {
         "gracePeriodSeconds": grace,
@@ -163,7 +163,7 @@ def delete_options(request: Request, user: User, body: object) -> DeleteOptions:
         "preconditions": preconditions or None,
     }
     return DeleteOptions(
-        options=Options(
+        options=RequestOptions(
             user=user,
             agent=request.header("user-agent"),
             dry_run=bool(dry_run),

@@ -12,7 +12,7 @@ from manager.embedded.meta.causes import quote
 from manager.embedded.meta.rounds import NAMES
 from manager.embedded.meta.status import StatusError
 from manager.embedded.webhooks.hook import Hook
-from manager.embedded.webhooks.review import Call, Outcome, read
+from manager.embedded.webhooks.review import CallResult, WebhookCall, read
 from manager.embedded.webhooks.webhooks import OUTCOMES, Unanswered
 from manager.transport.client import Client
 from manager.transport.endpoint import Endpoint
@@ -23,12 +23,12 @@ ROUNDS = 20
 HEADERS = "Content-Type: application/json\r\nAccept: application/json\r\n"
 OK = 200
 T = TypeVar("T")
-Ask = Callable[[Call], Awaitable[Outcome]]
+Ask = Callable[[WebhookCall], Awaitable[CallResult]]
 
 
 async def answered(handle: Callable[[], T], ask: Ask) -> T:
     """Call `handle` until it needs no further answer of a webhook. Raises what it raises, and 504 after too many rounds."""
-    outcomes: dict[str, Outcome] = {}
+    outcomes: dict[str, CallResult] = {}
     names: dict[str, str] = {}
     for _ in range(ROUNDS):
         mark, other = OUTCOMES.set(outcomes), NAMES.set(names)
@@ -44,19 +44,19 @@ async def answered(handle: Callable[[], T], ask: Ask) -> T:
     raise StatusError(504, "Timeout", "Timeout: request did not complete within requested timeout - context deadline exceeded")
 
 
-async def ask(call: Call) -> Outcome:
+async def ask(call: WebhookCall) -> CallResult:
     """Ask one webhook. A webhook that cannot be reached, or says nonsense, is an outcome too."""
     hook = call.hook
     if not hook.url:
-        return Outcome({}, "failed to call webhook: Services have no endpoints in this cluster; use clientConfig.url")
+        return CallResult({}, "failed to call webhook: Services have no endpoints in this cluster; use clientConfig.url")
     if "v1" not in hook.versions:
-        return Outcome({}, "could not create admission objects: webhook does not accept known AdmissionReview versions (v1)")
+        return CallResult({}, "could not create admission objects: webhook does not accept known AdmissionReview versions (v1)")
     uid = str(uuid.uuid4())
     where = f"Post {quote(f'{hook.url}?timeout={hook.timeout}s')}"
     try:
         client = Client(_endpoint(hook), connections=1)
     except (ValueError, ssl.SSLError) as error:
-        return Outcome({}, f"could not get REST client: {error}")
+        return CallResult({}, f"could not get REST client: {error}")
     try:
         status, _, body = await client.request(
             "POST",
@@ -67,11 +67,11 @@ async def ask(call: Call) -> Outcome:
             timeout=float(hook.timeout),
         )
     except Problem as problem:
-        return Outcome({}, f"failed to call webhook: {where}: {problem.message}")
+        return CallResult({}, f"failed to call webhook: {where}: {problem.message}")
     finally:
         await client.close(grace=0)
     if status != OK:
-        return Outcome({}, f"failed to call webhook: the server answered {status}")
+        return CallResult({}, f"failed to call webhook: the server answered {status}")
     return read(body, uid, mutating=hook.mutating)
 
 

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from apis.meta import Manifest
-from manager.embedded.policies.expression import Expression, compiled
+from manager.embedded.policies.expression import CelExpression, compiled
 from manager.embedded.policies.matching import Constraints, Matched, NamespaceLabels
 from manager.embedded.policies.policy import holds
 from manager.embedded.policies.request import AdmissionRequest
@@ -31,7 +31,7 @@ class Hook:
     mutating: bool  # it may answer a patch
     again: bool  # reinvocationPolicy IfNeeded: asked once more when others changed the object after it
     constraints: Constraints
-    conditions: tuple[Expression, ...]
+    conditions: tuple[CelExpression, ...]
 
     @classmethod
     def of(cls, manifest: Manifest, configuration: str, *, mutating: bool = False) -> "Hook":

@@ -10,7 +10,7 @@ import orjson
 
 from apis.meta import Manifest
 from manager.embedded.meta.causes import quote
-from manager.embedded.meta.status import Cause, Named, StatusError
+from manager.embedded.meta.status import Cause, ObjectName, StatusError
 from manager.embedded.patch import jsonpatch
 from manager.embedded.policies.matching import Matched
 from manager.embedded.policies.request import AdmissionRequest
@@ -25,7 +25,7 @@ _NEW_EACH_TIME = ("uid", "creationTimestamp", "managedFields")
 
 
 @dataclass(frozen=True, slots=True)
-class Call:
+class WebhookCall:
     """A webhook that has to be asked. `digest` is the same for the same question."""
 
     hook: Hook
@@ -38,14 +38,14 @@ class Call:
 
 
 @dataclass(frozen=True, slots=True)
-class Outcome:
+class CallResult:
     """What came of a call: the response, or why there was none."""
 
     response: Manifest
     failure: str = ""
 
 
-def call(hook: Hook, request: AdmissionRequest, matched: Matched) -> Call:
+def call(hook: Hook, request: AdmissionRequest, matched: Matched) -> WebhookCall:
     """The question to a webhook about a request."""
     shown = request.shown(matched.resource, matched.kind)
     version = matched.kind.version
@@ -53,7 +53,7 @@ def call(hook: Hook, request: AdmissionRequest, matched: Matched) -> Call:
     asked = {**shown, **objects}
     settled = {**asked, **{name: _settled(each) for name, each in objects.items()}}
     text = orjson.dumps([hook.configuration, hook.name, hook.url, settled], option=orjson.OPT_SORT_KEYS)
-    return Call(hook, asked, hashlib.sha256(text).hexdigest())
+    return WebhookCall(hook, asked, hashlib.sha256(text).hexdigest())
 
 
 def _settled(manifest: Manifest | None) -> Manifest | None:
@@ -63,23 +63,23 @@ def _settled(manifest: Manifest | None) -> Manifest | None:
     return {**manifest, "metadata": metadata}
 
 
-def read(body: bytes, uid: str, *, mutating: bool = False) -> Outcome:
+def read(body: bytes, uid: str, *, mutating: bool = False) -> CallResult:
     """The outcome of an answered call."""
     try:
         review = orjson.loads(body)
     except orjson.JSONDecodeError as error:
-        return Outcome({}, f"failed to call webhook: {error}")
+        return CallResult({}, f"failed to call webhook: {error}")
     response = review.get("response") if isinstance(review, dict) else None
     if not isinstance(response, dict):
-        return Outcome({}, "received invalid webhook response: webhook response was absent")
+        return CallResult({}, "received invalid webhook response: webhook response was absent")
     if response.get("uid") != uid:
         why = f"expected response.uid={quote(uid)}, got {quote(str(response.get('uid') or ''))}"
-        return Outcome({}, f"received invalid webhook response: {why}")
+        return CallResult({}, f"received invalid webhook response: {why}")
     wanted, given = _kind(API_VERSION, KIND), _kind(review.get("apiVersion") or "", review.get("kind") or "")
     if given != wanted:
-        return Outcome({}, f"received invalid webhook response: expected webhook response of {wanted}, got {given}")
+        return CallResult({}, f"received invalid webhook response: expected webhook response of {wanted}, got {given}")
     wrong = _wrong_patch(response, mutating=mutating)
-    return Outcome({}, f"received invalid webhook response: {wrong}") if wrong else Outcome(response)
+    return CallResult({}, f"received invalid webhook response: {wrong}") if wrong else CallResult(response)
 
 
 def _wrong_patch(response: Manifest, *, mutating: bool) -> str:
@@ -95,26 +95,28 @@ def _wrong_patch(response: Manifest, *, mutating: bool) -> str:
     return ""
 
 
-def changed(outcome: Outcome, shown: Manifest) -> Manifest:
+def changed(outcome: CallResult, shown: Manifest) -> Manifest:
     """The object that a webhook was shown, with its patch. Raises StatusError when that does not apply."""
     if not outcome.response.get("patch"):
         return shown
     try:
         made = jsonpatch.json_patch(shown, orjson.loads(b64decode(outcome.response["patch"])))
     except (ValueError, StatusError) as error:
-        raise StatusError(500, "InternalError", f"Internal error occurred: {error}", Named("", "")) from error
+        raise StatusError(500, "InternalError", f"Internal error occurred: {error}", ObjectName("", "")) from error
     if not isinstance(made, dict) or not isinstance(made.get("metadata"), dict):
-        raise StatusError(500, "InternalError", "Internal error occurred: the patch of a webhook left no object", Named("", ""))
+        raise StatusError(
+            500, "InternalError", "Internal error occurred: the patch of a webhook left no object", ObjectName("", "")
+        )
     return made
 
 
-def judge(hook: Hook, outcome: Outcome) -> list[str]:
+def judge(hook: Hook, outcome: CallResult) -> list[str]:
     """The warnings of a webhook that allows the request. Raises StatusError when it does not, or gave no answer and must."""
     if outcome.failure:
         if hook.lenient:
             return []
         why = f"failed calling webhook {quote(hook.name)}: {outcome.failure}"
-        raise StatusError(500, "InternalError", f"Internal error occurred: {why}", Named("", ""), [_Bare("", why)])
+        raise StatusError(500, "InternalError", f"Internal error occurred: {why}", ObjectName("", ""), [_Bare("", why)])
     if not outcome.response.get("allowed"):
         raise _denied(hook, outcome.response.get("status") or {})
     return [str(warning) for warning in outcome.response.get("warnings") or ()]

@@ -6,29 +6,29 @@ from dataclasses import replace
 
 from apis.meta import Manifest
 from manager.embedded.auth.objects import Objects
-from manager.embedded.auth.rbac import Authorizer
+from manager.embedded.auth.rbac import RbacAuthorizer
 from manager.embedded.meta.causes import quote
-from manager.embedded.meta.status import Named, bad_request, forbidden, not_found
+from manager.embedded.meta.status import ObjectName, bad_request, forbidden, not_found
 from manager.embedded.policies.expression import NoResult
 from manager.embedded.policies.matching import Labels, labels
 from manager.embedded.policies.policies import EXEMPT
 from manager.embedded.policies.request import AdmissionRequest
 from manager.embedded.policies.variables import questions, values
-from manager.embedded.storage.store import Key
+from manager.embedded.storage.store import StoreKey
 from manager.embedded.webhooks.hook import Hook
-from manager.embedded.webhooks.review import Call, Outcome, call, changed, judge
+from manager.embedded.webhooks.review import CallResult, WebhookCall, call, changed, judge
 
 CONFIGURATIONS = "validatingwebhookconfigurations.admissionregistration.k8s.io"
 MUTATING = "mutatingwebhookconfigurations.admissionregistration.k8s.io"
 
-OUTCOMES: ContextVar[Mapping[str, Outcome] | None] = ContextVar("outcomes", default=None)
+OUTCOMES: ContextVar[Mapping[str, CallResult] | None] = ContextVar("outcomes", default=None)
 """The answers at hand, by the digest of the call. None: nobody can ask, as when a controller writes; no webhook is asked then."""
 
 
 class Unanswered(Exception):
     """A request cannot be judged before these calls are made."""
 
-    def __init__(self, calls: Sequence[Call]) -> None:
+    def __init__(self, calls: Sequence[WebhookCall]) -> None:
         super().__init__(f"{len(calls)} webhooks have to be asked")
         self.calls = tuple(calls)
 
@@ -36,7 +36,7 @@ class Unanswered(Exception):
 class Webhooks:
     """The webhooks in force, in the order of their configurations' names; nothing is paid for while there are none."""
 
-    def __init__(self, objects: Objects, authorizer: Authorizer) -> None:
+    def __init__(self, objects: Objects, authorizer: RbacAuthorizer) -> None:
         self._objects = objects
         self._authorizer = authorizer
         self._stamps = (-1, -1)
@@ -74,7 +74,7 @@ class Webhooks:
         return request.object, warnings
 
     def _mutated(
-        self, hook: Hook, request: AdmissionRequest, outcomes: Mapping[str, Outcome]
+        self, hook: Hook, request: AdmissionRequest, outcomes: Mapping[str, CallResult]
     ) -> tuple[AdmissionRequest, list[str]]:
         calls = list(self._calls((hook,), request))
         if not calls or request.object is None:
@@ -105,7 +105,7 @@ class Webhooks:
             for webhook in configuration.get("webhooks") or ():
                 yield Hook.of(webhook, configuration["metadata"]["name"], mutating=configurations == MUTATING)
 
-    def _calls(self, hooks: Sequence[Hook], request: AdmissionRequest) -> Iterator[Call]:
+    def _calls(self, hooks: Sequence[Hook], request: AdmissionRequest) -> Iterator[WebhookCall]:
         for hook in hooks:
             matched = hook.match(request, self._labels)
             if matched is None:
@@ -124,7 +124,7 @@ class Webhooks:
             yield call(hook, request, matched)
 
     def _labels(self, namespace: str) -> Labels:
-        found = self._objects.read(Key("namespaces", "", namespace))
+        found = self._objects.read(StoreKey("namespaces", "", namespace))
         if found is None:
-            raise not_found(Named("", "namespaces", namespace))
+            raise not_found(ObjectName("", "namespaces", namespace))
         return labels(found)

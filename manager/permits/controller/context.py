@@ -13,7 +13,7 @@ Write = Callable[[], Awaitable[None]]
 
 
 @dataclass(frozen=True, slots=True)
-class Ears:
+class PermitObserver:
     """Who hears of permits: of each transition once it is written, of the phase, and of what is measured in seconds."""
 
     transition: Callable[[Manifest, Manifest], None] = lambda _permit, _transition: None
@@ -29,7 +29,7 @@ class Permits:
     keyring: Keyring
     namespace: str
     template_of: TemplateOf
-    ears: Ears = field(default_factory=Ears)
+    observer: PermitObserver = field(default_factory=PermitObserver)
     heads: dict[str, str] = field(default_factory=dict)
 
     def forget(self, uid: str) -> None:

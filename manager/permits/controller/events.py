@@ -12,8 +12,8 @@ from typing import Any
 from apis.copyhold.permitstatus import Phase
 from apis.meta import GROUP, Manifest, Ref
 from apis.reasons import Reason
-from manager.telemetry.events import Notice, Type
-from policy.permits.reasons import Why
+from manager.telemetry.events import EventType, Notice
+from policy.permits.reasons import TransitionReason
 
 ACTOR_LABEL = f"event.{GROUP}/actor"
 ACTOR_KIND_LABEL = f"event.{GROUP}/actor-kind"
@@ -24,27 +24,27 @@ _DIGITS = 8
 
 BY_PHASE = MappingProxyType(
     {
-        Phase.CREATED: (Type.NORMAL, Reason.CREATED),
-        Phase.REQUESTED: (Type.NORMAL, Reason.REVIEW_NEEDED),
-        Phase.PENDING: (Type.NORMAL, Reason.REVIEW_NEEDED),
-        Phase.DENIED: (Type.NORMAL, Reason.DENIED),
-        Phase.APPROVED: (Type.NORMAL, Reason.APPROVED),
-        Phase.ACTIVE: (Type.NORMAL, Reason.ACTIVATED),
-        Phase.FAILED: (Type.WARNING, Reason.FAILED),
-        Phase.RETRYING: (Type.NORMAL, Reason.RETRYING),
-        Phase.EXPIRED: (Type.NORMAL, Reason.EXPIRED),
+        Phase.CREATED: (EventType.NORMAL, Reason.CREATED),
+        Phase.REQUESTED: (EventType.NORMAL, Reason.REVIEW_NEEDED),
+        Phase.PENDING: (EventType.NORMAL, Reason.REVIEW_NEEDED),
+        Phase.DENIED: (EventType.NORMAL, Reason.DENIED),
+        Phase.APPROVED: (EventType.NORMAL, Reason.APPROVED),
+        Phase.ACTIVE: (EventType.NORMAL, Reason.ACTIVATED),
+        Phase.FAILED: (EventType.WARNING, Reason.FAILED),
+        Phase.RETRYING: (EventType.NORMAL, Reason.RETRYING),
+        Phase.EXPIRED: (EventType.NORMAL, Reason.EXPIRED),
     }
 )
 """What a transition into a phase is told as."""
 
 BY_REASON = MappingProxyType(
     {
-        Why.APPROVAL_RECORDED: (Type.NORMAL, Reason.APPROVAL_RECORDED),
-        Why.ACTIVATION_BEGUN: (Type.NORMAL, Reason.ACTIVATING),
-        Why.PREVIEW_CHANGED: (Type.WARNING, Reason.REVIEW_NEEDED),
-        Why.GRANTS_CHANGED: (Type.WARNING, Reason.REVIEW_NEEDED),
-        Why.DEADLINE_EXCEEDED: (Type.WARNING, Reason.EXPIRED),
-        Why.APPROVAL_LAPSED: (Type.WARNING, Reason.EXPIRED),
+        TransitionReason.APPROVAL_RECORDED: (EventType.NORMAL, Reason.APPROVAL_RECORDED),
+        TransitionReason.ACTIVATION_BEGUN: (EventType.NORMAL, Reason.ACTIVATING),
+        TransitionReason.PREVIEW_CHANGED: (EventType.WARNING, Reason.REVIEW_NEEDED),
+        TransitionReason.GRANTS_CHANGED: (EventType.WARNING, Reason.REVIEW_NEEDED),
+        TransitionReason.DEADLINE_EXCEEDED: (EventType.WARNING, Reason.EXPIRED),
+        TransitionReason.APPROVAL_LAPSED: (EventType.WARNING, Reason.EXPIRED),
     }
 )
 """Reasons of transitions that say more than the phase; they go first."""

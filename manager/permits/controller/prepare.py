@@ -9,66 +9,70 @@ from apis.problems import Blocked, Problem
 from apis.reasons import Reason
 from manager.permits.controller.context import Permits
 from manager.permits.snapshot import secrets
-from manager.permits.snapshot.build import Prepared, Stuck, look_again, prepare
+from manager.permits.snapshot.build import Prepared, Stuck, prepare, recheck_snapshot
 from manager.permits.validation.permit import check_offered
-from manager.reconcile.context import Desk
+from manager.reconcile.context import ReconcileContext
 from manager.reconcile.sources import Source
 from policy.permits import manager_steps
 from policy.permits.approvals import demand
 from policy.permits.errors import Refused
 from policy.permits.schedule import rules_of
-from policy.permits.transition import Step
+from policy.permits.transition import Transition
 
 CONDITIONS_NOT_MET = "ApprovalConditionsNotMet"
 
 
 @dataclass(frozen=True, slots=True)
-class Made:
+class PrepareOutcome:
     """The status and the step that came of it; without a step, `problem` is what keeps the permit where it is.
 
     `sources` are what was read meanwhile: a change there is a reason to try again.
     """
 
     status: Manifest
-    step: Step | None = None
+    step: Transition | None = None
     problem: Problem | None = None
     sources: frozenset[Source] = frozenset()
 
 
-async def prepare_permit(desk: Desk, parent: Parent, permits: Permits, status: Manifest, now: datetime) -> Made:
+async def prepare_permit(
+    ctx: ReconcileContext, parent: Parent, permits: Permits, status: Manifest, now: datetime
+) -> PrepareOutcome:
     """Render and try it. The clear values are kept before the snapshot is written."""
     try:
         template = await _template(permits, parent)
-        found = await prepare(desk.cluster, desk.around(parent), template, parent.object, now)
+        found = await prepare(ctx.cluster, ctx.plan_ctx(parent), template, parent.object, now)
     except Stuck as stuck:
-        return Made(manager_steps.stuck(status, stuck.reason, str(stuck), now), problem=stuck.problem, sources=stuck.sources)
+        return PrepareOutcome(
+            manager_steps.block(status, stuck.reason, str(stuck), now), problem=stuck.problem, sources=stuck.sources
+        )
     snapshot = found.snapshot
-    await secrets.keep(desk.cluster, permits.namespace, parent.object, found.clear)
+    await secrets.keep(ctx.cluster, permits.namespace, parent.object, found.clear)
     if found.failure:
-        return Made(*manager_steps.failed(status, Reason.DRY_RUN_FAILED, found.failure, now, snapshot))
+        return PrepareOutcome(*manager_steps.fail(status, Reason.DRY_RUN_FAILED, found.failure, now, snapshot))
     if not snapshot.request["approvals"].get("auto"):
-        return Made(*manager_steps.prepared(status, snapshot, now))
+        return PrepareOutcome(*manager_steps.await_review(status, snapshot, now))
     refusal = _unmet(parent, found)
     if refusal:
-        return Made(*manager_steps.failed(status, CONDITIONS_NOT_MET, refusal, now, snapshot))
-    return Made(*manager_steps.auto_approved(status, snapshot, now))
+        return PrepareOutcome(*manager_steps.fail(status, CONDITIONS_NOT_MET, refusal, now, snapshot))
+    return PrepareOutcome(*manager_steps.auto_approve(status, snapshot, now))
 
 
-async def retry(desk: Desk, parent: Parent, permits: Permits, status: Manifest, now: datetime) -> Made:
+async def retry(ctx: ReconcileContext, parent: Parent, permits: Permits, status: Manifest, now: datetime) -> PrepareOutcome:
     """Try the stored snapshot again; after a failed activation the approval stands, and activation tries."""
     if status["failure"]["stage"] == "Activation":
-        return Made(*manager_steps.retried(status, now))
+        return PrepareOutcome(*manager_steps.retry(status, now))
     try:
-        clear = await secrets.read(desk.cluster, permits.namespace, parent.object)
+        clear = await secrets.read(ctx.cluster, permits.namespace, parent.object)
     except Blocked as problem:
-        return Made(*manager_steps.failed(status, str(problem.reason), str(problem), now))
-    found = await look_again(desk.cluster, desk.around(parent), parent.object, clear, now)
+        return PrepareOutcome(*manager_steps.fail(status, str(problem.reason), str(problem), now))
+    found = await recheck_snapshot(ctx.cluster, ctx.plan_ctx(parent), parent.object, clear, now)
     if found.failure:
-        return Made(*manager_steps.failed(status, Reason.DRY_RUN_FAILED, found.failure, now, found.snapshot))
+        return PrepareOutcome(*manager_steps.fail(status, Reason.DRY_RUN_FAILED, found.failure, now, found.snapshot))
     refusal = _unmet(parent, found) if rules_of(status).get("auto") else ""
     if refusal:
-        return Made(*manager_steps.failed(status, CONDITIONS_NOT_MET, refusal, now, found.snapshot))
-    return Made(*manager_steps.retried(status, now, found.snapshot))
+        return PrepareOutcome(*manager_steps.fail(status, CONDITIONS_NOT_MET, refusal, now, found.snapshot))
+    return PrepareOutcome(*manager_steps.retry(status, now, found.snapshot))
 
 
 async def _template(permits: Permits, parent: Parent) -> Manifest:

@@ -18,49 +18,49 @@ from apis.meta import FINALIZER, Manifest
 from apis.problems import Stale, Unavailable
 from apis.reasons import Reason
 from manager.kube.interfaces import Resource
-from manager.permits.controller.activate import Outcome, activate, examine, keep
+from manager.permits.controller.activate import StepOutcome, activate, examine, keep
 from manager.permits.controller.context import Permits, shown
-from manager.permits.controller.prepare import Made, prepare_permit, retry
-from manager.permits.controller.revoke import left, revoke
+from manager.permits.controller.prepare import PrepareOutcome, prepare_permit, retry
+from manager.permits.controller.revoke import describe_remaining, revoke
 from manager.permits.signing import verify
 from manager.permits.snapshot import secrets
 from manager.reconcile.apply import set_finalizer
-from manager.reconcile.context import Desk, Next
-from manager.reconcile.state import WHOLE, Tenure
-from policy.kube.timestamps import moment, stamp
+from manager.reconcile.context import ReconcileContext, Result
+from manager.reconcile.state import WHOLE, ParentState
+from policy.kube.timestamps import format_time, parse_time
 from policy.permits import manager_steps
-from policy.permits.conditions import PRUNED, told
+from policy.permits.conditions import PRUNED, with_ready
 from policy.permits.schedule import Action, Due, due, phase_of
 from policy.permits.trail import append, head
-from policy.permits.transition import Step
+from policy.permits.transition import Transition
 from policy.plan.backoff import backoff
 from policy.tenancy import terminating
 
-STEPS = 12
+MAX_STEPS = 12
 """Steps that one pass takes at most: more are a defect, and go on in the next."""
 
-STUCK = 30.0
+PREPARE_RETRY_DELAY = 30.0
 """Seconds after which a permit that cannot be prepared is looked at again, should no event tell."""
 
-PATIENCE = 3
+SILENT_ATTEMPTS = 3
 """Attempts that fail before the permit says what it waits for."""
 
 _AWAITED = frozenset({Phase.CREATED, Phase.RETRYING, Phase.APPROVED})
 """Phases that lead on by themselves."""
 
 
-async def conduct(desk: Desk, tenure: Tenure, permits: Permits) -> Next:
+async def reconcile(ctx: ReconcileContext, state: ParentState, permits: Permits) -> Result:
     """One pass. Raises Stale when somebody else wrote the permit meanwhile, and the problems of writing it."""
-    work = _Pass(desk, tenure, permits)
-    for _ in range(STEPS):
+    work = _Pass(ctx, state, permits)
+    for _ in range(MAX_STEPS):
         if not await work.step():
             break
     else:
-        work.following.soon(WHOLE, 1.0)
-    return work.following
+        work.result.requeue_after(WHOLE, 1.0)
+    return work.result
 
 
-async def doubts(permits: Permits, permit: Manifest) -> str:
+async def verification_errors(permits: Permits, permit: Manifest) -> str:
     """What speaks against a permit, in words; empty when everything is proved. Raises the problems of reading the keys."""
     await permits.keyring.learn(verify.key_ids(permit))
     known = permits.heads.get(permit["metadata"]["uid"], "")
@@ -70,27 +70,27 @@ async def doubts(permits: Permits, permit: Manifest) -> str:
 class _Pass:
     """The permit in hand. Each action answers whether there may be more to do at once."""
 
-    def __init__(self, desk: Desk, tenure: Tenure, permits: Permits) -> None:
-        self.desk = desk
-        self.tenure = tenure
+    def __init__(self, ctx: ReconcileContext, state: ParentState, permits: Permits) -> None:
+        self.ctx = ctx
+        self.state = state
         self.permits = permits
-        self.following = Next()
+        self.result = Result()
 
     @property
     def permit(self) -> Manifest:
         """The object as it was last read or written."""
-        return self.tenure.parent.object
+        return self.state.parent.object
 
     @property
     def status(self) -> Manifest:
         """Its status, without what memory writes."""
-        return shown(self.tenure.parent.status)
+        return shown(self.state.parent.status)
 
     async def step(self) -> bool:
         """Do what is due. False: nothing more now."""
-        parent, now = self.tenure.parent, self.desk.now()
+        parent, now = self.state.parent, self.ctx.now()
         if parent.deleting and FINALIZER not in parent.finalizers:
-            self.following.finished = True
+            self.result.finished = True
             return False
         found = due(self.permit, now, namespace_terminating=self._going())
         self._stands(found, now)
@@ -104,9 +104,9 @@ class _Pass:
 
     async def _tell_held(self, problem: Unavailable) -> None:
         """Who waits for the permit is told what holds it up, unless that passes at once."""
-        if phase_of(self.status) in _AWAITED and self.tenure.attempts.get(WHOLE, 0) >= PATIENCE:
+        if phase_of(self.status) in _AWAITED and self.state.attempts.get(WHOLE, 0) >= SILENT_ATTEMPTS:
             message = f"this holds the request up, and is tried again: {problem}"
-            await self._write(told(self.status, self.desk.now(), "False", Reason.UNAVAILABLE, message))
+            await self._write(with_ready(self.status, self.ctx.now(), "False", Reason.UNAVAILABLE, message))
 
     # What is signed and what is there.
 
@@ -115,50 +115,50 @@ class _Pass:
 
         Raises Stale when it is only our copy that is behind.
         """
-        findings = await doubts(self.permits, self.permit)
+        findings = await verification_errors(self.permits, self.permit)
         if not findings:
-            self.permits.heads[self.tenure.parent.uid] = head(self.status)
+            self.permits.heads[self.state.parent.uid] = head(self.status)
             return ""
-        live = await self.desk.cluster.get(await self._resource(), self.tenure.parent.namespace, self.tenure.parent.name)
-        if live is None or live["metadata"]["resourceVersion"] != self.tenure.parent.resource_version:
-            raise Stale(f"{self.tenure.parent} is not what it was when it was read")
+        live = await self.ctx.cluster.get(await self._resource(), self.state.parent.namespace, self.state.parent.name)
+        if live is None or live["metadata"]["resourceVersion"] != self.state.parent.resource_version:
+            raise Stale(f"{self.state.parent} is not what it was when it was read")
         return findings
 
     async def _distrust(self, doubt: str) -> bool:
         """Nothing is applied, what was given is taken back, and somebody has to look."""
-        await revoke(self.desk, self.tenure, self.following, self._remember)
+        await revoke(self.ctx, self.state, self.result, self._remember)
         message = f"nothing is applied, since this cannot be proved: {doubt}; expire the permit, and make another one"
-        await self._write(told(self.status, self.desk.now(), "False", Reason.TRAIL_BROKEN, message))
+        await self._write(with_ready(self.status, self.ctx.now(), "False", Reason.TRAIL_BROKEN, message))
         return False
 
     # Beginning.
 
     async def _create(self, _: Due, now: datetime) -> bool:
         """The finalizer first: from here on there may be something to take back."""
-        if FINALIZER not in self.tenure.parent.finalizers:
-            await set_finalizer(self.desk, self.tenure, present=True)
-        born = moment(self.permit["metadata"]["creationTimestamp"])
-        status, step = manager_steps.created(self.permit, min(born, now))
+        if FINALIZER not in self.state.parent.finalizers:
+            await set_finalizer(self.ctx, self.state, present=True)
+        born = parse_time(self.permit["metadata"]["creationTimestamp"])
+        status, step = manager_steps.create(self.permit, min(born, now))
         await self._write(status, step, at=min(born, now))
         return True
 
     async def _prepare(self, _: Due, now: datetime) -> bool:
-        made = await prepare_permit(self.desk, self.tenure.parent, self.permits, self.status, now)
+        made = await prepare_permit(self.ctx, self.state.parent, self.permits, self.status, now)
         return await self._made(made, now)
 
     async def _retry(self, _: Due, now: datetime) -> bool:
-        return await self._made(await retry(self.desk, self.tenure.parent, self.permits, self.status, now), now)
+        return await self._made(await retry(self.ctx, self.state.parent, self.permits, self.status, now), now)
 
-    async def _made(self, made: Made, now: datetime) -> bool:
+    async def _made(self, made: PrepareOutcome, now: datetime) -> bool:
         # The time that its approval says, however long the trial took: the trail proves approvals by it.
         await self._write(made.status, made.step, at=now)
-        self.tenure.sources = {source: frozenset({""}) for source in made.sources}
+        self.state.sources = {source: frozenset({""}) for source in made.sources}
         if made.problem is not None:
-            attempt = self.tenure.attempt(WHOLE)
+            attempt = self.state.attempt(WHOLE)
             pause = backoff(made.problem, attempt, random.random())  # noqa: S311 - spreads load, guards nothing
-            self.following.soon(WHOLE, STUCK if pause is None else pause)
+            self.result.requeue_after(WHOLE, PREPARE_RETRY_DELAY if pause is None else pause)
         else:
-            self.tenure.attempts.pop(WHOLE, None)
+            self.state.attempts.pop(WHOLE, None)
         return made.step is not None
 
     # Waiting.
@@ -172,23 +172,23 @@ class _Pass:
 
     async def _activate(self, found: Due, now: datetime) -> bool:
         if not self.status.get("active"):
-            examined = await examine(self.desk, self.tenure, self.permits, self.status, now)
+            examined = await examine(self.ctx, self.state, self.permits, self.status, now)
             await self._write(examined.status, examined.step, at=now)
             return self._after(examined, found)
-        outcome = await activate(self.desk, self.tenure, self.permits, self.following, self._remember)
+        outcome = await activate(self.ctx, self.state, self.permits, self.result, self._remember)
         if outcome.step is not None and outcome.step.type != "Active":
-            await revoke(self.desk, self.tenure, self.following, self._remember)
+            await revoke(self.ctx, self.state, self.result, self._remember)
         await self._write(outcome.status, outcome.step)
         return self._after(outcome, found)
 
     async def _keep(self, found: Due, _: datetime) -> bool:
         """Repair drift, and try again what was left out by its condition."""
-        outcome = await keep(self.desk, self.tenure, self.permits, self.following, self._remember)
+        outcome = await keep(self.ctx, self.state, self.permits, self.result, self._remember)
         await self._write(outcome.status, outcome.step)
         return self._after(outcome, found)
 
-    def _after(self, outcome: Outcome, found: Due) -> bool:
-        self.following.soon(WHOLE, outcome.again)
+    def _after(self, outcome: StepOutcome, found: Due) -> bool:
+        self.result.requeue_after(WHOLE, outcome.again)
         self._look_at(found.at)
         return outcome.step is not None
 
@@ -197,58 +197,58 @@ class _Pass:
     async def _expire(self, found: Due, _: datetime) -> bool:
         """The access goes first: that it is over is written down afterwards."""
         gone = await self._revoke()
-        status, step = manager_steps.expired(self.status, found.reason, self.desk.now())
+        status, step = manager_steps.expire(self.status, found.reason, self.ctx.now())
         await self._write(self._told_left(status), step)
         self._measure_removal(gone)
         return True
 
     async def _take_back(self, found: Due, now: datetime) -> bool:
         """Nothing is desired: what is recorded goes, and the permit says what does not."""
-        if not self.tenure.records:
+        if not self.state.records:
             return await self._wait(found, now)
         gone = await self._revoke()
         await self._write(self._told_left(self.status))
         self._measure_removal(gone)
-        return not self.tenure.records
+        return not self.state.records
 
     async def _revoke(self) -> datetime | None:
         """Take back; answers when the last of it went, None unless that was now."""
         there = self._stays()
-        await revoke(self.desk, self.tenure, self.following, self._remember)
-        return self.desk.now() if there and not self._stays() else None
+        await revoke(self.ctx, self.state, self.result, self._remember)
+        return self.ctx.now() if there and not self._stays() else None
 
     def _stays(self) -> bool:
         """Is anything still there? What went is only remembered, for a write of a replica before us that may still land."""
-        return any(not record.gone for record in self.tenure.records.values())
+        return any(not record.gone for record in self.state.records.values())
 
     def _told_left(self, status: Manifest) -> Manifest:
-        now = self.desk.now()
+        now = self.ctx.now()
         if self._stays():
-            message = f"access is over, and this is not gone yet: {left(self.tenure.records)}"
-            return told(status, now, "False", Reason.REVOCATION_INCOMPLETE, message)
-        return told(status, now, *PRUNED) if phase_of(status) is Phase.EXPIRED else status
+            message = f"access is over, and this is not gone yet: {describe_remaining(self.state.records)}"
+            return with_ready(status, now, "False", Reason.REVOCATION_INCOMPLETE, message)
+        return with_ready(status, now, *PRUNED) if phase_of(status) is Phase.EXPIRED else status
 
     async def _retain(self, found: Due, now: datetime) -> bool:
-        await self._write(told(self.status, now, *PRUNED))
+        await self._write(with_ready(self.status, now, *PRUNED))
         self._look_at(found.at)
         return False
 
     async def _delete(self, _: Due, now: datetime) -> bool:
         """Everything is gone, and the record need not be kept any longer."""
-        parent, permits = self.tenure.parent, self.permits
+        parent, permits = self.state.parent, self.permits
         if not parent.deleting:
             if self._untold():
-                await self._write(told(self.status, now, *PRUNED))
-            version = self.tenure.parent.resource_version
-            await self.desk.cluster.delete(
+                await self._write(with_ready(self.status, now, *PRUNED))
+            version = self.state.parent.resource_version
+            await self.ctx.cluster.delete(
                 await self._resource(), parent.namespace, parent.name, uid=parent.uid, resource_version=version, proof=parent.uid
             )
             return False
-        await secrets.drop(self.desk.cluster, permits.namespace, self.permit)
-        await self.tenure.memory.forget()
-        await set_finalizer(self.desk, self.tenure, present=False)
+        await secrets.drop(self.ctx.cluster, permits.namespace, self.permit)
+        await self.state.inventory.forget()
+        await set_finalizer(self.ctx, self.state, present=False)
         permits.forget(parent.uid)
-        self.following.finished = True
+        self.result.finished = True
         return False
 
     # Writing and telling.
@@ -256,26 +256,26 @@ class _Pass:
     async def _remember(self) -> None:
         await self._write(self.status)
 
-    async def _write(self, status: Manifest, step: Step | None = None, *, at: datetime | None = None) -> None:
+    async def _write(self, status: Manifest, step: Transition | None = None, *, at: datetime | None = None) -> None:
         """One write, if anything differs: the step, signed, with status and records. What was written is told afterwards."""
-        now = self.desk.now()
+        now = self.ctx.now()
         if step is not None:
-            status = append(status, self.tenure.parent.uid, step, at or now, self.permits.keyring.sign)
+            status = append(status, self.state.parent.uid, step, at or now, self.permits.keyring.sign)
         untold = [each for each in status.get("transitions") or () if not each.get("eventTime")]
         if untold:
-            marked = [each if each.get("eventTime") else each | {"eventTime": stamp(now)} for each in status["transitions"]]
+            marked = [each if each.get("eventTime") else each | {"eventTime": format_time(now)} for each in status["transitions"]]
             status = status | {"transitions": marked}
         account = (status.get("request") or {}).get("impersonation")
         if account:
             status = status | {"serviceAccount": account}
-        memory = self.tenure.memory
-        memory.see(self.tenure.parent)
-        await memory.write(self.tenure.records, status)
-        self.tenure.parent = memory.after(self.tenure.parent)
+        inventory = self.state.inventory
+        inventory.see(self.state.parent)
+        await inventory.write(self.state.records, status)
+        self.state.parent = inventory.after(self.state.parent)
         if step is not None:
-            self.permits.heads[self.tenure.parent.uid] = head(self.status)
+            self.permits.heads[self.state.parent.uid] = head(self.status)
         for each in untold:
-            self.permits.ears.transition(self.permit, each)
+            self.permits.observer.transition(self.permit, each)
             self._measure_approval(each)
 
     def _untold(self) -> bool:
@@ -283,34 +283,38 @@ class _Pass:
 
     def _stands(self, found: Due, now: datetime) -> None:
         until = (self.status.get("active") or {}).get("until")
-        overdue = self._stays() and (found.action in (Action.EXPIRE, Action.TAKE_BACK) or bool(until and now >= moment(until)))
-        self.permits.ears.stands(self.permit, str(phase_of(self.status) or ""), overdue)
+        overdue = self._stays() and (
+            found.action in (Action.EXPIRE, Action.TAKE_BACK) or bool(until and now >= parse_time(until))
+        )
+        self.permits.observer.stands(self.permit, str(phase_of(self.status) or ""), overdue)
 
     def _measure_approval(self, transition: Manifest) -> None:
         if transition["type"] != "Approved" or not transition["reason"].startswith("ApprovedBy"):
             return
         asked = [each for each in self.status["transitions"][: transition["index"]] if each["reason"] == "PendingReview"]
         if asked:
-            self.permits.ears.approved((moment(transition["timestamp"]) - moment(asked[-1]["timestamp"])).total_seconds())
+            self.permits.observer.approved(
+                (parse_time(transition["timestamp"]) - parse_time(asked[-1]["timestamp"])).total_seconds()
+            )
 
     def _measure_removal(self, gone: datetime | None) -> None:
         if gone is None or phase_of(self.status) is not Phase.EXPIRED:
             return
-        ended = moment(self.status["transitions"][-1]["timestamp"])
+        ended = parse_time(self.status["transitions"][-1]["timestamp"])
         until = (self.status.get("active") or {}).get("until")
-        end = min(ended, moment(until)) if until else ended
-        self.permits.ears.removed(max((gone - end).total_seconds(), 0.0))
+        end = min(ended, parse_time(until)) if until else ended
+        self.permits.observer.removed(max((gone - end).total_seconds(), 0.0))
 
     def _look_at(self, at: datetime | None) -> None:
         if at is not None:
-            self.following.soon(WHOLE, max((at - self.desk.now()).total_seconds(), 0.0))
+            self.result.requeue_after(WHOLE, max((at - self.ctx.now()).total_seconds(), 0.0))
 
     def _going(self) -> bool:
-        return terminating(self.desk.around(self.tenure.parent).tenancy.namespaces.get(self.tenure.parent.namespace))
+        return terminating(self.ctx.plan_ctx(self.state.parent).tenancy.namespaces.get(self.state.parent.namespace))
 
     async def _resource(self) -> Resource:
-        kind = self.tenure.parent.kind
-        return await self.desk.cluster.resource(kind.api_version, kind.kind)
+        kind = self.state.parent.kind
+        return await self.ctx.cluster.resource(kind.api_version, kind.kind)
 
 
 _NEEDS_NO_PROOF = frozenset({Action.EXPIRE, Action.TAKE_BACK, Action.RETAIN, Action.DELETE})

@@ -15,74 +15,74 @@ from apis.reasons import Reason
 from apis.record import Record
 from manager.kube.interfaces import Resource
 from manager.permits.controller.context import Write
-from manager.reconcile.apply import settle_outcome, take_back
-from manager.reconcile.context import Desk, Next
-from manager.reconcile.executor import Hand, carry_out
+from manager.reconcile.apply import prune_all, settle_outcome
+from manager.reconcile.context import ReconcileContext, Result
+from manager.reconcile.executor import ExecuteOptions, execute_one
 from manager.reconcile.live import read_metadata, resource_of
-from manager.reconcile.state import WHOLE, Tenure
+from manager.reconcile.state import WHOLE, ParentState
 from policy.plan.decide import Item, Owner, decide
 from policy.plan.order import RBAC
 from policy.ssa.ownership import observe
 
-WAIT = 2.0
+RECHECK_DELAY = 2.0
 """Seconds after which something that is on its way out is looked at again, should no watch tell."""
 
 _CONTENT = {"Role": "rules", "ClusterRole": "rules", "RoleBinding": "subjects", "ClusterRoleBinding": "subjects"}
 _HINDERED = frozenset({Reason.FORBIDDEN, Reason.REFUSED, Reason.UNRESOLVED, Reason.ACCOUNT_MISSING, Reason.ACCOUNT_REFUSED})
 
 
-async def revoke(desk: Desk, tenure: Tenure, following: Next, write: Write) -> None:
+async def revoke(ctx: ReconcileContext, state: ParentState, result: Result, write: Write) -> None:
     """Take everything back, as far as that goes now; what is left is recorded, and when to go on is in `following`."""
-    if not tenure.records:
+    if not state.records:
         return
-    await take_back(desk, tenure, following, write)
-    for record in list(tenure.records.values()):
+    await prune_all(ctx, state, result, write)
+    for record in list(state.records.values()):
         if record.reason in _HINDERED:
-            await _take_back_ourselves(desk, tenure, record, following)
-    for record in list(tenure.records.values()):
+            await _take_back_ourselves(ctx, state, record, result)
+    for record in list(state.records.values()):
         if record.reason == Reason.TERMINATING:
-            await _empty(desk, tenure, record)
-    if tenure.records:
-        following.soon(WHOLE, WAIT)
+            await _empty(ctx, state, record)
+    if state.records:
+        result.requeue_after(WHOLE, RECHECK_DELAY)
 
 
-async def _take_back_ourselves(desk: Desk, tenure: Tenure, record: Record, following: Next) -> None:
+async def _take_back_ourselves(ctx: ReconcileContext, state: ParentState, record: Record, result: Result) -> None:
     """With the manager's own rights, and only what the permit's field manager provably holds."""
-    parent, key = tenure.parent, record.key
+    parent, key = state.parent, record.key
     owner = Owner(parent.manager, parent.uid, record.account, temporary=True, itself=True)
     try:
-        found = await _metadata(desk, record)
+        found = await _metadata(ctx, record)
         live = None if found is None else observe(found)
         decision = decide(Item(key, None, live, record), owner)
-        hand = Hand(desk.cluster, desk.now, exists=desk.around(parent).exists, holds=lambda: desk.holds(parent.uid))
-        outcome = await carry_out(hand, owner, decision)
+        options = ExecuteOptions(ctx.cluster, ctx.now, exists=ctx.plan_ctx(parent).exists, holds=lambda: ctx.holds(parent.uid))
+        outcome = await execute_one(options, owner, decision)
     except Problem:
         return  # the record says what keeps the account from it, and that is what somebody has to mend
     if outcome.problem is not None:
         return
-    settle_outcome(desk, tenure, outcome, following)
+    settle_outcome(ctx, state, outcome, result)
     if outcome.wrote:
         note = f"{key}: {record.message or 'the account may not take it back'}: the manager took it back itself"
-        desk.tell(parent, "Warning", Reason.REMOVED_BY_MANAGER, note)
+        ctx.tell(parent, "Warning", Reason.REMOVED_BY_MANAGER, note)
 
 
-async def _empty(desk: Desk, tenure: Tenure, record: Record) -> None:
+async def _empty(ctx: ReconcileContext, state: ParentState, record: Record) -> None:
     """A role or binding that cannot go yet gives nothing any more: its content is taken out."""
     field = _CONTENT.get(record.key.kind) if record.key.group == RBAC else None
     if field is None:
         return
     try:
-        found = await desk.cluster.get(resource_of(record), record.key.namespace, record.key.name)
+        found = await ctx.cluster.get(resource_of(record), record.key.namespace, record.key.name)
         if found is None or found["metadata"]["uid"] != record.uid or _is_empty(found, field):
             return
-        await desk.cluster.json_patch(
-            resource_of(record), record.key.namespace, record.key.name, _emptying(found, field), proof=tenure.parent.uid
+        await ctx.cluster.json_patch(
+            resource_of(record), record.key.namespace, record.key.name, _emptying(found, field), proof=state.parent.uid
         )
     except (Gone, Stale):
         return  # it went, or changed: the next look tells
     except Problem as problem:
         message = f"waiting until the object is gone; it could not be emptied meanwhile ({problem})"
-        tenure.records[record.key] = replace(record, message=message)
+        state.records[record.key] = replace(record, message=message)
 
 
 def _emptying(found: Manifest, field: str) -> list[Manifest]:
@@ -99,18 +99,18 @@ def _is_empty(found: Manifest, field: str) -> bool:
     return not found.get(field) and "aggregationRule" not in found
 
 
-async def _metadata(desk: Desk, record: Record) -> Manifest | None:
+async def _metadata(ctx: ReconcileContext, record: Record) -> Manifest | None:
     resource: Resource = resource_of(record)
     try:
-        return await read_metadata(desk.cluster, resource, record.key, None)
+        return await read_metadata(ctx.cluster, resource, record.key, None)
     except Gone as problem:
         if problem.what == "kind":
-            served = await desk.cluster.any_version(record.key.group, record.key.kind)
-            return await read_metadata(desk.cluster, served, record.key, None)
+            served = await ctx.cluster.any_version(record.key.group, record.key.kind)
+            return await read_metadata(ctx.cluster, served, record.key, None)
         return None
 
 
-def left(records: dict[Key, Record]) -> str:
+def describe_remaining(records: dict[Key, Record]) -> str:
     """What is still there after the end, in words; empty when nothing is."""
     there = {key: record for key, record in records.items() if not record.gone}
     shown = [f"{key} ({record.reason}{f': {record.message}' if record.message else ''})" for key, record in there.items()]

@@ -16,14 +16,14 @@ from manager.election.elector import Elector
 from manager.kube.interfaces import Cluster
 from manager.permits.validation.template import EVERYWHERE, GLOBAL, KINDS, Check, judge, warnings
 from policy.kube.conditions import condition
-from policy.kube.timestamps import stamp
+from policy.kube.timestamps import format_time
 
 log = structlog.get_logger("copyhold")
 
 PAUSE = 1.0
 """Seconds after which what could not be judged or written is tried again."""
 
-AGAIN = 600.0
+REVALIDATE_DELAY = 600.0
 """Seconds after which a template that is not Ready is looked at again: a worker may only have been slow."""
 
 
@@ -34,13 +34,13 @@ class Known(Protocol):
     namespaces: dict[str, Manifest]  # by name
 
 
-class Templates:
+class PermitTemplateLoop:
     """Writes the status of permit templates, when it differs from what is there."""
 
     def __init__(
         self,
         cluster: Cluster,
-        state: Known,
+        cache: Known,
         elector: Elector,
         now: Callable[[], datetime],
         check: Check,
@@ -48,7 +48,7 @@ class Templates:
     ) -> None:
         """`check` is the renderer's. `ready` is told whether permits can be made from a template; None: it is gone."""
         self._cluster = cluster
-        self._state = state
+        self._cache = cache
         self._elector = elector
         self._now = now
         self._check = check
@@ -66,7 +66,7 @@ class Templates:
 
     def moved(self) -> None:
         """Namespaces came, went or have other labels."""
-        for uid, template in self._state.templates.items():
+        for uid, template in self._cache.templates.items():
             if template["kind"] == GLOBAL and (template.get("spec") or {}).get("namespaceSelectors") is not None:
                 self.changed(uid)
 
@@ -77,7 +77,7 @@ class Templates:
             self._wake.clear()
             uids, self._changed = self._changed, set()
             for uid in sorted(uids):
-                template = self._state.templates.get(uid)
+                template = self._cache.templates.get(uid)
                 if template is None:
                     self._forget(uid)
                     continue
@@ -96,7 +96,7 @@ class Templates:
             verdict = await self._verdict(uid, template)
             self._told[uid] = template
             self._ready(template, verdict is None)
-            status = template_status(template, verdict, self._state.namespaces, stamp(self._now()))
+            status = template_status(template, verdict, self._cache.namespaces, format_time(self._now()))
             if status == template.get("status"):
                 return
             kind: Kind = KINDS[template["kind"]]
@@ -122,7 +122,7 @@ class Templates:
         try:
             await judge(template, self._check)
         except Invalid as problem:
-            self._later(uid, AGAIN)
+            self._later(uid, REVALIDATE_DELAY)
             return problem
         self._sound[uid] = generation
         return None

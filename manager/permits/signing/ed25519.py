@@ -48,7 +48,7 @@ def load(pem: bytes) -> Ed25519PrivateKey | None:
     return private if isinstance(private, Ed25519PrivateKey) else None
 
 
-def decoded(text: object) -> bytes | None:
+def decode(text: object) -> bytes | None:
     """The bytes of a base64 text, or None when it is none or could be written otherwise."""
     if not isinstance(text, str):
         return None
@@ -69,7 +69,7 @@ def verify(public: Mapping[str, bytes], key: str, data: bytes, signature: str) -
     known = public.get(key)
     if known is None:
         return None
-    found = decoded(signature)
+    found = decode(signature)
     if found is None:
         return False
     try:

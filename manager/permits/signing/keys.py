@@ -31,7 +31,7 @@ from apis.problems import Blocked, Gone, Stale
 from apis.reasons import Reason
 from manager.kube.interfaces import Cluster, Resource
 from manager.permits.signing import ed25519
-from policy.kube.timestamps import stamp
+from policy.kube.timestamps import format_time
 
 NAME = "copyhold-permit-keys"
 LIFETIME = timedelta(days=90)
@@ -144,7 +144,7 @@ class Keyring:
                     raise
                 continue  # somebody else was first: theirs it is
             if self._keys is None or self._keys.current != keys.current:
-                log.info("permit key", key=keys.current, since=stamp(keys.since), known=len(keys.public))
+                log.info("permit key", key=keys.current, since=format_time(keys.since), known=len(keys.public))
             self._keys = keys
             return
         raise Stale(f"Secret {self._namespace}/{NAME} and the ConfigMap of that name keep changing: see who else writes them")
@@ -181,7 +181,7 @@ def public_keys(config_map: Manifest) -> dict[str, bytes]:
 
 
 def _public(data: Mapping[str, object], ending: str) -> dict[str, bytes]:
-    found = {name.removesuffix(ending): ed25519.decoded(text) for name, text in data.items() if name.endswith(ending)}
+    found = {name.removesuffix(ending): ed25519.decode(text) for name, text in data.items() if name.endswith(ending)}
     return {name: key for name, key in found.items() if key and len(key) == ed25519.RAW and ed25519.key_id(key) == name}
 
 
@@ -207,7 +207,7 @@ def _damaged(name: str) -> Blocked:
 def _secret(keys: Keys, metadata: Manifest) -> Manifest:
     texts = {
         "current": keys.current,
-        "since": stamp(keys.since),
+        "since": format_time(keys.since),
         f"{keys.current}.key": ed25519.private_pem(keys.private),
     } | {f"{key}.pub": b64encode(public).decode() for key, public in keys.public.items()}
     data = {name: b64encode(text.encode()).decode() for name, text in texts.items()}

@@ -27,13 +27,13 @@ from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from manager.permits.signing import ed25519
 from policy.kube.canonical import canonical
-from policy.permits.approvals import required
+from policy.permits.approvals import required_approvals
 from policy.permits.digest import digest
-from policy.permits.reasons import Why, approved_by
+from policy.permits.reasons import TransitionReason, approved_by
 from policy.permits.trail import seal_texts, verify
 
 
-class Part(StrEnum):
+class FindingPart(StrEnum):
     """What of a permit is not as it should be."""
 
     SEAL = "seal"
@@ -49,7 +49,7 @@ class Part(StrEnum):
 class Finding:
     """Something that is not as it should be. `index` is that of the transition, where it is one."""
 
-    part: Part
+    part: FindingPart
     message: str
     index: int | None = None
 
@@ -69,7 +69,7 @@ def check(permit: Manifest, public: Mapping[str, bytes], *, known: str = "") -> 
     broken = verify(transitions, str(permit["metadata"].get("uid") or ""), verifier, known=known)
     if broken is not None:
         # Nothing that a broken trail says is worth a comparison.
-        return [*found, Finding(Part.TRAIL, broken.message, broken.index)]
+        return [*found, Finding(FindingPart.TRAIL, broken.message, broken.index)]
     return found + [finding for compare in _COMPARISONS for finding in compare(permit, transitions)]
 
 
@@ -83,24 +83,28 @@ def _seal(permit: Manifest, public: Mapping[str, bytes]) -> Iterator[Finding]:
     seal = _of(_of(permit["spec"], "requester"), "seal")
     key, signature = seal.get("key"), seal.get("signature")
     if not isinstance(key, str) or not isinstance(signature, str):
-        yield Finding(Part.SEAL, "spec.requester.seal is missing: the permit did not pass admission, make another one")
+        yield Finding(FindingPart.SEAL, "spec.requester.seal is missing: the permit did not pass admission, make another one")
     elif key not in public:
-        yield Finding(Part.SEAL, f"spec.requester.seal is by a key that nobody knows: look for {key!r} in the published keys")
+        yield Finding(
+            FindingPart.SEAL, f"spec.requester.seal is by a key that nobody knows: look for {key!r} in the published keys"
+        )
     elif not any(ed25519.verify(public, key, text, signature) for text in seal_texts(permit)):
-        yield Finding(Part.SEAL, "spec is not what spec.requester.seal was made for: it was changed, or is another permit's")
+        yield Finding(
+            FindingPart.SEAL, "spec is not what spec.requester.seal was made for: it was changed, or is another permit's"
+        )
 
 
 def _requester(permit: Manifest, transitions: list[Manifest]) -> Iterator[Finding]:
     requester = {key: value for key, value in _of(permit["spec"], "requester").items() if key != "seal"}
     if transitions and canonical(transitions[0]["actor"]) != canonical({"groups": [], **requester}):
-        yield Finding(Part.REQUESTER, "spec.requester is not the actor of status.transitions[0]", 0)
+        yield Finding(FindingPart.REQUESTER, "spec.requester is not the actor of status.transitions[0]", 0)
 
 
 def _phase(permit: Manifest, transitions: list[Manifest]) -> Iterator[Finding]:
     phase, last = permit["status"].get("phase"), transitions[-1].get("type") if transitions else None
     if phase != last:
         told = f"the last transition leads to {last}" if last else "there is no transition"
-        yield Finding(Part.PHASE, f"status.phase is {phase or 'empty'}, and {told}", _last(transitions))
+        yield Finding(FindingPart.PHASE, f"status.phase is {phase or 'empty'}, and {told}", _last(transitions))
 
 
 def _snapshot(permit: Manifest, transitions: list[Manifest]) -> Iterator[Finding]:
@@ -110,21 +114,23 @@ def _snapshot(permit: Manifest, transitions: list[Manifest]) -> Iterator[Finding
     if request.get("digest") != signed:
         told = "names another" if signed else "names none"
         message = f"status.request.digest is not what was signed: the last transition {told}"
-        yield Finding(Part.SNAPSHOT, message, _last(transitions))
+        yield Finding(FindingPart.SNAPSHOT, message, _last(transitions))
     if request.get("digest") and request["digest"] != digest(request, _list(status.get("grants")), _list(status.get("roles"))):
         message = "status.request, status.grants or status.roles is not what status.request.digest says: the snapshot was changed"
-        yield Finding(Part.SNAPSHOT, message)
+        yield Finding(FindingPart.SNAPSHOT, message)
 
 
 def _end(permit: Manifest, transitions: list[Manifest]) -> Iterator[Finding]:
-    given = [each for each in transitions if each["type"] == Phase.ACTIVE or each["reason"] == Why.ACTIVATION_BEGUN]
+    given = [each for each in transitions if each["type"] == Phase.ACTIVE or each["reason"] == TransitionReason.ACTIVATION_BEGUN]
     active = permit["status"].get("active")
     if active is None and not (given and given[-1] is transitions[-1]):
         return  # no access, and none on its way
     signed, says = given[-1].get("until") if given else None, _of({"active": active}, "active").get("until")
     if not given or says != signed:
         told = f"{signed or 'no end'} was signed" if given else "no transition gives the access"
-        yield Finding(Part.END, f"status.active.until is {says or 'absent'}, and {told}", given[-1]["index"] if given else None)
+        yield Finding(
+            FindingPart.END, f"status.active.until is {says or 'absent'}, and {told}", given[-1]["index"] if given else None
+        )
 
 
 def _approvals(permit: Manifest, transitions: list[Manifest]) -> Iterator[Finding]:
@@ -136,10 +142,12 @@ def _approvals(permit: Manifest, transitions: list[Manifest]) -> Iterator[Findin
         if mine in said:
             said.remove(mine)  # one transition is one approval
         else:
-            yield Finding(Part.APPROVALS, f"status.review.approvals[{index}] is in no transition since the review began")
-    wanted = required(rules)
+            yield Finding(FindingPart.APPROVALS, f"status.review.approvals[{index}] is in no transition since the review began")
+    wanted = required_approvals(rules)
     if status.get("phase") in (Phase.APPROVED, Phase.ACTIVE) and len(approvals) < wanted:
-        yield Finding(Part.APPROVALS, f"status.review.approvals has {len(approvals)} of the {wanted} approvals that are required")
+        yield Finding(
+            FindingPart.APPROVALS, f"status.review.approvals has {len(approvals)} of the {wanted} approvals that are required"
+        )
 
 
 def _last(transitions: list[Manifest]) -> int | None:
@@ -149,14 +157,16 @@ def _last(transitions: list[Manifest]) -> int | None:
 def _since_review(transitions: list[Manifest]) -> list[Manifest]:
     """What came after the last transition that began a review, and so cleared the approvals before it."""
     asked = [at for at, each in enumerate(transitions) if each["type"] == Phase.REQUESTED]
-    begun = [at for at in asked if transitions[at]["reason"] != Why.APPROVAL_RECORDED]
+    begun = [at for at in asked if transitions[at]["reason"] != TransitionReason.APPROVAL_RECORDED]
     return transitions[begun[-1] + 1 :] if begun else transitions
 
 
 def _approves(transition: Manifest, *, auto: bool) -> bool:
     """Who approves is its actor. Where the template approves, so does a retry that succeeds."""
     reason = transition["reason"]
-    return reason in (Why.APPROVAL_RECORDED, approved_by(transition["actor"])) or (auto and reason == Why.RETRY_SUCCEEDED)
+    return reason in (TransitionReason.APPROVAL_RECORDED, approved_by(transition["actor"])) or (
+        auto and reason == TransitionReason.RETRY_SUCCEEDED
+    )
 
 
 def _said(transition: Manifest) -> bytes:

@@ -22,20 +22,20 @@ from apis.meta import Manifest
 from apis.problems import Blocked, Invalid, Problem, Stale, Unavailable
 from apis.reasons import Reason
 from manager.kube.interfaces import Actor, Cluster, Resource
-from manager.permits.snapshot import grants as rights
+from manager.permits.snapshot import grants as permissions
 from manager.permits.snapshot import secrets
-from manager.permits.snapshot.dryrun import Trial, preview_again, try_out
+from manager.permits.snapshot.dryrun import DryRunResult, dry_run, preview_again
 from manager.permits.snapshot.layout import Rendered, check_size, has_secrets, resources
-from manager.permits.snapshot.placement import check_secrecy, placed
-from manager.permits.snapshot.request import Case
-from manager.permits.snapshot.sources import Reader, Reading
-from manager.reconcile.plan_context import Surroundings
+from manager.permits.snapshot.placement import check_secrecy, place_targets
+from manager.permits.snapshot.request import PermitRequest
+from manager.permits.snapshot.sources import GroupContext, SourceReader
+from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.sources import Source
 from manager.render.documents import Document, Job
 from policy.kube.canonical import whole
 from policy.permits.snapshot import Snapshot
 from policy.plan.placement import check_document
-from policy.ssa.masking import masked
+from policy.ssa.masking import mask_targets
 
 _ACCOUNT = Resource("", "v1", "ServiceAccount", "serviceaccounts", namespaced=True)
 _OWN_WORDS = frozenset({Reason.SECRET_IN_PLAIN_TARGET, Reason.SNAPSHOT_TOO_LARGE})
@@ -64,31 +64,31 @@ class Prepared:
     failure: str = ""
 
 
-async def prepare(cluster: Cluster, around: Surroundings, template: Manifest, permit: Manifest, now: datetime) -> Prepared:
+async def prepare(cluster: Cluster, plan_ctx: PlanContext, template: Manifest, permit: Manifest, now: datetime) -> Prepared:
     """Render a template for a permit, and find out what that would do and give.
 
     Raises Stuck for what somebody must mend first, and Unavailable.
     """
     with _step(Reason.TEMPLATE_RESOLUTION_FAILED):
-        case = Case.of(template, permit)
+        case = PermitRequest.of(template, permit)
         terms = case.terms
     with _step(Reason.IMPERSONATION_FAILED):
-        identity = case.account(around.accounts)
+        identity = case.account(plan_ctx.accounts)
     with _step(Reason.IMPERSONATION_FAILED, [Source(_ACCOUNT, identity.namespace, identity.name, "")]):
-        await _check_there(around, identity, f"create it, or name another in {case.account_field}")
-    reader = Reader(around, case, case.actor(identity))
+        await _check_there(plan_ctx, identity, f"create it, or name another in {case.account_field}")
+    reader = SourceReader(plan_ctx, case, case.actor(identity))
     with _step(Reason.TEMPLATE_CONTEXT_FAILED, reader.sources):
         readings = await reader.readings()
     with _step(Reason.TEMPLATE_RENDERING_FAILED, reader.sources):
-        groups = await _rendered(around, case, identity, readings, now)
+        groups = await _rendered(plan_ctx, case, identity, readings, now)
     clear = tuple(whole(target.manifest) for group in groups for target in group.targets)
     wanted = _intent(groups, clear, identity)
     with _step(Reason.TEMPLATE_RENDERING_FAILED):
-        trial = await try_out(cluster, around, case.parent, wanted, now)
-    grants, roles = await rights.resolve(around.world, clear, case.actor(identity))
+        trial = await dry_run(cluster, plan_ctx, case.parent, wanted, now)
+    grants, roles = await permissions.resolve(plan_ctx.reader, clear, case.actor(identity))
     request = terms | {
         "impersonation": {"namespace": identity.namespace, "name": identity.name},
-        "resources": resources(groups, masked(clear)),
+        "resources": resources(groups, mask_targets(clear)),
     }
     if has_secrets(clear):
         request["secret"] = secrets.name_of(permit)
@@ -98,8 +98,8 @@ async def prepare(cluster: Cluster, around: Surroundings, template: Manifest, pe
     return Prepared(snapshot, clear, trial.failure)
 
 
-async def look_again(
-    cluster: Cluster, around: Surroundings, permit: Manifest, clear: Sequence[Manifest], now: datetime
+async def recheck_snapshot(
+    cluster: Cluster, plan_ctx: PlanContext, permit: Manifest, clear: Sequence[Manifest], now: datetime
 ) -> Prepared:
     """The stored snapshot, with what applying it would do and give by now; nothing is rendered.
 
@@ -109,11 +109,11 @@ async def look_again(
     account = before.request["impersonation"]
     identity, parent = Identity(account["namespace"], account["name"]), Parent(KIND, permit)
     try:
-        await _check_there(around, identity, "create it, or expire the permit")
-        trial = await preview_again(cluster, around, parent, clear, now)
+        await _check_there(plan_ctx, identity, "create it, or expire the permit")
+        trial = await preview_again(cluster, plan_ctx, parent, clear, now)
     except Blocked as problem:  # the account, or a kind
-        trial = Trial(tuple(before.preview), str(problem))
-    grants, roles = await rights.resolve(around.world, clear, Actor(identity, parent.uid))
+        trial = DryRunResult(tuple(before.preview), str(problem))
+    grants, roles = await permissions.resolve(plan_ctx.reader, clear, Actor(identity, parent.uid))
     return Prepared(Snapshot(before.request, trial.rows, grants, roles), tuple(clear), trial.failure)
 
 
@@ -130,29 +130,29 @@ def _step(reason: Reason, sources: Collection[Source] = ()) -> Iterator[None]:
         raise Stuck(problem.reason if problem.reason in _OWN_WORDS else reason, problem, sources) from problem
 
 
-async def _check_there(around: Surroundings, identity: Identity, remedy: str) -> None:
+async def _check_there(plan_ctx: PlanContext, identity: Identity, remedy: str) -> None:
     """RBAC asks for names alone: rights are there although the account is not, and nobody would answer for what it does."""
-    found = await around.world.get(_ACCOUNT, identity.namespace, identity.name, metadata=True)
+    found = await plan_ctx.reader.get(_ACCOUNT, identity.namespace, identity.name, metadata=True)
     if found is None:
         message = f"ServiceAccount {identity.namespace}/{identity.name} is not there: {remedy}"
         raise Blocked(Reason.ACCOUNT_MISSING, message)
 
 
 async def _rendered(
-    around: Surroundings, case: Case, identity: Identity, readings: Sequence[Reading], now: datetime
+    plan_ctx: PlanContext, case: PermitRequest, identity: Identity, readings: Sequence[GroupContext], now: datetime
 ) -> list[Rendered]:
     """What each group comes to, placed. Raises Invalid, and what looking up kinds raises."""
-    answers = await around.renderer.render([Job(one.group, one.variables) for one in readings], now)
+    answers = await plan_ctx.renderer.render([Job(one.group, one.variables) for one in readings], now)
     documents = [_documents(reading, answer) for reading, answer in zip(readings, answers, strict=True)]
-    await _keep_secret(around, readings, documents, now)
-    groups = await placed(around, case, identity, list(zip(readings, documents, strict=True)))
+    await _keep_secret(plan_ctx, readings, documents, now)
+    groups = await place_targets(plan_ctx, case, identity, list(zip(readings, documents, strict=True)))
     if not any(group.targets for group in groups):
         raise Invalid(Reason.RENDER_FAILED, "spec.resources: renders no target for these parameters: nothing would be given")
     check_size([target.manifest for group in groups for target in group.targets])
     return groups
 
 
-def _documents(reading: Reading, answer: list[Document] | Problem) -> list[Document]:
+def _documents(reading: GroupContext, answer: list[Document] | Problem) -> list[Document]:
     if isinstance(answer, Unavailable):
         raise answer
     if isinstance(answer, Problem):
@@ -163,11 +163,11 @@ def _documents(reading: Reading, answer: list[Document] | Problem) -> list[Docum
 
 
 async def _keep_secret(
-    around: Surroundings, readings: Sequence[Reading], documents: Sequence[list[Document]], now: datetime
+    plan_ctx: PlanContext, readings: Sequence[GroupContext], documents: Sequence[list[Document]], now: datetime
 ) -> None:
     """Render once more, without the values of Secrets, what could read them: nothing that is seen may come out otherwise."""
     pairs = [(reading, found) for reading, found in zip(readings, documents, strict=True) if reading.blind is not None]
-    blind = await around.renderer.render([Job(one.group, one.blind or {}) for one, _ in pairs], now) if pairs else []
+    blind = await plan_ctx.renderer.render([Job(one.group, one.blind or {}) for one, _ in pairs], now) if pairs else []
     for (reading, found), answer in zip(pairs, blind, strict=True):
         if isinstance(answer, Unavailable):
             raise answer

@@ -8,7 +8,7 @@ CHANGES = frozenset({"Adopt", "Patch"})
 """The verbs that change what is there already."""
 
 
-def grown(before: Sequence[Manifest], after: Sequence[Manifest]) -> str:
+def describe_growth(before: Sequence[Manifest], after: Sequence[Manifest]) -> str:
     """What the newer preview does beyond the older one; empty when nothing. Less is no growth, nor is a lost right.
 
     Both are lists of rows as `status.preview` has them.

@@ -27,13 +27,13 @@ from manager.dryrun.preview import DryRun, Preview
 from manager.kube.interfaces import NAMESPACES, Cluster
 from manager.permits.snapshot.kinds import kinds_of
 from manager.permits.snapshot.layout import with_targets
-from manager.reconcile.plan_context import Request, Surroundings
+from manager.reconcile.plan_context import PlanContext, PlanRequest
 from manager.reconcile.planner import Proposal, propose
 from policy.permits.grants import RBAC
 from policy.permits.roles import BINDINGS, Binding
 from policy.plan.decide import Decision, Verb
 
-WIDTH = 16
+MAX_CONCURRENT_DRY_RUNS = 16
 """Targets that are tried at once."""
 
 LONGEST = 1024
@@ -46,41 +46,41 @@ _HARMLESS = frozenset({Reason.CONDITION_NOT_MET, Reason.UNCHANGED})
 
 
 @dataclass(frozen=True, slots=True)
-class Trial:
+class DryRunResult:
     """The rows of `status.preview`, and what first stands against applying the snapshot: empty when nothing does."""
 
     rows: tuple[Manifest, ...]
     failure: str = ""
 
 
-async def try_out(cluster: Cluster, around: Surroundings, parent: Parent, intent: Intent, now: datetime) -> Trial:
+async def dry_run(cluster: Cluster, plan_ctx: PlanContext, parent: Parent, intent: Intent, now: datetime) -> DryRunResult:
     """Try everything that a permit's snapshot wants, as its account; the values of Secrets in `intent` are clear.
 
     Nothing is written. Raises Unavailable when a server does not answer, or the world moved meanwhile: nothing is known then.
     """
     targets = [target for group in intent.groups for target in group.rendered]
-    rows = await _untried(around, targets)
-    proposal = await propose(replace(around, optimistic=False), parent, {}, Request(now), _without(intent, rows.keys()))
+    rows = await _untried(plan_ctx, targets)
+    proposal = await propose(replace(plan_ctx, optimistic=False), parent, {}, PlanRequest(now), _without(intent, rows.keys()))
     rows |= _faulty(proposal) | await _tried(cluster, proposal)
     ordered = tuple(rows[Ref.of(target).key] for target in targets)
-    return Trial(ordered, next((row["message"] for row in ordered if "message" in row), ""))
+    return DryRunResult(ordered, next((row["message"] for row in ordered if "message" in row), ""))
 
 
 async def preview_again(
-    cluster: Cluster, around: Surroundings, parent: Parent, targets: Sequence[Manifest], now: datetime
-) -> Trial:
+    cluster: Cluster, plan_ctx: PlanContext, parent: Parent, targets: Sequence[Manifest], now: datetime
+) -> DryRunResult:
     """The same over the snapshot in the permit's status; `targets` are its manifests with clear values (`vault.read`)."""
-    return await try_out(cluster, around, parent, with_targets(parent.intent(), targets), now)
+    return await dry_run(cluster, plan_ctx, parent, with_targets(parent.intent(), targets), now)
 
 
-async def _untried(around: Surroundings, targets: Sequence[Manifest]) -> dict[Key, Manifest]:
+async def _untried(plan_ctx: PlanContext, targets: Sequence[Manifest]) -> dict[Key, Manifest]:
     """The targets whose kind or namespace is not there: what makes it is in the snapshot, or something stands against them."""
-    kinds = await kinds_of(around.world, targets)
+    kinds = await kinds_of(plan_ctx.reader, targets)
     refs = [Ref.of(target) for target in targets]
     made = {ref.name for ref in refs if (ref.group, ref.kind) == ("", "Namespace")}
-    missing = {ref.namespace for ref in refs} - {""} - around.tenancy.namespaces.keys()
+    missing = {ref.namespace for ref in refs} - {""} - plan_ctx.tenancy.namespaces.keys()
     for namespace in sorted(missing - made):
-        if await around.world.get(NAMESPACES, "", namespace, metadata=True) is not None:
+        if await plan_ctx.reader.get(NAMESPACES, "", namespace, metadata=True) is not None:
             raise Unavailable(f"Namespace {namespace}: is too new to be known here: tried again")
     found: dict[Key, Manifest] = {}
     for ref in refs:
@@ -102,13 +102,13 @@ def _without(intent: Intent, keys: Collection[Key]) -> Intent:
 
 def _faulty(proposal: Proposal) -> dict[Key, Manifest]:
     """The targets that could not be placed any more."""
-    for trouble in proposal.troubles:
-        _lasting(trouble.problem)
+    for unit_problem in proposal.problems:
+        _lasting(unit_problem.problem)
     return {key: row(record.ref, "Skip", message=record.message) for key, record in proposal.noted.items()}
 
 
 async def _tried(cluster: Cluster, proposal: Proposal) -> dict[Key, Manifest]:
-    dry_run, slots = DryRun(cluster), asyncio.Semaphore(WIDTH)
+    dry_run, slots = DryRun(cluster), asyncio.Semaphore(MAX_CONCURRENT_DRY_RUNS)
 
     decisions = proposal.plan.decisions
     made = frozenset(decision.key for decision in decisions if decision.verb == Verb.CREATE)

@@ -15,11 +15,11 @@ from typing import Final
 
 from apis.meta import Manifest, Ref
 from apis.problems import Blocked, Invalid, Problem
-from manager.kube.interfaces import Actor, Resource, World
-from policy.permits.bindings import Snapshot, bound, rows
-from policy.permits.grants import ANYBODY, RBAC, ordered, unresolved
-from policy.permits.indirect_grants import lent, named, needs_live, otherwise
-from policy.permits.roles import BINDINGS, ROLES, Binding, Role, RoleKey, laid_over, seen
+from manager.kube.interfaces import Actor, ClusterReader, Resource
+from policy.permits.bindings import RbacObjects, resolve_bindings, rows
+from policy.permits.grants import ANYBODY, RBAC, sort_grants, unresolved
+from policy.permits.indirect_grants import display_name, indirect_grants, needs_live, otherwise
+from policy.permits.roles import BINDINGS, ROLES, Binding, Role, RoleKey, laid_over, role_status
 
 MOST_ROLES: Final = 100
 """Roles that are read for one permit; the rights of further ones count as unresolved."""
@@ -29,32 +29,34 @@ _RESOURCES: Final = {
 }
 
 
-async def resolve(world: World, targets: Sequence[Manifest], actor: Actor | None = None) -> tuple[list[Manifest], list[Manifest]]:
+async def resolve(
+    reader: ClusterReader, targets: Sequence[Manifest], actor: Actor | None = None
+) -> tuple[list[Manifest], list[Manifest]]:
     """The rows of `status.grants` and `status.roles` for rendered targets that bear their namespaces.
 
     RBAC is read as the manager; a workload that keeps the account of a live one is read as `actor`. Raises Unavailable.
     """
-    snapshot = await _snapshot(world, targets, actor)
-    there = await _existing(world, snapshot)
+    snapshot = await _snapshot(reader, targets, actor)
+    there = await _existing(reader, snapshot)
     own = {role.key: role for role in snapshot.roles}
-    given = bound(snapshot, there.bindings, there.roles | own)
+    given = resolve_bindings(snapshot, there.bindings, there.roles | own)
     wanted = sorted({one.role for one in given} - own.keys())
     looked_at, too_many = wanted[:MOST_ROLES], wanted[MOST_ROLES:]
-    read, why = await _roles(world, [key for key in looked_at if key not in there.roles])
+    read, why = await _roles(reader, [key for key in looked_at if key not in there.roles])
     why |= dict.fromkeys(too_many, f"more than {MOST_ROLES} roles are given: ask for less in one permit")
     known = there.roles | read | own
-    found = ordered([*snapshot.rows, *there.rows, *rows(given, known, why)])
+    found = sort_grants([*snapshot.rows, *there.rows, *rows(given, known, why)])
     used = {one.role for one in given}.difference(too_many)
-    return found, [seen(key, known) for key in sorted(used)]
+    return found, [role_status(key, known) for key in sorted(used)]
 
 
 # What the targets would be.
 
 
-async def _snapshot(world: World, targets: Sequence[Manifest], actor: Actor | None) -> Snapshot:
+async def _snapshot(reader: ClusterReader, targets: Sequence[Manifest], actor: Actor | None) -> RbacObjects:
     """Roles, bindings and lent accounts, each as it would be once it lies over what is there."""
-    parts = await asyncio.gather(*(_part(world, target, actor) for target in targets))
-    return Snapshot(
+    parts = await asyncio.gather(*(_part(reader, target, actor) for target in targets))
+    return RbacObjects(
         tuple(role for part in parts for role in part.roles),
         tuple(binding for part in parts for binding in part.bindings),
         tuple(one for part in parts for one in part.lent),
@@ -62,25 +64,25 @@ async def _snapshot(world: World, targets: Sequence[Manifest], actor: Actor | No
     )
 
 
-async def _part(world: World, target: Manifest, actor: Actor | None) -> Snapshot:
+async def _part(reader: ClusterReader, target: Manifest, actor: Actor | None) -> RbacObjects:
     ref = Ref.of(target)
     told = otherwise(target)
     if told is not None:
-        return Snapshot(rows=(told,))
+        return RbacObjects(rows=(told,))
     try:
         if ref.group == RBAC:
-            live = await world.get(_RESOURCES[ref.kind], ref.namespace, ref.name)
+            live = await reader.get(_RESOURCES[ref.kind], ref.namespace, ref.name)
         elif needs_live(target):
-            live = await world.get(await world.resource(ref.api_version, ref.kind), ref.namespace, ref.name, actor=actor)
+            live = await reader.get(await reader.resource(ref.api_version, ref.kind), ref.namespace, ref.name, actor=actor)
         else:
             live = None
     except _UNREADABLE as problem:
         why = f"it could not be read: {problem}"
-        return Snapshot(rows=(unresolved(ANYBODY, why, namespace=ref.namespace, via=named(ref)),))
+        return RbacObjects(rows=(unresolved(ANYBODY, why, namespace=ref.namespace, via=display_name(ref)),))
     if ref.group != RBAC:
-        return Snapshot(lent=lent(target, live))
+        return RbacObjects(lent=indirect_grants(target, live))
     whole = laid_over(target, live)
-    return Snapshot(roles=(Role.of(whole),)) if ref.kind in ROLES else Snapshot(bindings=(Binding.of(whole),))
+    return RbacObjects(roles=(Role.of(whole),)) if ref.kind in ROLES else RbacObjects(bindings=(Binding.of(whole),))
 
 
 # What is there.
@@ -99,12 +101,12 @@ _UNREADABLE: Final = (Blocked, Invalid)
 """What asking again does not mend."""
 
 
-async def _existing(world: World, snapshot: Snapshot) -> _Existing:
+async def _existing(reader: ClusterReader, snapshot: RbacObjects) -> _Existing:
     places = ("",) if snapshot.everywhere else snapshot.places
     asked = [("RoleBinding", place) for place in places]
     asked += [("ClusterRoleBinding", "")] if snapshot.everywhere else []
-    answers = await asyncio.gather(*(_all(world, kind, place) for kind, place in asked))
-    roles = await _all(world, "ClusterRole", "") if snapshot.widens else []
+    answers = await asyncio.gather(*(_all(reader, kind, place) for kind, place in asked))
+    roles = await _all(reader, "ClusterRole", "") if snapshot.widens else []
     unread = [f"the existing bindings could not be read: {answer}" for answer in answers if isinstance(answer, Problem)]
     if isinstance(roles, Problem):
         unread.append(f"the existing ClusterRoles could not be read: {roles}")
@@ -117,33 +119,33 @@ async def _existing(world: World, snapshot: Snapshot) -> _Existing:
     )
 
 
-def _unread(snapshot: Snapshot, why: str) -> list[Manifest]:
+def _unread(snapshot: RbacObjects, why: str) -> list[Manifest]:
     """Whoever is bound to a role of the snapshot, or whatever an account may do, is not known then."""
     wider = [unresolved(ANYBODY, why, namespace=role.key.namespace, via=str(role.key)) for role in snapshot.roles]
     return [*wider, *(unresolved(one.subject, why, via=one.via) for one in snapshot.lent)]
 
 
-async def _roles(world: World, keys: Sequence[RoleKey]) -> tuple[dict[RoleKey, Role], dict[RoleKey, str]]:
+async def _roles(reader: ClusterReader, keys: Sequence[RoleKey]) -> tuple[dict[RoleKey, Role], dict[RoleKey, str]]:
     """The roles that could be read, and why the others could not."""
-    answers = dict(zip(keys, await asyncio.gather(*(_one(world, key) for key in keys)), strict=True))
+    answers = dict(zip(keys, await asyncio.gather(*(_one(reader, key) for key in keys)), strict=True))
     read = {key: _role(answer) for key, answer in answers.items() if isinstance(answer, dict)}
     return read, {key: answer for key, answer in answers.items() if isinstance(answer, str)}
 
 
-async def _one(world: World, key: RoleKey) -> Manifest | str:
+async def _one(reader: ClusterReader, key: RoleKey) -> Manifest | str:
     """The role, or why its rules are not known."""
     if key.kind not in ROLES:
         return f"{key}: a binding refers to a Role or a ClusterRole"
     try:
-        found = await world.get(_RESOURCES[key.kind], key.namespace, key.name)
+        found = await reader.get(_RESOURCES[key.kind], key.namespace, key.name)
     except _UNREADABLE as problem:
         return f"{key} could not be read: {problem}"
     return found or f"{key} is not there, and whoever makes it decides what is given: make it first, or render it too"
 
 
-async def _all(world: World, kind: str, namespace: str) -> list[Manifest] | Problem:
+async def _all(reader: ClusterReader, kind: str, namespace: str) -> list[Manifest] | Problem:
     try:
-        return (await world.list(_RESOURCES[kind], namespace)).items
+        return (await reader.list(_RESOURCES[kind], namespace)).items
     except _UNREADABLE as problem:
         return problem
 

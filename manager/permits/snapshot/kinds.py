@@ -6,8 +6,8 @@ from dataclasses import dataclass, field
 from apis.meta import Manifest, Ref
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
-from manager.dryrun.folder import declared
-from manager.kube.interfaces import Resource, World
+from manager.dryrun.folder import declared_kinds
+from manager.kube.interfaces import ClusterReader, Resource
 
 DEFINITION = "CustomResourceDefinition"
 
@@ -29,12 +29,12 @@ class Kinds:
         return (ref.api_version, ref.kind) in self.coming
 
 
-async def kinds_of(world: World, manifests: Sequence[Manifest]) -> Kinds:
+async def kinds_of(reader: ClusterReader, manifests: Sequence[Manifest]) -> Kinds:
     """Look the kinds up. Raises Blocked(KindUnknown) for one that is neither served nor defined by these very manifests."""
     found = Kinds()
     for kind in dict.fromkeys((one["apiVersion"], one["kind"]) for one in manifests):
         try:
-            found.served[kind] = await world.resource(*kind)
+            found.served[kind] = await reader.resource(*kind)
         except Blocked as problem:
             defined = _defined(manifests)
             if problem.reason != Reason.KIND_UNKNOWN or kind not in defined:
@@ -46,6 +46,6 @@ async def kinds_of(world: World, manifests: Sequence[Manifest]) -> Kinds:
 def _defined(manifests: Sequence[Manifest]) -> dict[tuple[str, str], Resource]:
     definitions = [one for one in manifests if one["kind"] == DEFINITION]
     try:
-        return {(resource.api_version, resource.kind): resource for resource in declared(definitions)}
+        return {(resource.api_version, resource.kind): resource for resource in declared_kinds(definitions)}
     except (AttributeError, TypeError) as error:
         raise Invalid(Reason.INVALID, f"{DEFINITION}: spec is not what the kind says: see `kubectl explain crd.spec`") from error

@@ -12,13 +12,13 @@ from apis.reasons import Reason
 from manager.kube.interfaces import Resource
 from manager.permits.snapshot.kinds import DEFINITION, kinds_of
 from manager.permits.snapshot.layout import Rendered
-from manager.permits.snapshot.request import Case
-from manager.permits.snapshot.sources import Reading
-from manager.reconcile.plan_context import Surroundings
+from manager.permits.snapshot.request import PermitRequest
+from manager.permits.snapshot.sources import GroupContext
+from manager.reconcile.plan_context import PlanContext
 from manager.render.documents import LAST_APPLIED, Document
 from policy.account import Accounts
 from policy.plan.order import distinct
-from policy.plan.placement import Place, Served, check_document, place
+from policy.plan.placement import KindInfo, Place, check_document, place
 from policy.ssa.masking import is_secret
 from policy.ssa.payload import Desired
 from policy.tenancy import Unit
@@ -27,24 +27,24 @@ ADMISSION = "admissionregistration.k8s.io"
 KUBE_SYSTEM = "kube-system"
 
 
-async def placed(
-    around: Surroundings, case: Case, identity: Identity, rendered: Sequence[tuple[Reading, Sequence[Document]]]
+async def place_targets(
+    plan_ctx: PlanContext, case: PermitRequest, identity: Identity, rendered: Sequence[tuple[GroupContext, Sequence[Document]]]
 ) -> list[Rendered]:
     """The targets of each group, in order. Raises Invalid, naming source, object and remedy, and what looking up kinds raises."""
     documents = [(reading, document) for reading, several in rendered for document in several]
     refs = [check_document(document.manifest, _source(reading, document)) for reading, document in documents]
-    known = await kinds_of(around.world, [document.manifest for _, document in documents])
-    placing = _Placing(case, around.accounts, identity)
+    known = await kinds_of(plan_ctx.reader, [document.manifest for _, document in documents])
+    placing = _Placing(case, plan_ctx.accounts, identity)
     targets = []
     for ref, (reading, document) in zip(refs, documents, strict=True):
         manifest = document.manifest
         if not known.is_coming(ref):
-            manifest = await around.schemas.coerce(ref, manifest, document.scalars)
+            manifest = await plan_ctx.schemas.coerce(ref, manifest, document.scalars)
         targets.append(placing.place(ref, manifest, known.find(ref), reading.group, _source(reading, document)))
     return list(_grouped([reading.group for reading, _ in rendered], [reading.group for reading, _ in documents], targets))
 
 
-def _source(reading: Reading, document: Document) -> str:
+def _source(reading: GroupContext, document: Document) -> str:
     return f"spec.{reading.title} {document.source}"
 
 
@@ -62,7 +62,7 @@ def _grouped(groups: Sequence[Group], origins: Sequence[Group], targets: Sequenc
 
 @dataclass(frozen=True, slots=True)
 class _Placing:
-    case: Case
+    case: PermitRequest
     accounts: Accounts
     identity: Identity
 
@@ -75,7 +75,7 @@ class _Placing:
         unit = Unit(self.case.namespace, namespace=self.case.namespace)
         account = f"{self.identity.namespace}/{self.identity.name}"
         where = Place(unit, ScopeKind.NONE, False, account, group.policy, source)
-        served = Served(resource.plural, resource.namespaced, resource.verbs)
+        served = KindInfo(resource.plural, resource.namespaced, resource.verbs)
         return place(replace(ref, namespace=namespace), manifest, served, where)
 
 
@@ -125,7 +125,7 @@ def _is_ours(group: str) -> bool:
 # Secrets.
 
 
-def check_secrecy(reading: Reading, documents: Sequence[Document], blind: Sequence[Document] | Problem) -> None:
+def check_secrecy(reading: GroupContext, documents: Sequence[Document], blind: Sequence[Document] | Problem) -> None:
     """A group that reads Secrets renders Secrets only, and their values stand in nothing but data. Raises Invalid.
 
     `blind` is what it renders to when it sees other values.

@@ -12,15 +12,15 @@ from apis.meta import Manifest
 from apis.problems import Invalid
 from apis.reasons import Reason
 from manager.kube.interfaces import Actor
-from manager.permits.validation.params import checked
+from manager.permits.validation.params import validate
 from manager.permits.validation.template import KINDS
-from policy.account import Accounts, lent
-from policy.kube.timestamps import stamp
+from policy.account import Accounts, resolve_account
+from policy.kube.timestamps import format_time
 from policy.plan.decide import Owner
 
 
 @dataclass(frozen=True, slots=True)
-class Case:
+class PermitRequest:
     """A permit and its template, parsed; `params` has the defaults of the template's schema."""
 
     template: Manifest
@@ -30,11 +30,11 @@ class Case:
     params: Manifest
 
     @classmethod
-    def of(cls, template: Manifest, permit: Manifest) -> "Case":
+    def of(cls, template: Manifest, permit: Manifest) -> "PermitRequest":
         """Raises Invalid, naming object, field and remedy, for what is not as its kind, or for parameters the template, says."""
         spec = KINDS[template["kind"]].parse(template).spec
         asked: ResourcePermitSpec = KIND.parse(permit).spec
-        return cls(template, permit, spec, asked, checked(spec.param_schema, asked.params))
+        return cls(template, permit, spec, asked, validate(spec.param_schema, asked.params))
 
     @property
     def local(self) -> bool:
@@ -84,7 +84,7 @@ class Case:
 
     def account(self, accounts: Accounts) -> Identity:
         """The ServiceAccount that acts: the template's, else its default. Raises Blocked for one that is never lent."""
-        return lent(self._named(), self.namespace if self.local else "", accounts, self.account_field)
+        return resolve_account(self._named(), self.namespace if self.local else "", accounts, self.account_field)
 
     @property
     def account_field(self) -> str:
@@ -124,6 +124,6 @@ class Case:
 
 def _utc(text: str) -> str:
     try:
-        return stamp(datetime.fromisoformat(text))
+        return format_time(datetime.fromisoformat(text))
     except ValueError as error:
         raise Invalid(Reason.INVALID, "spec.startTime: is no time: write it as 2026-01-31T08:00:00Z") from error

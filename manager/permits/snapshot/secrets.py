@@ -12,7 +12,7 @@ from apis.copyhold.resourcepermit import KIND
 from apis.meta import GROUP, Manifest
 from apis.problems import Blocked, Gone, Stale
 from apis.reasons import Reason
-from manager.kube.interfaces import Cluster, Resource, World
+from manager.kube.interfaces import Cluster, ClusterReader, Resource
 from manager.permits.snapshot.layout import has_secrets, targets_of
 from policy.ssa.masking import matches
 
@@ -62,7 +62,7 @@ async def keep(cluster: Cluster, namespace: str, permit: Manifest, targets: Sequ
     return name
 
 
-async def read(world: World, namespace: str, permit: Manifest) -> list[Manifest]:
+async def read(reader: ClusterReader, namespace: str, permit: Manifest) -> list[Manifest]:
     """The targets of a permit's snapshot with their clear values, as they were reviewed.
 
     Raises Blocked(TrailBroken) when the Secret is not there, or does not hold what the status shows: then nothing may be applied.
@@ -71,7 +71,7 @@ async def read(world: World, namespace: str, permit: Manifest) -> list[Manifest]
     if not has_secrets(shown):
         return shown
     name = name_of(permit)
-    secret = await world.get(_SECRET, namespace, name)
+    secret = await reader.get(_SECRET, namespace, name)
     if secret is None:
         raise _broken(permit, f"Secret {namespace}/{name}, which holds the clear values of its snapshot, is not there")
     targets = _content(secret)

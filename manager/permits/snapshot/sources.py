@@ -14,8 +14,8 @@ from apis.meta import Manifest
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from manager.kube.interfaces import Actor
-from manager.permits.snapshot.request import Case
-from manager.reconcile.plan_context import Surroundings
+from manager.permits.snapshot.request import PermitRequest
+from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.sources import Source
 from manager.render.documents import LAST_APPLIED, visible
 from policy.ssa.masking import is_secret
@@ -25,7 +25,7 @@ Found = dict[str, list[Manifest]]
 
 
 @dataclass(frozen=True, slots=True)
-class Reading:
+class GroupContext:
     """A group and what its templates see; `blind` is the same without the values of Secrets, None where it reads none."""
 
     group: Group
@@ -35,15 +35,15 @@ class Reading:
 
 
 @dataclass(slots=True)
-class Reader:
+class SourceReader:
     """The reader of one case. `sources` is what was read, and what came of it."""
 
-    around: Surroundings
-    case: Case
+    plan_ctx: PlanContext
+    case: PermitRequest
     actor: Actor
     sources: dict[Source, list[Manifest]] = field(default_factory=dict, repr=False)
 
-    async def readings(self) -> list[Reading]:
+    async def readings(self) -> list[GroupContext]:
         """What each group sees. Raises Invalid (the template), Blocked (a source is missing, or the account may not read it)."""
         variables = {**self.case.variables, "namespace": self._namespace()}
         shared = _queries(self.case.spec.context)
@@ -51,12 +51,14 @@ class Reader:
         return [await self._reading(index, group, variables, shared, common) for index, group in enumerate(self.case.groups)]
 
     def _namespace(self) -> Manifest:
-        known = self.around.tenancy.namespaces.get(self.case.namespace)
+        known = self.plan_ctx.tenancy.namespaces.get(self.case.namespace)
         if known is None:
             raise Blocked(Reason.SOURCE_MISSING, f"Namespace {self.case.namespace}: is not known yet: wait for it")
         return visible(known)
 
-    async def _reading(self, index: int, group: Group, variables: Manifest, shared: Sequence[Query], common: Found) -> Reading:
+    async def _reading(
+        self, index: int, group: Group, variables: Manifest, shared: Sequence[Query], common: Found
+    ) -> GroupContext:
         place = f"spec.resources[{index}].context.resources"
         for at, query in enumerate(group.context):
             if query.index in common:
@@ -65,8 +67,8 @@ class Reader:
         context = common | await self._found(group.context, variables, place)
         title = f"resources[{index}]" + (f" ({group.name})" if self.case.spec.resources[index].name else "")
         secretive = any(map(_reads_secrets, (*shared, *group.context)))
-        blind = {**variables, "context": blinded(context)} if secretive else None
-        return Reading(group, title, {**variables, "context": context}, blind)
+        blind = {**variables, "context": mask_secrets(context)} if secretive else None
+        return GroupContext(group, title, {**variables, "context": context}, blind)
 
     async def _found(self, queries: Sequence[Query], variables: Manifest, place: str) -> Found:
         resolved = await self._resolved(queries, variables, place) if queries else []
@@ -77,7 +79,7 @@ class Reader:
 
     async def _resolved(self, queries: Sequence[Query], variables: Manifest, place: str) -> list[Query]:
         """The queries with their templated strings filled in."""
-        answers = await self.around.renderer.queries([(query, variables) for query in queries])
+        answers = await self.plan_ctx.renderer.queries([(query, variables) for query in queries])
         for at, answer in enumerate(answers):
             if isinstance(answer, Invalid):
                 raise Invalid(answer.reason, f"{place}[{at}]: {answer}") from answer
@@ -86,7 +88,7 @@ class Reader:
         return [answer for answer in answers if isinstance(answer, Query)]
 
     async def _read(self, query: Query, place: str) -> list[Manifest]:
-        resource = await self.around.world.resource(query.api_version, query.kind)
+        resource = await self.plan_ctx.reader.resource(query.api_version, query.kind)
         namespace = (query.namespace or self.case.namespace) if resource.namespaced else ""
         if self.case.local and resource.namespaced and namespace != self.case.namespace:
             message = (
@@ -104,11 +106,11 @@ class Reader:
         return items
 
     async def _fetch(self, source: Source) -> list[Manifest]:
-        world = self.around.world
+        reader = self.plan_ctx.reader
         if source.name:
-            found = await world.get(source.resource, source.namespace, source.name, actor=self.actor)
+            found = await reader.get(source.resource, source.namespace, source.name, actor=self.actor)
             return [] if found is None else [found]
-        listing = await world.list(source.resource, source.namespace, labels=source.selector, actor=self.actor)
+        listing = await reader.list(source.resource, source.namespace, labels=source.selector, actor=self.actor)
         return sorted(listing.items, key=lambda item: (item["metadata"].get("namespace", ""), item["metadata"]["name"]))
 
 
@@ -120,7 +122,7 @@ def _reads_secrets(query: Query) -> bool:
     return is_secret({"apiVersion": query.api_version, "kind": query.kind})
 
 
-def blinded(context: Found) -> Found:
+def mask_secrets(context: Found) -> Found:
     """The same objects, with each value of a Secret replaced by another."""
     return {index: [_blinded(item) for item in items] for index, items in context.items()}
 

@@ -39,7 +39,7 @@ def check_schema(schema: Any) -> None:
     _structure(_written(schema))
 
 
-def checked(schema: Mapping[str, Any] | None, params: Mapping[str, Any] | None) -> Manifest:
+def validate(schema: Mapping[str, Any] | None, params: Mapping[str, Any] | None) -> Manifest:
     """The parameters with the defaults of the schema. Raises Invalid, naming each wrong parameter, and for a wrong schema.
 
     Without a schema there are no parameters. What the schema does not describe is refused, unless it preserves unknown fields.

@@ -11,13 +11,13 @@ from collections.abc import Mapping
 from datetime import datetime
 from typing import Any
 
-from apis.copyhold.duration import extended
+from apis.copyhold.duration import extended_seconds
 from apis.copyhold.resourcepermit import KIND, ResourcePermitSpec
 from apis.meta import Manifest
 from apis.problems import Invalid
-from manager.permits.validation.params import checked
+from manager.permits.validation.params import validate
 from manager.permits.validation.template import EVERYWHERE, GLOBAL
-from policy.kube.timestamps import moment
+from policy.kube.timestamps import parse_time
 from policy.permits.approvals import demand, needs_grants
 from policy.permits.errors import Refused
 
@@ -63,14 +63,14 @@ def check_offered(template: Manifest, namespace: str) -> None:
 
 def _check_params(template: Manifest, params: Any) -> None:
     try:
-        checked((template.get("spec") or {}).get("paramSchema"), params)
+        validate((template.get("spec") or {}).get("paramSchema"), params)
     except Invalid as problem:
         raise Refused(422, f"parameters for template {template['metadata']['name']} are invalid: {problem}") from problem
 
 
 def _check_duration(wanted: str | None, most: str | None) -> None:
     # A duration of 0 has no end.
-    if wanted is not None and most is not None and not 0 < extended(wanted) <= extended(most):
+    if wanted is not None and most is not None and not 0 < extended_seconds(wanted) <= extended_seconds(most):
         raise Refused(
             422, f"spec.duration: requested duration {wanted} exceeds template maxDuration {most}: ask for at most {most}"
         )
@@ -80,7 +80,7 @@ def _check_start(start: str | None, now: datetime) -> None:
     if start is None:
         return
     try:
-        at = moment(start)
+        at = parse_time(start)
     except ValueError as error:
         raise Refused(422, f"spec.startTime: {error}") from error
     if at <= now:

@@ -5,7 +5,7 @@ from collections import Counter
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 
 from apis.copyhold import globalresourcepermittemplate, resourcepermittemplate
-from apis.copyhold.duration import extended
+from apis.copyhold.duration import extended_seconds
 from apis.copyhold.permittemplate import PermitTemplateSpec
 from apis.intent import Group
 from apis.kind import Kind
@@ -80,7 +80,7 @@ def _names(spec: PermitTemplateSpec) -> Iterator[Invalid]:
 def _durations(spec: PermitTemplateSpec) -> Iterator[Invalid]:
     """A duration of nothing would be no end at all."""
     for field, length in (("defaultDuration", spec.default_duration), ("maxDuration", spec.max_duration)):
-        if length is not None and extended(length) <= 0:
+        if length is not None and extended_seconds(length) <= 0:
             yield _invalid(f"spec.{field}: must be more than 0: omit the field for no bound")
 
 

@@ -6,29 +6,29 @@ from datetime import datetime
 from apis.copyhold import VERSION
 from apis.meta import GROUP, Manifest
 from manager.admission.evaluate import Reviewer
-from manager.admission.policies import Policy
+from manager.admission.policies import AdmissionPolicy
 from manager.admission.server import Handler
 from manager.admission.webhooks import PERMITS, TEMPLATES, path_of
-from manager.kube.interfaces import Cluster, World
+from manager.kube.interfaces import Cluster, ClusterReader
 from manager.permits.validation.template import TemplateOf
-from manager.permits.webhook.review import Admission
+from manager.permits.webhook.review import PermitAdmission
 from manager.render.pool import Renderer
 from policy.permits.trail import Sign
 
 
-def template_reader(world: World) -> TemplateOf:
+def template_reader(reader: ClusterReader) -> TemplateOf:
     """Reads templates as the manager, and live: an edit counts at once."""
 
     async def template_of(kind: str, namespace: str, name: str) -> Manifest | None:
-        return await world.get(await world.resource(f"{GROUP}/{VERSION}", kind), namespace, name)
+        return await reader.get(await reader.resource(f"{GROUP}/{VERSION}", kind), namespace, name)
 
     return template_of
 
 
 def handlers(
-    cluster: Cluster, renderer: Renderer, sign: Sign, now: Callable[[], datetime], *, policies: Sequence[Policy] = ()
+    cluster: Cluster, renderer: Renderer, sign: Sign, now: Callable[[], datetime], *, policies: Sequence[AdmissionPolicy] = ()
 ) -> Mapping[str, Handler]:
     """All paths. `now` is the API server's time; `policies` are those that it cannot evaluate itself, if it cannot."""
-    admission = Admission(template_reader(cluster), renderer.check, sign, now)
+    admission = PermitAdmission(template_reader(cluster), renderer.check, sign, now)
     asked: dict[str, Handler] = {PERMITS: admission.review, TEMPLATES: admission.template}
     return asked | {path_of(policy): Reviewer(cluster, policy).review for policy in policies}

@@ -3,7 +3,7 @@
 | Request | Answer |
 | --- | --- |
 | CREATE of a permit | refused, or `spec.requester` becomes who asks, sealed |
-| UPDATE of a permit's status | refused, or the status becomes what `policy.permits.lifecycle.asked` makes of the stored one |
+| UPDATE of a permit's status | refused, or the status becomes the result of `policy.permits.lifecycle.apply_request` |
 | CREATE, UPDATE of a template | refused, or a warning |
 
 Guarantees: who acts is whom the API server authenticated. Of a status that is sent, only what `policy.permits.status_patch` takes
@@ -27,7 +27,7 @@ from manager.permits.validation.permit import check_creation, spec_of
 from manager.permits.validation.template import KINDS, Check, TemplateOf, judge, warnings
 from policy.permits.actors import actor_of
 from policy.permits.errors import Refused
-from policy.permits.lifecycle import asked
+from policy.permits.lifecycle import apply_request
 from policy.permits.trail import Sign, append, seal_text
 
 REASONS = {400: "BadRequest", 403: "Forbidden", 409: "Conflict", 422: "Invalid"}
@@ -36,7 +36,7 @@ REASONS = {400: "BadRequest", 403: "Forbidden", 409: "Conflict", 422: "Invalid"}
 _LONGEST = 4096  # characters of a message to the client
 
 
-class Admission:
+class PermitAdmission:
     """Decides about requests; the only writes are the patches that it answers."""
 
     def __init__(self, template_of: TemplateOf, check: Check, sign: Sign, now: Callable[[], datetime]) -> None:
@@ -104,7 +104,7 @@ class Admission:
     async def _transition(self, request: Manifest) -> Manifest:
         permit, wanted = request["oldObject"], request["object"].get("status")
         actor, now = actor_of(request.get("userInfo") or {}), self._now()
-        change = await asyncio.to_thread(asked, permit, wanted, actor, now)
+        change = await asyncio.to_thread(apply_request, permit, wanted, actor, now)
         status = change.status  # also when there is no step: what equals it in Python may differ from it in JSON
         if change.step is not None:
             sign = None if request.get("dryRun") else self._sign

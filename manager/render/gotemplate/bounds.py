@@ -6,12 +6,12 @@ The process around it (`manager.render.worker`) bounds time and memory; these bo
 from dataclasses import dataclass
 
 from manager.render.gotemplate.errors import Exceeded
-from manager.render.wire import Limits
+from manager.render.wire import WorkerLimits
 
-SOURCE = Limits().document
+SOURCE = WorkerLimits().document
 """Bytes of one template's text, as for any manifest."""
 
-LONGEST = Limits().job
+LONGEST = WorkerLimits().job
 """Bytes of one string, and elements of one list or map, that a function makes."""
 
 NESTED = 100
@@ -19,7 +19,7 @@ NESTED = 100
 
 
 @dataclass(slots=True)
-class Budget:
+class ExecutionBudget:
     """Counts what is used, and raises `Exceeded` when it is more than there is. One per execution.
 
     A step is a node of the template that is evaluated; a function counts one per element that it makes or looks at.
@@ -62,4 +62,4 @@ class Budget:
         self.depth += 1
 
 
-__all__ = ["LONGEST", "NESTED", "SOURCE", "Budget"]
+__all__ = ["LONGEST", "NESTED", "SOURCE", "ExecutionBudget"]

@@ -4,23 +4,23 @@ from typing import Any
 
 from manager.render.gotemplate.errors import CallError
 from manager.render.gotemplate.formats import sprintf
-from manager.render.gotemplate.function import Context
+from manager.render.gotemplate.function import CallContext
 from manager.render.gotemplate.value import basic, gotype, is_nil, kind
 
 
-def eq(context: Context, first: Any, *others: Any) -> bool:
+def eq(context: CallContext, first: Any, *others: Any) -> bool:
     """Is the first equal to any of the others?"""
     if not others:
         raise CallError("missing argument for comparison")
     return any(_equal(context, first, other) for other in others)
 
 
-def ne(context: Context, left: Any, right: Any) -> bool:
+def ne(context: CallContext, left: Any, right: Any) -> bool:
     """left != right"""
     return not eq(context, left, right)
 
 
-def lt(context: Context, left: Any, right: Any) -> bool:
+def lt(context: CallContext, left: Any, right: Any) -> bool:
     """left < right"""
     kinds = {basic(left), basic(right)}
     if "" in kinds:
@@ -33,22 +33,22 @@ def lt(context: Context, left: Any, right: Any) -> bool:
     return bool(left < right)
 
 
-def le(context: Context, left: Any, right: Any) -> bool:
+def le(context: CallContext, left: Any, right: Any) -> bool:
     """left <= right"""
     return lt(context, left, right) or eq(context, left, right)
 
 
-def gt(context: Context, left: Any, right: Any) -> bool:
+def gt(context: CallContext, left: Any, right: Any) -> bool:
     """left > right, which is the inverse of <= even where one is no number"""
     return not le(context, left, right)
 
 
-def ge(context: Context, left: Any, right: Any) -> bool:
+def ge(context: CallContext, left: Any, right: Any) -> bool:
     """left >= right, likewise the inverse of <"""
     return not lt(context, left, right)
 
 
-def _equal(context: Context, left: Any, right: Any) -> bool:
+def _equal(context: CallContext, left: Any, right: Any) -> bool:
     families = basic(left), basic(right)
     if families[0] != families[1]:
         if set(families) == {"int", "uint"}:
@@ -69,7 +69,7 @@ def _equal(context: Context, left: Any, right: Any) -> bool:
     return left is right if kind(left) == "ptr" else bool(left == right)
 
 
-def _look(context: Context, left: Any, right: Any) -> None:
+def _look(context: CallContext, left: Any, right: Any) -> None:
     if isinstance(left, str):
         context.budget.look(min(len(left), len(right)))
 

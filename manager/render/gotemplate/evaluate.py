@@ -6,10 +6,10 @@ from typing import Any
 
 from manager.render.gotemplate.errors import Exceeded
 from manager.render.gotemplate.expressions import Expressions, MissingKey, Slot
-from manager.render.gotemplate.function import Context, Functions
-from manager.render.gotemplate.nodes import Action, Break, Call, Continue, If, Node, Nodes, Range, Text, With
+from manager.render.gotemplate.function import CallContext, Functions
+from manager.render.gotemplate.nodes import ActionNode, Break, Continue, If, Node, Nodes, Range, TemplateNode, TextNode, With
 from manager.render.gotemplate.quote import quote
-from manager.render.gotemplate.source import Source
+from manager.render.gotemplate.source import TemplateText
 from manager.render.gotemplate.value import ANY, MISSING, Sized, element, encoded, truth
 
 
@@ -30,9 +30,9 @@ class Execution(Expressions):
         out: list[tuple[int, str]],
         *,
         trees: Mapping[str, Nodes],
-        source: Source,
+        source: TemplateText,
         functions: Functions,
-        context: Context,
+        context: CallContext,
         missingkey: MissingKey,
     ) -> None:
         super().__init__(name, dot, source=source, functions=functions, context=context, missingkey=missingkey)
@@ -50,9 +50,9 @@ class Execution(Expressions):
     def _node(self, dot: Slot, node: Node) -> _Leave | None:
         self.at(node)
         match node:
-            case Text():
+            case TextNode():
                 self._write(node.at, node.text)
-            case Action():
+            case ActionNode():
                 # Its variables stay until the end of the block around it.
                 value = self.pipeline(dot, node.pipe)
                 if not node.pipe.variables:
@@ -61,7 +61,7 @@ class Execution(Expressions):
                 return self._branch(dot, node)
             case Range():
                 return self._range(dot, node)
-            case Call():
+            case TemplateNode():
                 self._template(dot, node)
             case Break():
                 return _Leave.BREAK
@@ -132,7 +132,7 @@ class Execution(Expressions):
             raise self.error(f"range can't iterate over {self.printed(value)}", "range can't iterate over it")
         return iter(())
 
-    def _template(self, dot: Slot, node: Call) -> None:
+    def _template(self, dot: Slot, node: TemplateNode) -> None:
         tree = self.trees.get(node.name)
         if tree is None:
             raise self.error(f"template {quote(node.name)} not defined")

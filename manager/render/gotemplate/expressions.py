@@ -4,14 +4,14 @@ from enum import Enum
 from typing import Any, Final, Literal, NamedTuple, TypeAlias
 
 from manager.render.gotemplate.errors import CallError, Exceeded, TemplateError
-from manager.render.gotemplate.function import VALUE, Context, Function, Functions
+from manager.render.gotemplate.function import VALUE, CallContext, Functions, TemplateFunction
 from manager.render.gotemplate.functions import AND, CALL, OR
 from manager.render.gotemplate.nodes import (
     Bool,
-    Chain,
+    ChainNode,
     Command,
     Dot,
-    Field,
+    FieldNode,
     Identifier,
     Nil,
     Node,
@@ -20,10 +20,10 @@ from manager.render.gotemplate.nodes import (
     Operand,
     Pipe,
     String,
-    Variable,
+    VariableNode,
 )
 from manager.render.gotemplate.quote import quote
-from manager.render.gotemplate.source import Source, shown
+from manager.render.gotemplate.source import TemplateText, shown
 from manager.render.gotemplate.value import (
     ANY,
     MISSING,
@@ -65,7 +65,7 @@ class Expressions:
     """One template while it is executed. `node` is what is being evaluated, for messages."""
 
     def __init__(
-        self, name: str, dot: Slot, *, source: Source, functions: Functions, context: Context, missingkey: MissingKey
+        self, name: str, dot: Slot, *, source: TemplateText, functions: Functions, context: CallContext, missingkey: MissingKey
     ) -> None:
         self.name = name
         self.source = source
@@ -130,7 +130,7 @@ class Expressions:
         first = command.args[0]
         if isinstance(first, Identifier):
             return self._function(dot, first, command, command.args[1:], final)
-        if isinstance(first, Field | Chain) or (isinstance(first, Variable) and len(first.names) > 1):
+        if isinstance(first, FieldNode | ChainNode) or (isinstance(first, VariableNode) and len(first.names) > 1):
             return self._fields(dot, first, command.args[1:], final).value
         arguments = len(command.args) > 1 or final is not _NONE
         if not isinstance(first, Pipe):
@@ -140,7 +140,7 @@ class Expressions:
         match first:
             case Pipe():
                 return self.pipeline(dot, first)
-            case Variable():
+            case VariableNode():
                 return self.variable(first.names[0]).value
             case Dot():
                 return dot.value
@@ -161,17 +161,19 @@ class Expressions:
 
     # Fields
 
-    def _fields(self, dot: Slot, node: Field | Chain | Variable, args: tuple[Operand, ...] = (), final: Any = _NONE) -> Slot:
+    def _fields(
+        self, dot: Slot, node: FieldNode | ChainNode | VariableNode, args: tuple[Operand, ...] = (), final: Any = _NONE
+    ) -> Slot:
         """The last of the fields; it gets the arguments where it is a method."""
         self.at(node)
         names = node.names
         self.context.budget.step(len(names) - 1)
         match node:
-            case Field():
+            case FieldNode():
                 slot = dot
-            case Chain():
+            case ChainNode():
                 slot = Slot(self._operand(dot, node.term))
-            case Variable():
+            case VariableNode():
                 slot, names = self.variable(names[0]), names[1:]
         for name in names[:-1]:
             slot = self._field(dot, slot, name, node)
@@ -212,7 +214,13 @@ class Expressions:
         return self._invoke(dot, self.functions[name.name], at, args, final)
 
     def _invoke(
-        self, dot: Slot, function: Function, at: Operand | Command, args: tuple[Operand, ...], final: Any, *receiver: Named
+        self,
+        dot: Slot,
+        function: TemplateFunction,
+        at: Operand | Command,
+        args: tuple[Operand, ...],
+        final: Any,
+        *receiver: Named,
     ) -> Any:
         count, name = len(args) + (final is not _NONE), function.name
         if function.most is None:
@@ -228,7 +236,7 @@ class Expressions:
             given.append(self._assignable(final, types[-1]))
         return self._call(function, at, args, [*receiver, *given])
 
-    def _call(self, function: Function, at: Operand | Command, args: tuple[Operand, ...], given: list[Any]) -> Any:
+    def _call(self, function: TemplateFunction, at: Operand | Command, args: tuple[Operand, ...], given: list[Any]) -> Any:
         try:
             if function is CALL:
                 raise _not_callable(args, given[0])
@@ -272,10 +280,10 @@ class Expressions:
         match node:
             case Dot():
                 return dot.value
-            case Variable() if len(node.names) == 1:
+            case VariableNode() if len(node.names) == 1:
                 self.at(node)
                 return self.variable(node.names[0]).value
-            case Field() | Variable() | Chain():
+            case FieldNode() | VariableNode() | ChainNode():
                 return self._fields(dot, node).value
             case Pipe():
                 return self.pipeline(dot, node)

@@ -5,20 +5,9 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from manager.render.gotemplate import verbs
-from manager.render.gotemplate.bounds import NESTED, Budget
+from manager.render.gotemplate.bounds import NESTED, ExecutionBudget
 from manager.render.gotemplate.errors import CallError, Exceeded
-from manager.render.gotemplate.value import (
-    ANY,
-    MISSING,
-    Map,
-    Named,
-    Object,
-    Sized,
-    Slice,
-    Whole,
-    gotype,
-    text,
-)
+from manager.render.gotemplate.value import ANY, MISSING, Map, Named, NamedInt, Object, Sized, Slice, gotype, text
 from manager.render.gotemplate.verbs import Flags
 
 _LARGEST: Final = 1_000_000  # of a width, a precision or an index
@@ -26,7 +15,7 @@ _FLAGS: Final = {"+": "plus", "-": "minus", "#": "sharp", " ": "space", "0": "ze
 _NUMBER: Final = re.compile("[0-9]*")
 
 
-def sprint(args: list[Any], budget: Budget) -> str:
+def sprint(args: list[Any], budget: ExecutionBudget) -> str:
     """The arguments, with spaces between two that are no strings."""
     pieces: list[str] = []
     for number, arg in enumerate(args):
@@ -36,17 +25,17 @@ def sprint(args: list[Any], budget: Budget) -> str:
     return _joined(pieces, budget)
 
 
-def sprintln(args: list[Any], budget: Budget) -> str:
+def sprintln(args: list[Any], budget: ExecutionBudget) -> str:
     """The arguments with spaces between them, and a newline."""
     return _joined([" ".join(text(None if arg is MISSING else arg, budget) for arg in args), "\n"], budget)
 
 
-def sprintf(pattern: str, args: list[Any], budget: Budget) -> str:
+def sprintf(pattern: str, args: list[Any], budget: ExecutionBudget) -> str:
     """The pattern with its verbs replaced; what is wrong with it is written into the text, as Go does."""
     return _Pattern(pattern, args, budget).text()
 
 
-def _joined(pieces: list[str], budget: Budget) -> str:
+def _joined(pieces: list[str], budget: ExecutionBudget) -> str:
     budget.take(sum(map(len, pieces)))
     return "".join(pieces)
 
@@ -54,7 +43,7 @@ def _joined(pieces: list[str], budget: Budget) -> str:
 class _Pattern:
     """A pattern while it is written out. `taken` counts the arguments used so far."""
 
-    def __init__(self, pattern: str, args: list[Any], budget: Budget) -> None:
+    def __init__(self, pattern: str, args: list[Any], budget: ExecutionBudget) -> None:
         self.pattern = pattern
         self.args = [None if arg is MISSING else arg for arg in args]
         self.printer = _Printer(budget)
@@ -193,7 +182,7 @@ def _small(digits: str) -> int | None:
 class _Printer:
     """Writes values by a verb."""
 
-    def __init__(self, budget: Budget) -> None:
+    def __init__(self, budget: ExecutionBudget) -> None:
         self.budget = budget
         self.pieces: list[str] = []
 
@@ -233,7 +222,7 @@ class _Printer:
             self.budget.step(len(value))  # each character is written anew
         made = _scalar(value, verb, flags)
         if made is None:
-            shown = int(value) if isinstance(value, Whole) else value
+            shown = int(value) if isinstance(value, NamedInt) else value
             self.write(f"%!{verb}({gotype(value)}={_scalar(shown, 'v', flags)})")
         else:
             self.write(made)
@@ -269,7 +258,7 @@ class _Printer:
 
 
 def _scalar(value: Any, verb: str, flags: Flags) -> str | None:
-    if isinstance(value, Named) and not (isinstance(value, Whole) and (flags.syntax or verb not in "vsxXq")):
+    if isinstance(value, Named) and not (isinstance(value, NamedInt) and (flags.syntax or verb not in "vsxXq")):
         return verbs.text(value.text(), verb, flags)
     if isinstance(value, bool):
         return verbs.boolean(value, verb, flags)

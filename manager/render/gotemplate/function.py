@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, Final
 
-from manager.render.gotemplate.bounds import Budget
+from manager.render.gotemplate.bounds import ExecutionBudget
 from manager.render.gotemplate.errors import CallError
 
 VALUE: Final = "reflect.Value"
@@ -16,10 +16,10 @@ A parameter of type `interface {}` gets nil for what is missing.
 
 
 @dataclass(frozen=True, slots=True)
-class Context:
+class CallContext:
     """What one execution gives its functions: its budget, the time, and a source of random bytes."""
 
-    budget: Budget = field(default_factory=Budget)
+    budget: ExecutionBudget = field(default_factory=ExecutionBudget)
     time: datetime | None = None
     random: Callable[[int], bytes] | None = None
 
@@ -42,7 +42,7 @@ class Context:
 
 
 @dataclass(frozen=True, slots=True)
-class Function:
+class TemplateFunction:
     """A function of templates: `call(context, *arguments)`.
 
     `takes` are the Go types of its parameters (`string`, `int`, `interface {}`, `[]string`, ...), `rest` is that of any further
@@ -66,6 +66,6 @@ class Function:
         return None if self.rest else len(self.takes)
 
 
-Functions = Mapping[str, Function]
+Functions = Mapping[str, TemplateFunction]
 
-__all__ = ["VALUE", "Context", "Function", "Functions"]
+__all__ = ["VALUE", "CallContext", "Functions", "TemplateFunction"]

@@ -7,7 +7,7 @@ from urllib.parse import quote_plus
 
 from manager.render.gotemplate import compare, formats
 from manager.render.gotemplate.errors import CallError
-from manager.render.gotemplate.function import VALUE, Context, Function, Functions
+from manager.render.gotemplate.function import VALUE, CallContext, Functions, TemplateFunction
 from manager.render.gotemplate.quote import printable
 from manager.render.gotemplate.value import (
     ANY,
@@ -26,7 +26,7 @@ _HTML: Final = str.maketrans({"\0": "\ufffd", '"': "&#34;", "'": "&#39;", "&": "
 _JS: Final = {"\\": "\\\\", "'": "\\'", '"': '\\"', "<": "\\u003C", ">": "\\u003E", "&": "\\u0026", "=": "\\u003D"}
 
 
-def index(context: Context, item: Any, *indexes: Any) -> Any:
+def index(context: CallContext, item: Any, *indexes: Any) -> Any:
     """`item[a][b]...`"""
     if item is None or item is MISSING:
         raise CallError("index of untyped nil")
@@ -74,7 +74,7 @@ def _place(at: Any, most: int) -> int:
     return int(at)
 
 
-def slice_(context: Context, item: Any, *indexes: Any) -> Any:
+def slice_(context: CallContext, item: Any, *indexes: Any) -> Any:
     """`item[a:b]`, `item[a:b:c]`. A slice ends where its elements do: there is no capacity beyond them."""
     if item is None or item is MISSING:
         raise CallError("slice of untyped nil")
@@ -98,7 +98,7 @@ def slice_(context: Context, item: Any, *indexes: Any) -> Any:
     return Slice(cut, element(item)) if isinstance(item, Slice) else cut
 
 
-def length(context: Context, item: Any) -> int:
+def length(context: CallContext, item: Any) -> int:
     """How many bytes or elements it has."""
     if item is None:
         raise CallError("len of nil pointer")
@@ -110,26 +110,26 @@ def length(context: Context, item: Any) -> int:
     return len(encoded(item)) if isinstance(item, str) else len(item)
 
 
-def _not(_: Context, value: Any) -> bool:
+def _not(_: CallContext, value: Any) -> bool:
     return not truth(value)
 
 
-def _print(context: Context, *args: Any) -> str:
+def _print(context: CallContext, *args: Any) -> str:
     return formats.sprint(list(args), context.budget)
 
 
-def _println(context: Context, *args: Any) -> str:
+def _println(context: CallContext, *args: Any) -> str:
     return formats.sprintln(list(args), context.budget)
 
 
-def _printf(context: Context, pattern: str, *args: Any) -> str:
+def _printf(context: CallContext, pattern: str, *args: Any) -> str:
     return formats.sprintf(pattern, list(args), context.budget)
 
 
 def _escaper(escape: Callable[[str], str]) -> Callable[..., str]:
     """A function that escapes its arguments, printed as by `print`, but for nil, which is no value here."""
 
-    def escaped(context: Context, *args: Any) -> str:
+    def escaped(context: CallContext, *args: Any) -> str:
         text = formats.sprint(["<no value>" if arg is None else arg for arg in args], context.budget)
         context.budget.take(6 * len(text))
         return escape(text)
@@ -160,14 +160,14 @@ def urlquery(text: str) -> str:
     return quote_plus(encoded(text), safe="")
 
 
-def _evaluated(_: Context, *_args: Any) -> Any:
+def _evaluated(_: CallContext, *_args: Any) -> Any:
     """What the evaluator does itself, because not all arguments are evaluated or because it knows the name."""
     raise AssertionError("the evaluator does not call this")
 
 
-AND: Final = Function("and", _evaluated, (VALUE,), VALUE)
-OR: Final = Function("or", _evaluated, (VALUE,), VALUE)
-CALL: Final = Function("call", _evaluated, (VALUE,), VALUE)
+AND: Final = TemplateFunction("and", _evaluated, (VALUE,), VALUE)
+OR: Final = TemplateFunction("or", _evaluated, (VALUE,), VALUE)
+CALL: Final = TemplateFunction("call", _evaluated, (VALUE,), VALUE)
 """A value is never a function here, so `call` always fails."""
 
 FUNCTIONS: Final[Functions] = {
@@ -176,23 +176,23 @@ FUNCTIONS: Final[Functions] = {
         AND,
         OR,
         CALL,
-        Function("html", _escaper(html), rest=ANY),
-        Function("index", index, (VALUE,), VALUE),
-        Function("js", _escaper(js), rest=ANY),
-        Function("len", length, (VALUE,)),
-        Function("not", _not, (VALUE,)),
-        Function("print", _print, rest=ANY),
-        Function("printf", _printf, ("string",), ANY),
-        Function("println", _println, rest=ANY),
-        Function("slice", slice_, (VALUE,), VALUE),
-        Function("urlquery", _escaper(urlquery), rest=ANY),
-        Function("eq", compare.eq, (VALUE,), VALUE),
-        Function("ge", compare.ge, (VALUE, VALUE)),
-        Function("gt", compare.gt, (VALUE, VALUE)),
-        Function("le", compare.le, (VALUE, VALUE)),
-        Function("lt", compare.lt, (VALUE, VALUE)),
-        Function("ne", compare.ne, (VALUE, VALUE)),
+        TemplateFunction("html", _escaper(html), rest=ANY),
+        TemplateFunction("index", index, (VALUE,), VALUE),
+        TemplateFunction("js", _escaper(js), rest=ANY),
+        TemplateFunction("len", length, (VALUE,)),
+        TemplateFunction("not", _not, (VALUE,)),
+        TemplateFunction("print", _print, rest=ANY),
+        TemplateFunction("printf", _printf, ("string",), ANY),
+        TemplateFunction("println", _println, rest=ANY),
+        TemplateFunction("slice", slice_, (VALUE,), VALUE),
+        TemplateFunction("urlquery", _escaper(urlquery), rest=ANY),
+        TemplateFunction("eq", compare.eq, (VALUE,), VALUE),
+        TemplateFunction("ge", compare.ge, (VALUE, VALUE)),
+        TemplateFunction("gt", compare.gt, (VALUE, VALUE)),
+        TemplateFunction("le", compare.le, (VALUE, VALUE)),
+        TemplateFunction("lt", compare.lt, (VALUE, VALUE)),
+        TemplateFunction("ne", compare.ne, (VALUE, VALUE)),
     )
 }
 
-__all__ = ["AND", "CALL", "FUNCTIONS", "OR", "VALUE", "Context", "Function", "Functions"]
+__all__ = ["AND", "CALL", "FUNCTIONS", "OR", "VALUE", "CallContext", "Functions", "TemplateFunction"]

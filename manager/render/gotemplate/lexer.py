@@ -9,7 +9,7 @@ from manager.render.gotemplate.quote import printable, quote
 from manager.render.gotemplate.value import encoded
 
 
-class Kind(Enum):
+class TokenKind(Enum):
     """What a token is."""
 
     ERROR = auto()
@@ -48,37 +48,37 @@ class Kind(Enum):
     WITH = auto()
 
 
-_KEYWORDS: Final = {kind.name.lower(): kind for kind in Kind if kind.value >= Kind.BLOCK.value}
+_KEYWORDS: Final = {kind.name.lower(): kind for kind in TokenKind if kind.value >= TokenKind.BLOCK.value}
 _SPACES: Final = " \t\r\n"
 _ENDS: Final = " \t\r\n.,|:)("  # what may follow a word
-_SINGLE: Final = {"=": Kind.ASSIGN, "|": Kind.PIPE}
+_SINGLE: Final = {"=": TokenKind.ASSIGN, "|": TokenKind.PIPE}
 
 
 @dataclass(frozen=True, slots=True)
-class Token:
+class GoToken:
     """A piece of the text. `at` counts characters from 0, `line` from 1. The text of an error is its message."""
 
-    kind: Kind
+    kind: TokenKind
     at: int
     text: str
     line: int
 
     def __str__(self) -> str:
-        if self.kind in (Kind.EOF, Kind.ERROR):
+        if self.kind in (TokenKind.EOF, TokenKind.ERROR):
             return self.text
         if self.kind in _WORDS:
             return f"<{self.text}>"
         return f"{quote(self.text[:10])}..." if len(encoded(self.text)) > 10 else quote(self.text)
 
 
-_WORDS: Final = frozenset({*_KEYWORDS.values(), Kind.DOT})
+_WORDS: Final = frozenset({*_KEYWORDS.values(), TokenKind.DOT})
 
 
 class _Unclear(Exception):
     """The text cannot be read on from here."""
 
 
-def tokens(text: str) -> list[Token]:
+def tokens(text: str) -> list[GoToken]:
     """The tokens; the last one is EOF, or ERROR where the text cannot be read."""
     return _Lexer(text).all()
 
@@ -90,21 +90,21 @@ class _Lexer:
         self.start = 0  # where the token began
         self.line = 1  # of `start`
         self.parens = 0
-        self.made: list[Token] = []
+        self.made: list[GoToken] = []
 
-    def all(self) -> list[Token]:
+    def all(self) -> list[GoToken]:
         try:
             while self._text():
                 while not self._right_delim():
                     self._inside()
-            self._emit(Kind.EOF, text="EOF")
+            self._emit(TokenKind.EOF, text="EOF")
         except _Unclear as error:
-            self.made.append(Token(Kind.ERROR, self.start, str(error), self.line))
+            self.made.append(GoToken(TokenKind.ERROR, self.start, str(error), self.line))
         return self.made
 
-    def _emit(self, kind: Kind, *, text: str | None = None) -> None:
+    def _emit(self, kind: TokenKind, *, text: str | None = None) -> None:
         piece = self.text[self.start : self.at]
-        self.made.append(Token(kind, self.start, piece if text is None else text, self.line))
+        self.made.append(GoToken(kind, self.start, piece if text is None else text, self.line))
         self._skip()
 
     def _skip(self) -> None:
@@ -126,7 +126,7 @@ class _Lexer:
             trims = self.text[end + 2 : end + 3] == "-" and self.text[end + 3 : end + 4] in (*_SPACES,)
             self.at = self.start + len(self.text[self.start : end].rstrip(_SPACES)) if trims else end
             if self.at > self.start:
-                self._emit(Kind.TEXT)
+                self._emit(TokenKind.TEXT)
             self.at = end
             self._skip()
             if found < 0:
@@ -134,7 +134,7 @@ class _Lexer:
             after = end + (4 if trims else 2)
             if not self.text.startswith("/*", after):
                 self.at = end + 2
-                self._emit(Kind.LEFT_DELIM)
+                self._emit(TokenKind.LEFT_DELIM)
                 self.at = after
                 self._skip()
                 self.parens = 0
@@ -172,7 +172,7 @@ class _Lexer:
             self.at += 2
             self._skip()
         self.at += 2
-        self._emit(Kind.RIGHT_DELIM)
+        self._emit(TokenKind.RIGHT_DELIM)
         if size > 2:
             self._run(_SPACES)
             self._skip()
@@ -192,7 +192,7 @@ class _Lexer:
             if self._peek() != "=":
                 raise _Unclear("expected :=")
             self.at += 1
-            self._emit(Kind.DECLARE)
+            self._emit(TokenKind.DECLARE)
         elif char in "\"'":
             self._quoted(char)
         elif char == "`":
@@ -200,11 +200,11 @@ class _Lexer:
             if end < 0:
                 raise _Unclear("unterminated raw quoted string")
             self.at = end + 1
-            self._emit(Kind.RAW_STRING)
+            self._emit(TokenKind.RAW_STRING)
         elif char == "$":
-            self._word(Kind.VARIABLE, Kind.VARIABLE)
+            self._word(TokenKind.VARIABLE, TokenKind.VARIABLE)
         elif char == "." and self._peek() and not "0" <= self._peek() <= "9":
-            self._word(Kind.FIELD, Kind.DOT)
+            self._word(TokenKind.FIELD, TokenKind.DOT)
         elif char in "+-." or "0" <= char <= "9":
             self.at -= 1
             self._number()
@@ -213,7 +213,7 @@ class _Lexer:
         elif char in "()":
             self._paren(char)
         elif char < "\x7f" and printable(char):
-            self._emit(Kind.CHAR)
+            self._emit(TokenKind.CHAR)
         else:
             raise _Unclear(f"unrecognized character in action: {_unicode(char)}")
 
@@ -221,14 +221,14 @@ class _Lexer:
         self.parens += 1 if char == "(" else -1
         if self.parens < 0:
             raise _Unclear("unexpected right paren")
-        self._emit(Kind.LEFT_PAREN if char == "(" else Kind.RIGHT_PAREN)
+        self._emit(TokenKind.LEFT_PAREN if char == "(" else TokenKind.RIGHT_PAREN)
 
     def _space(self) -> None:
         self._run(_SPACES)
         if self.text.startswith("-}}", self.at):  # the last space belongs to the marker
             self.at -= 1
         if self.at > self.start:
-            self._emit(Kind.SPACE)
+            self._emit(TokenKind.SPACE)
 
     def _quoted(self, mark: str) -> None:
         what = "quoted string" if mark == '"' else "character constant"
@@ -240,9 +240,9 @@ class _Lexer:
             if char in ("", "\n"):
                 raise _Unclear(f"unterminated {what}")
         self.at += 1
-        self._emit(Kind.STRING if mark == '"' else Kind.CHAR_CONSTANT)
+        self._emit(TokenKind.STRING if mark == '"' else TokenKind.CHAR_CONSTANT)
 
-    def _word(self, kind: Kind, alone: Kind) -> None:
+    def _word(self, kind: TokenKind, alone: TokenKind) -> None:
         """A field or a variable, whose first character has been read."""
         if self._at_end():
             self._emit(alone)
@@ -257,7 +257,7 @@ class _Lexer:
             self.at += 1
         self._need_end()
         word = self.text[self.start : self.at]
-        self._emit(Kind.BOOL if word in ("true", "false") else _KEYWORDS.get(word, Kind.IDENTIFIER))
+        self._emit(TokenKind.BOOL if word in ("true", "false") else _KEYWORDS.get(word, TokenKind.IDENTIFIER))
 
     def _at_end(self) -> bool:
         return self._peek() in ("", *_ENDS) or self.text.startswith("}}", self.at)
@@ -267,10 +267,10 @@ class _Lexer:
             raise _Unclear(f"bad character {_unicode(self._peek())}")
 
     def _number(self) -> None:
-        well, kind = self._scan(), Kind.NUMBER
+        well, kind = self._scan(), TokenKind.NUMBER
         if well and self._peek() in ("+", "-"):
             well = self._scan() and self.text[self.at - 1] == "i"
-            kind = Kind.COMPLEX
+            kind = TokenKind.COMPLEX
         if not well:
             raise _Unclear(f"bad number syntax: {quote(self.text[self.start : self.at])}")
         self._emit(kind)
@@ -316,4 +316,4 @@ def _unicode(char: str) -> str:
     return f"U+{code & 0xFFFFFFFFFFFFFFFF:04X}{seen}"
 
 
-__all__ = ["Kind", "Token", "tokens"]
+__all__ = ["GoToken", "TokenKind", "tokens"]

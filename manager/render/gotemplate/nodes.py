@@ -21,7 +21,7 @@ class Identifier:
 
 
 @dataclass(frozen=True, slots=True)
-class Variable:
+class VariableNode:
     """`$x`, or `$x.a.b`; the first name has its dollar sign."""
 
     at: int
@@ -52,7 +52,7 @@ class Nil:
 
 
 @dataclass(frozen=True, slots=True)
-class Field:
+class FieldNode:
     """`.a.b`"""
 
     at: int
@@ -63,7 +63,7 @@ class Field:
 
 
 @dataclass(frozen=True, slots=True)
-class Chain:
+class ChainNode:
     """Fields of a term, as `(f .x).a.b`."""
 
     at: int
@@ -126,7 +126,7 @@ class Pipe:
     """Commands, each of which gets the value of the one before; variables that get the last one's."""
 
     at: int
-    variables: tuple[Variable, ...]
+    variables: tuple[VariableNode, ...]
     assigns: bool
     commands: tuple[Command, ...]
 
@@ -136,11 +136,11 @@ class Pipe:
         return declared + mark + " | ".join(map(str, self.commands))
 
 
-Operand: TypeAlias = Identifier | Variable | Dot | Nil | Field | Chain | Bool | Number | String | Pipe
+Operand: TypeAlias = Identifier | VariableNode | Dot | Nil | FieldNode | ChainNode | Bool | Number | String | Pipe
 
 
 @dataclass(frozen=True, slots=True)
-class Text:
+class TextNode:
     """Text that is written as it is."""
 
     at: int
@@ -151,7 +151,7 @@ class Text:
 
 
 @dataclass(frozen=True, slots=True)
-class Action:
+class ActionNode:
     """A pipeline whose value is written, unless it sets variables."""
 
     at: int
@@ -212,7 +212,7 @@ class Range:
 
 
 @dataclass(frozen=True, slots=True)
-class Call:
+class TemplateNode:
     """`template`: another template is executed here."""
 
     at: int
@@ -243,12 +243,12 @@ class Continue:
         return "{{continue}}"
 
 
-Node: TypeAlias = Text | Action | If | With | Range | Call | Break | Continue
+Node: TypeAlias = TextNode | ActionNode | If | With | Range | TemplateNode | Break | Continue
 
 
 def empty(nodes: Nodes) -> bool:
     """Is there nothing but space in it? `If` and its like count as something, whatever they hold."""
-    return all(isinstance(node, Text) and not node.text.strip(_SPACE) for node in nodes.nodes)
+    return all(isinstance(node, TextNode) and not node.text.strip(_SPACE) for node in nodes.nodes)
 
 
 # What Go counts as space; Python's own strip() takes more.

@@ -3,9 +3,9 @@
 import re
 from typing import Final
 
-from manager.render.gotemplate.lexer import Kind
+from manager.render.gotemplate.lexer import TokenKind
 from manager.render.gotemplate.nodes import Number
-from manager.render.gotemplate.quote import Malformed, quote, unquote_char
+from manager.render.gotemplate.quote import BadLiteral, quote, unquote_char
 from policy.kube.goscalars import float64
 
 INT64: Final = range(-(1 << 63), 1 << 63)
@@ -24,23 +24,23 @@ _INTEGERS: Final = tuple(
 )
 
 
-def number(at: int, text: str, kind: Kind) -> Number:
+def number(at: int, text: str, kind: TokenKind) -> Number:
     """The number that a literal stands for. Raises Malformed."""
-    if kind is Kind.CHAR_CONSTANT:
+    if kind is TokenKind.CHAR_CONSTANT:
         code, _, end = unquote_char(text, 1, "'")
         if text[end:] != "'":
-            raise Malformed(f"malformed character constant: {text}")
+            raise BadLiteral(f"malformed character constant: {text}")
         return Number(at, text, code, float(code))
-    if kind is Kind.COMPLEX or (text.endswith("i") and float64(text[:-1]) is not None):
-        raise Malformed(f"complex numbers are not supported: {text}")
+    if kind is TokenKind.COMPLEX or (text.endswith("i") and float64(text[:-1]) is not None):
+        raise BadLiteral(f"complex numbers are not supported: {text}")
     whole = _integer(text)
     if whole is not None:
         return Number(at, text, whole if whole in INT64 else None, float(whole))
     real = float64(text)
     if real is None:
-        raise Malformed(f"illegal number syntax: {quote(text)}")
+        raise BadLiteral(f"illegal number syntax: {quote(text)}")
     if not set(text) & set(".eEpP"):
-        raise Malformed(f"integer overflow: {quote(text)}")
+        raise BadLiteral(f"integer overflow: {quote(text)}")
     return Number(at, text, int(real) if real.is_integer() and int(real) in INT64 else None, real)
 
 

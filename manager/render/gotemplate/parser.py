@@ -3,11 +3,23 @@
 from collections.abc import Container
 from typing import Final
 
-from manager.render.gotemplate.lexer import Kind, Token, tokens
-from manager.render.gotemplate.nodes import Action, Break, Call, Continue, If, Node, Nodes, Range, Text, With, empty
+from manager.render.gotemplate.lexer import GoToken, TokenKind, tokens
+from manager.render.gotemplate.nodes import (
+    ActionNode,
+    Break,
+    Continue,
+    If,
+    Node,
+    Nodes,
+    Range,
+    TemplateNode,
+    TextNode,
+    With,
+    empty,
+)
 from manager.render.gotemplate.pipelines import Pipelines
 from manager.render.gotemplate.quote import quote
-from manager.render.gotemplate.reading import Stream
+from manager.render.gotemplate.reading import TokenStream
 
 
 class _End:
@@ -26,7 +38,7 @@ _ELSE: Final = _End("{{else}}")
 
 def trees(name: str, text: str, functions: Container[str]) -> dict[str, Nodes]:
     """The trees by their names; that of the whole text is called `name`. Raises TemplateError."""
-    stream = Stream(name, tokens(text), functions)
+    stream = TokenStream(name, tokens(text), functions)
     tree = _Tree(name, stream)
     try:
         tree.whole()
@@ -38,18 +50,18 @@ def trees(name: str, text: str, functions: Container[str]) -> dict[str, Nodes]:
 class _Tree(Pipelines):
     """One template while it is read."""
 
-    def __init__(self, name: str, stream: Stream) -> None:
+    def __init__(self, name: str, stream: TokenStream) -> None:
         super().__init__(stream)
         self.name = name
         self.ranges = 0  # around us, of which `break` ends one
 
     def whole(self) -> None:
         nodes: list[Node] = []
-        while self.peek().kind is not Kind.EOF:
+        while self.peek().kind is not TokenKind.EOF:
             before = self.stream.at
-            if self.peek().kind is Kind.LEFT_DELIM:
+            if self.peek().kind is TokenKind.LEFT_DELIM:
                 self.next()
-                if self.next_word().kind is Kind.DEFINE:
+                if self.next_word().kind is TokenKind.DEFINE:
                     _Tree("", self.stream).definition()
                     continue
                 self.stream.at = before
@@ -62,7 +74,7 @@ class _Tree(Pipelines):
     def definition(self) -> None:
         context = "define clause"
         self.name = self.template_name(self.next_word(), context)
-        self.expect(Kind.RIGHT_DELIM, context)
+        self.expect(TokenKind.RIGHT_DELIM, context)
         nodes, end = self.items()
         if end is not _END:
             raise self.error(f"unexpected {end} in {context}")
@@ -79,7 +91,7 @@ class _Tree(Pipelines):
     def items(self) -> tuple[Nodes, _End]:
         nodes: list[Node] = []
         at = self.peek_word().at
-        while self.peek_word().kind is not Kind.EOF:
+        while self.peek_word().kind is not TokenKind.EOF:
             node = self.text_or_action()
             if isinstance(node, _End):
                 return Nodes(at, tuple(nodes)), node
@@ -88,9 +100,9 @@ class _Tree(Pipelines):
 
     def text_or_action(self) -> Node | _End:
         token = self.next_word()
-        if token.kind is Kind.TEXT:
-            return Text(token.at, token.text)
-        if token.kind is not Kind.LEFT_DELIM:
+        if token.kind is TokenKind.TEXT:
+            return TextNode(token.at, token.text)
+        if token.kind is not TokenKind.LEFT_DELIM:
             raise self.unexpected(token, "input")
         self.action = token.line
         node = self.control()
@@ -100,51 +112,51 @@ class _Tree(Pipelines):
     def control(self) -> Node | _End:
         token = self.next_word()
         match token.kind:
-            case Kind.BLOCK:
+            case TokenKind.BLOCK:
                 return self.block()
-            case Kind.BREAK:
+            case TokenKind.BREAK:
                 self.leave_range("{{break}}")
                 return Break(token.at)
-            case Kind.CONTINUE:
+            case TokenKind.CONTINUE:
                 self.leave_range("{{continue}}")
                 return Continue(token.at)
-            case Kind.ELSE:
-                if self.peek_word().kind not in (Kind.IF, Kind.WITH):
-                    self.expect(Kind.RIGHT_DELIM, "else")
+            case TokenKind.ELSE:
+                if self.peek_word().kind not in (TokenKind.IF, TokenKind.WITH):
+                    self.expect(TokenKind.RIGHT_DELIM, "else")
                 return _ELSE
-            case Kind.END:
-                self.expect(Kind.RIGHT_DELIM, "end")
+            case TokenKind.END:
+                self.expect(TokenKind.RIGHT_DELIM, "end")
                 return _END
-            case Kind.IF | Kind.WITH | Kind.RANGE:
+            case TokenKind.IF | TokenKind.WITH | TokenKind.RANGE:
                 return self.branch(token.kind)
-            case Kind.TEMPLATE:
+            case TokenKind.TEMPLATE:
                 return self.call()
         self.back()
-        return Action(token.at, self.pipeline("command", Kind.RIGHT_DELIM))
+        return ActionNode(token.at, self.pipeline("command", TokenKind.RIGHT_DELIM))
 
     def leave_range(self, word: str) -> None:
         token = self.next_word()
-        if token.kind is not Kind.RIGHT_DELIM:
+        if token.kind is not TokenKind.RIGHT_DELIM:
             raise self.unexpected(token, word)
         if not self.ranges:
             raise self.error(f"{word} outside {{{{range}}}}")
 
-    def branch(self, kind: Kind) -> If | With | Range:
+    def branch(self, kind: TokenKind) -> If | With | Range:
         self.deeper("blocks are nested too deeply")
         visible = len(self.variables)
-        pipe = self.pipeline(kind.name.lower(), Kind.RIGHT_DELIM)
-        self.ranges += kind is Kind.RANGE
+        pipe = self.pipeline(kind.name.lower(), TokenKind.RIGHT_DELIM)
+        self.ranges += kind is TokenKind.RANGE
         body, end = self.items()
-        self.ranges -= kind is Kind.RANGE
+        self.ranges -= kind is TokenKind.RANGE
         otherwise = self.otherwise(kind) if end is _ELSE else None
         del self.variables[visible:]
         self.stream.depth -= 1
         return _BRANCHES[kind](pipe.at, pipe, body, otherwise)
 
-    def otherwise(self, kind: Kind) -> Nodes:
+    def otherwise(self, kind: TokenKind) -> Nodes:
         """What follows `else`: up to `end`, or another branch whose `end` is that of this one."""
         token = self.peek()
-        if kind in (Kind.IF, Kind.WITH) and token.kind is kind:
+        if kind in (TokenKind.IF, TokenKind.WITH) and token.kind is kind:
             self.next_word()
             return Nodes(token.at, (self.branch(kind),))
         nodes, end = self.items()
@@ -152,11 +164,11 @@ class _Tree(Pipelines):
             raise self.error(f"expected end; found {end}")
         return nodes
 
-    def block(self) -> Call:
+    def block(self) -> TemplateNode:
         context = "block clause"
         token = self.next_word()
         name = self.template_name(token, context)
-        pipe = self.pipeline(context, Kind.RIGHT_DELIM)
+        pipe = self.pipeline(context, TokenKind.RIGHT_DELIM)
         self.deeper("blocks are nested too deeply")
         inner = _Tree(name, self.stream)
         nodes, end = inner.items()
@@ -164,23 +176,23 @@ class _Tree(Pipelines):
             raise self.error(f"unexpected {end} in {context}")
         inner.add(nodes)
         self.stream.depth -= 1
-        return Call(token.at, name, pipe)
+        return TemplateNode(token.at, name, pipe)
 
-    def call(self) -> Call:
+    def call(self) -> TemplateNode:
         context = "template clause"
         token = self.next_word()
         name = self.template_name(token, context)
-        if self.next_word().kind is Kind.RIGHT_DELIM:
-            return Call(token.at, name, None)
+        if self.next_word().kind is TokenKind.RIGHT_DELIM:
+            return TemplateNode(token.at, name, None)
         self.back()
-        return Call(token.at, name, self.pipeline(context, Kind.RIGHT_DELIM))
+        return TemplateNode(token.at, name, self.pipeline(context, TokenKind.RIGHT_DELIM))
 
-    def template_name(self, token: Token, context: str) -> str:
-        if token.kind not in (Kind.STRING, Kind.RAW_STRING):
+    def template_name(self, token: GoToken, context: str) -> str:
+        if token.kind not in (TokenKind.STRING, TokenKind.RAW_STRING):
             raise self.unexpected(token, context)
         return self.unquoted(token)
 
 
-_BRANCHES: Final[dict[Kind, type[If | With | Range]]] = {Kind.IF: If, Kind.WITH: With, Kind.RANGE: Range}
+_BRANCHES: Final[dict[TokenKind, type[If | With | Range]]] = {TokenKind.IF: If, TokenKind.WITH: With, TokenKind.RANGE: Range}
 
 __all__ = ["trees"]

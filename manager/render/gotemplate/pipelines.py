@@ -2,55 +2,55 @@
 
 from typing import Final
 
-from manager.render.gotemplate.lexer import Kind
+from manager.render.gotemplate.lexer import TokenKind
 from manager.render.gotemplate.nodes import (
     Bool,
-    Chain,
+    ChainNode,
     Command,
     Dot,
-    Field,
+    FieldNode,
     Identifier,
     Nil,
     Number,
     Operand,
     Pipe,
     String,
-    Variable,
+    VariableNode,
 )
 from manager.render.gotemplate.numbers import number
-from manager.render.gotemplate.quote import Malformed, quote
-from manager.render.gotemplate.reading import Reader, Stream
+from manager.render.gotemplate.quote import BadLiteral, quote
+from manager.render.gotemplate.reading import TokenReader, TokenStream
 
 VARIABLES: Final = 1000
 """Variables that are visible in one place."""
 
 _OPERANDS: Final = frozenset(
     {
-        Kind.BOOL,
-        Kind.CHAR_CONSTANT,
-        Kind.COMPLEX,
-        Kind.DOT,
-        Kind.FIELD,
-        Kind.IDENTIFIER,
-        Kind.NUMBER,
-        Kind.NIL,
-        Kind.RAW_STRING,
-        Kind.STRING,
-        Kind.VARIABLE,
-        Kind.LEFT_PAREN,
+        TokenKind.BOOL,
+        TokenKind.CHAR_CONSTANT,
+        TokenKind.COMPLEX,
+        TokenKind.DOT,
+        TokenKind.FIELD,
+        TokenKind.IDENTIFIER,
+        TokenKind.NUMBER,
+        TokenKind.NIL,
+        TokenKind.RAW_STRING,
+        TokenKind.STRING,
+        TokenKind.VARIABLE,
+        TokenKind.LEFT_PAREN,
     }
 )
 _LITERALS: Final = (Bool, String, Number, Nil, Dot)
 
 
-class Pipelines(Reader):
+class Pipelines(TokenReader):
     """The pipelines of one template. `variables` are those that may be used now."""
 
-    def __init__(self, stream: Stream) -> None:
+    def __init__(self, stream: TokenStream) -> None:
         super().__init__(stream)
         self.variables = ["$"]
 
-    def pipeline(self, context: str, end: Kind) -> Pipe:
+    def pipeline(self, context: str, end: TokenKind) -> Pipe:
         """Commands up to `end`, and the variables that get their value."""
         at = self.peek_word().at
         variables, assigns = self.declarations(context)
@@ -67,25 +67,25 @@ class Pipelines(Reader):
                 raise self.error(f"non executable command in pipeline stage {stage}")
         return Pipe(at, tuple(variables), assigns, tuple(commands))
 
-    def declarations(self, context: str) -> tuple[list[Variable], bool]:
+    def declarations(self, context: str) -> tuple[list[VariableNode], bool]:
         """`$x :=`, `$x =`, and for ranges `$i, $x :=`."""
-        variables: list[Variable] = []
-        while (token := self.peek_word()).kind is Kind.VARIABLE:
+        variables: list[VariableNode] = []
+        while (token := self.peek_word()).kind is TokenKind.VARIABLE:
             self.next_word()
             after = self.stream.at
             following = self.next_word()
-            comma = following.kind is Kind.CHAR and following.text == ","
-            if not comma and following.kind not in (Kind.ASSIGN, Kind.DECLARE):
+            comma = following.kind is TokenKind.CHAR and following.text == ","
+            if not comma and following.kind not in (TokenKind.ASSIGN, TokenKind.DECLARE):
                 # A variable among the arguments; the space behind it counts.
                 self.stream.at = after - 1
                 break
-            variables.append(Variable(token.at, (token.text,)))
+            variables.append(VariableNode(token.at, (token.text,)))
             self.declare(token.text)
             if not comma:
-                return variables, following.kind is Kind.ASSIGN
+                return variables, following.kind is TokenKind.ASSIGN
             if context != "range" or len(variables) > 1:
                 raise self.error(f"too many declarations in {context}")
-            if self.peek_word().kind not in (Kind.VARIABLE, Kind.RIGHT_DELIM, Kind.RIGHT_PAREN):
+            if self.peek_word().kind not in (TokenKind.VARIABLE, TokenKind.RIGHT_DELIM, TokenKind.RIGHT_PAREN):
                 raise self.error("range can only initialize variables")
         return variables, False
 
@@ -105,11 +105,11 @@ class Pipelines(Reader):
             if operand is not None:
                 args.append(operand)
             token = self.next()
-            if token.kind is Kind.SPACE:
+            if token.kind is TokenKind.SPACE:
                 continue
-            if token.kind in (Kind.RIGHT_DELIM, Kind.RIGHT_PAREN):
+            if token.kind in (TokenKind.RIGHT_DELIM, TokenKind.RIGHT_PAREN):
                 self.back()
-            elif token.kind is not Kind.PIPE:
+            elif token.kind is not TokenKind.PIPE:
                 raise self.unexpected(token, "operand")
             break
         if not args:
@@ -119,49 +119,49 @@ class Pipelines(Reader):
     def operand(self) -> Operand | None:
         """A term, and the fields of it."""
         term = self.term()
-        if term is None or self.peek().kind is not Kind.FIELD:
+        if term is None or self.peek().kind is not TokenKind.FIELD:
             return term
         at = self.peek().at
         names: list[str] = []
-        while self.peek().kind is Kind.FIELD:
+        while self.peek().kind is TokenKind.FIELD:
             names.append(self.next().text[1:])
-        if isinstance(term, Field | Variable):
+        if isinstance(term, FieldNode | VariableNode):
             return type(term)(at, (*term.names, *names))
         if isinstance(term, _LITERALS):
             raise self.error(f"unexpected . after term {quote(str(term))}")
-        return Chain(at, term, tuple(names))
+        return ChainNode(at, term, tuple(names))
 
     def term(self) -> Operand | None:
         """A single expression; None where there is none."""
         token = self.next_word()
         match token.kind:
-            case Kind.IDENTIFIER:
+            case TokenKind.IDENTIFIER:
                 if token.text not in self.stream.functions:
                     raise self.error(f"function {quote(token.text)} not defined")
                 return Identifier(token.at, token.text)
-            case Kind.DOT:
+            case TokenKind.DOT:
                 return Dot(token.at)
-            case Kind.NIL:
+            case TokenKind.NIL:
                 return Nil(token.at)
-            case Kind.VARIABLE:
+            case TokenKind.VARIABLE:
                 if token.text not in self.variables:
                     raise self.error(f"undefined variable {quote(token.text)}")
-                return Variable(token.at, (token.text,))
-            case Kind.FIELD:
-                return Field(token.at, (token.text[1:],))
-            case Kind.BOOL:
+                return VariableNode(token.at, (token.text,))
+            case TokenKind.FIELD:
+                return FieldNode(token.at, (token.text[1:],))
+            case TokenKind.BOOL:
                 return Bool(token.at, token.text == "true")
-            case Kind.CHAR_CONSTANT | Kind.COMPLEX | Kind.NUMBER:
+            case TokenKind.CHAR_CONSTANT | TokenKind.COMPLEX | TokenKind.NUMBER:
                 try:
                     return number(token.at, token.text, token.kind)
-                except Malformed as error:
+                except BadLiteral as error:
                     raise self.error(str(error)) from None
-            case Kind.LEFT_PAREN:
+            case TokenKind.LEFT_PAREN:
                 self.deeper("max expression depth exceeded")
-                pipe = self.pipeline("parenthesized pipeline", Kind.RIGHT_PAREN)
+                pipe = self.pipeline("parenthesized pipeline", TokenKind.RIGHT_PAREN)
                 self.stream.depth -= 1
                 return pipe
-            case Kind.STRING | Kind.RAW_STRING:
+            case TokenKind.STRING | TokenKind.RAW_STRING:
                 return String(token.at, token.text, self.unquoted(token))
         self.back()
         return None

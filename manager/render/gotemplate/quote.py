@@ -11,7 +11,7 @@ _DIGITS: Final = {"x": 2, "u": 4, "U": 8}
 _BYTES: Final = range(0xDC80, 0xDD00)  # bytes that are no UTF-8 stand as these (`surrogateescape`)
 
 
-class Malformed(ValueError):
+class BadLiteral(ValueError):
     """A literal that Go does not read; the text is Go's."""
 
     def __init__(self, message: str = "invalid syntax") -> None:
@@ -65,7 +65,7 @@ def unquote(literal: str) -> str:
 def unquote_char(text: str, at: int, mark: str) -> tuple[int, bool, int]:
     """The character or byte at a place inside a literal, whether it is a byte, and where the next one is. Raises Malformed."""
     if text[at : at + 1] in ("", mark, "\n"):
-        raise Malformed
+        raise BadLiteral
     if text[at] != "\\":
         return ord(text[at]), False, at + 1
     kind, after = text[at + 1 : at + 2], at + 2
@@ -73,25 +73,25 @@ def unquote_char(text: str, at: int, mark: str) -> tuple[int, bool, int]:
         return ord(_ESCAPES[kind]), False, after
     if kind and kind in "'\"":
         if kind != mark:
-            raise Malformed
+            raise BadLiteral
         return ord(kind), False, after
     if kind in _DIGITS:
         end = after + _DIGITS[kind]
         code = _number(text[after:end], 16, _DIGITS[kind])
         if kind != "x" and (code > 0x10FFFF or 0xD800 <= code < 0xE000):
-            raise Malformed
+            raise BadLiteral
         return code, kind == "x", end
     code = _number(text[at + 1 : at + 4], 8, 3)
     if code > 255:
-        raise Malformed
+        raise BadLiteral
     return code, True, at + 4
 
 
 def _number(digits: str, base: int, count: int) -> int:
     allowed = "0123456789abcdefABCDEF" if base == 16 else "01234567"
     if len(digits) != count or any(digit not in allowed for digit in digits):
-        raise Malformed
+        raise BadLiteral
     return int(digits, base)
 
 
-__all__ = ["Malformed", "printable", "quote", "raw_quotable", "unquote", "unquote_char"]
+__all__ = ["BadLiteral", "printable", "quote", "raw_quotable", "unquote", "unquote_char"]

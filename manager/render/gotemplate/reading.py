@@ -4,18 +4,18 @@ from collections.abc import Container
 from typing import Final
 
 from manager.render.gotemplate.errors import TemplateError
-from manager.render.gotemplate.lexer import Kind, Token
+from manager.render.gotemplate.lexer import GoToken, TokenKind
 from manager.render.gotemplate.nodes import Nodes
-from manager.render.gotemplate.quote import Malformed, unquote
+from manager.render.gotemplate.quote import BadLiteral, unquote
 
 NESTED: Final = 100
 """Blocks and parentheses within each other."""
 
 
-class Stream:
+class TokenStream:
     """What all trees of one text share: its tokens and where they are read, and the finished trees."""
 
-    def __init__(self, name: str, tokens: list[Token], functions: Container[str]) -> None:
+    def __init__(self, name: str, tokens: list[GoToken], functions: Container[str]) -> None:
         self.name = name
         self.tokens = tokens
         self.functions = functions
@@ -24,23 +24,23 @@ class Stream:
         self.trees: dict[str, Nodes] = {}
 
 
-class Reader:
+class TokenReader:
     """The tokens of one template while it is read."""
 
-    def __init__(self, stream: Stream) -> None:
+    def __init__(self, stream: TokenStream) -> None:
         self.stream = stream
         self.action = 0  # the line of the action that is being read
         self.reached = stream.at - 1
         self.line = 0
 
-    def peek(self) -> Token:
+    def peek(self) -> GoToken:
         """The next token, which stays."""
         at = min(self.stream.at, len(self.stream.tokens) - 1)
         if at > self.reached:
             self.reached, self.line = at, self.stream.tokens[at].line
         return self.stream.tokens[at]
 
-    def next(self) -> Token:
+    def next(self) -> GoToken:
         """The next token."""
         token = self.peek()
         self.stream.at += 1
@@ -50,19 +50,19 @@ class Reader:
         """One token back."""
         self.stream.at -= 1
 
-    def next_word(self) -> Token:
+    def next_word(self) -> GoToken:
         """The next token that is no space."""
-        while (token := self.next()).kind is Kind.SPACE:
+        while (token := self.next()).kind is TokenKind.SPACE:
             pass
         return token
 
-    def peek_word(self) -> Token:
+    def peek_word(self) -> GoToken:
         """The next token that is no space, which stays."""
         token = self.next_word()
         self.back()
         return token
 
-    def expect(self, kind: Kind, context: str) -> Token:
+    def expect(self, kind: TokenKind, context: str) -> GoToken:
         """The next word, which must be of this kind."""
         token = self.next_word()
         if token.kind is not kind:
@@ -74,9 +74,9 @@ class Reader:
         name = self.stream.name
         return TemplateError(f"template: {name}:{self.line}: {message}", self.line, name=name)
 
-    def unexpected(self, token: Token, context: str) -> TemplateError:
+    def unexpected(self, token: GoToken, context: str) -> TemplateError:
         """The error of a token that cannot stand here."""
-        if token.kind is not Kind.ERROR:
+        if token.kind is not TokenKind.ERROR:
             return self.error(f"unexpected {token} in {context}")
         started = ""
         if self.action not in (0, token.line):
@@ -90,12 +90,12 @@ class Reader:
         if self.stream.depth > NESTED:
             raise self.error(message)
 
-    def unquoted(self, token: Token) -> str:
+    def unquoted(self, token: GoToken) -> str:
         """What a string literal stands for."""
         try:
             return unquote(token.text)
-        except Malformed as error:
+        except BadLiteral as error:
             raise self.error(str(error)) from None
 
 
-__all__ = ["NESTED", "Reader", "Stream"]
+__all__ = ["NESTED", "TokenReader", "TokenStream"]

@@ -10,7 +10,7 @@ LONGEST: Final = 1024
 
 
 @dataclass(frozen=True, slots=True)
-class Source:
+class TemplateText:
     """The text of a template, and its name."""
 
     name: str
@@ -28,4 +28,4 @@ def shown(node: object) -> str:
     return text if len(text) <= LONGEST else f"{text[:LONGEST]}..."
 
 
-__all__ = ["Source", "shown"]
+__all__ = ["TemplateText", "shown"]

@@ -5,24 +5,24 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import Any
 
-from manager.render.gotemplate.bounds import SOURCE, Budget
+from manager.render.gotemplate.bounds import SOURCE, ExecutionBudget
 from manager.render.gotemplate.errors import TemplateError
 from manager.render.gotemplate.evaluate import Execution, MissingKey
 from manager.render.gotemplate.expressions import Slot
-from manager.render.gotemplate.function import Context, Functions
+from manager.render.gotemplate.function import CallContext, Functions
 from manager.render.gotemplate.functions import FUNCTIONS
 from manager.render.gotemplate.nodes import Nodes
 from manager.render.gotemplate.parser import trees
-from manager.render.gotemplate.source import Source
+from manager.render.gotemplate.source import TemplateText
 from manager.render.gotemplate.value import MISSING, encoded
-from manager.render.output import Output, output
+from manager.render.output import RenderedText, output
 
 
 @dataclass(frozen=True, slots=True)
-class Template:
+class GoTemplate:
     """A template, and those that it defines."""
 
-    source: Source
+    source: TemplateText
     functions: Functions
     trees: Mapping[str, Nodes]
 
@@ -36,15 +36,15 @@ class Template:
         data: Any,
         *,
         missingkey: MissingKey = "default",
-        budget: Budget | None = None,
+        budget: ExecutionBudget | None = None,
         now: datetime | None = None,
         random: Callable[[int], bytes] | None = None,
-    ) -> Output:
+    ) -> RenderedText:
         """The text that the template makes of Go data (`value.decoded` makes some of JSON). Raises TemplateError.
 
         `now` is the time that its functions see, `random` answers so many random bytes; without them, those functions fail.
         """
-        context = Context(Budget() if budget is None else budget, now, random)
+        context = CallContext(ExecutionBudget() if budget is None else budget, now, random)
         out: list[tuple[int, str]] = []
         name, dot = self.source.name, Slot(MISSING if data is None else data)
         Execution(
@@ -63,13 +63,13 @@ class Template:
         return text
 
 
-def parse(name: str, text: str, functions: Functions = FUNCTIONS) -> Template:
+def parse(name: str, text: str, functions: Functions = FUNCTIONS) -> GoTemplate:
     """The template of this text. Raises TemplateError."""
     if not _is_utf8(text):
         raise TemplateError(f"template: {name}: the text is not valid UTF-8", name=name)
     if len(encoded(text)) > SOURCE:
         raise TemplateError(f"template: {name}: the text has more than {SOURCE} bytes", name=name)
-    return Template(Source(name, text), functions, trees(name, text, functions))
+    return GoTemplate(TemplateText(name, text), functions, trees(name, text, functions))
 
 
 def _is_utf8(text: str) -> bool:
@@ -81,4 +81,4 @@ def _is_utf8(text: str) -> bool:
     return True
 
 
-__all__ = ["Template", "parse"]
+__all__ = ["GoTemplate", "parse"]

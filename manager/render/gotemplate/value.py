@@ -18,7 +18,7 @@ from collections.abc import Iterable, Mapping
 from enum import Enum
 from typing import Any, ClassVar, Final, Literal
 
-from manager.render.gotemplate.bounds import NESTED, Budget
+from manager.render.gotemplate.bounds import NESTED, ExecutionBudget
 from manager.render.gotemplate.errors import Exceeded
 from manager.render.gotemplate.function import Functions
 
@@ -112,7 +112,7 @@ class Named(ABC):
         """What `%v` prints."""
 
 
-class Whole(Sized, Named):
+class NamedInt(Sized, Named):
     """An integer of a named type: it counts and compares as one, and prints its text."""
 
 
@@ -245,7 +245,7 @@ def decoded(data: Any, *, integers: type[Int64] | type[float] = Int64) -> Any:
 _LONE = re.compile("[\ud800-\udfff]")
 
 
-def text(value: Any, budget: Budget) -> str:
+def text(value: Any, budget: ExecutionBudget) -> str:
     """What `%v` prints. Raises Exceeded."""
     if isinstance(value, str):
         return value
@@ -256,7 +256,7 @@ def text(value: Any, budget: Budget) -> str:
     return made
 
 
-def _print(value: Any, into: list[str], budget: Budget, depth: int) -> None:
+def _print(value: Any, into: list[str], budget: ExecutionBudget, depth: int) -> None:
     budget.step()
     if isinstance(value, list | dict):
         if depth == 0:
@@ -335,12 +335,12 @@ __all__ = [
     "Map",
     "Missing",
     "Named",
+    "NamedInt",
     "Object",
     "Sized",
     "Slice",
     "Uint8",
     "Uint64",
-    "Whole",
     "assignable",
     "basic",
     "decoded",

@@ -22,9 +22,9 @@ from apis.problems import Invalid, Problem, Unavailable
 from apis.reasons import Reason
 from manager import processes
 from manager.render import wire
-from manager.render.helm.chart import Chart
-from manager.render.helm.pull.job import MIB, Job, Limits, Pulled
-from manager.render.helm.tempdir import Folder
+from manager.render.helm.chart import ChartRef
+from manager.render.helm.pull.job import MIB, Pulled, PullJob, PullLimits
+from manager.render.helm.tempdir import TempDir
 
 log = structlog.get_logger("copyhold")
 
@@ -70,22 +70,22 @@ class Archives:
         self,
         allowed: Sequence[str] = (),
         servers: Sequence[str] = (),
-        limits: Limits | None = None,
+        limits: PullLimits | None = None,
         *,
         latest: float = 60.0,
     ) -> None:
         self._allowed, self._servers = tuple(allowed), tuple(servers)
-        self._limits = limits or Limits()
+        self._limits = limits or PullLimits()
         self._room = ROOM
         self._latest = latest
-        self._folder: Folder | None = None
+        self._folder: TempDir | None = None
         self._kept: OrderedDict[str, Archive] = OrderedDict()
         self._pulls: dict[str, asyncio.Task[Archive]] = {}
         self._failures: dict[str, tuple[float, Problem]] = {}
         self._slots = asyncio.Semaphore(PULLS)
         self._count = 0
 
-    async def get(self, chart: Chart) -> Archive:
+    async def get(self, chart: ChartRef) -> Archive:
         """The archive of a chart. Raises Invalid, RepositoryUnreachable."""
         key = chart.digest
         kept = self._kept.get(key)
@@ -117,7 +117,7 @@ class Archives:
         if not task.cancelled():
             task.exception()  # those who waited have it; when nobody did any more it is nobody's
 
-    async def _pulled(self, key: str, chart: Chart) -> Archive:
+    async def _pulled(self, key: str, chart: ChartRef) -> Archive:
         async with self._slots:
             started = monotonic()
             try:
@@ -145,7 +145,7 @@ class Archives:
         if before is not None:
             before.path.unlink()
 
-    async def _pull(self, chart: Chart) -> Archive:
+    async def _pull(self, chart: ChartRef) -> Archive:
         into = self._file()
         said: dict[str, Any] = {}
         try:
@@ -162,13 +162,13 @@ class Archives:
 
     def _file(self) -> Path:
         if self._folder is None:
-            self._folder = Folder()
+            self._folder = TempDir()
             self._room = min(ROOM, shutil.disk_usage(self._folder.path).total // 2)
         self._count += 1
         return self._folder.path / f"{self._count}.tgz"
 
-    def _job(self, chart: Chart, into: Path) -> Job:
-        return Job(
+    def _job(self, chart: ChartRef, into: Path) -> PullJob:
+        return PullJob(
             url=chart.url,
             name=chart.name,
             version=chart.version,
@@ -182,7 +182,7 @@ class Archives:
         )
 
 
-async def _asked(job: Job) -> dict[str, Any]:
+async def _asked(job: PullJob) -> dict[str, Any]:
     """What the process that pulls answers; when it does not, that is why. Credentials go through its stdin."""
     process = await processes.start(
         sys.executable,

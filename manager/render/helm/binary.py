@@ -31,7 +31,7 @@ MESSAGE: Final = 1024
 
 
 @dataclass(frozen=True, slots=True)
-class Limits:
+class HelmLimits:
     """The bounds of one run of helm. Sizes are in bytes, times in seconds."""
 
     wall: float = 30.0
@@ -55,9 +55,9 @@ class _TooMuch(Exception):
 class Programs:
     """The helm programs: those named, or those on PATH. Each is asked for its version once."""
 
-    def __init__(self, named: Sequence[str] = (), limits: Limits | None = None) -> None:
+    def __init__(self, named: Sequence[str] = (), limits: HelmLimits | None = None) -> None:
         self._named = tuple(named)
-        self._limits = limits or Limits()
+        self._limits = limits or HelmLimits()
         self._versions: dict[str, tuple[int, int]] = {}
         self._asking = asyncio.Lock()
 
@@ -105,7 +105,7 @@ def _words(version: tuple[int, int]) -> str:
     return ".".join(map(str, version))
 
 
-async def template(program: str, release: Release, archive: Path, limits: Limits, *, skip_schema: bool) -> str:
+async def template(program: str, release: Release, archive: Path, limits: HelmLimits, *, skip_schema: bool) -> str:
     """What `helm template` prints for a release of an archive: CRDs and hooks, but no tests. Raises Invalid, OSError.
 
     It runs in a folder beside the archive. `skip_schema` leaves out the check of values against the chart's schema, for which
@@ -128,7 +128,7 @@ async def template(program: str, release: Release, archive: Path, limits: Limits
                 raise
             raise _invalid(release, "a value to set is longer than an argument can be; put it into `values`") from None
     if said.code != 0:
-        raise _invalid(release, explained(said.code, said.errors, release.withheld, limits))
+        raise _invalid(release, summarize_error(said.code, said.errors, release.withheld, limits))
     try:
         return said.output.decode()
     except UnicodeDecodeError:
@@ -151,7 +151,7 @@ def _invalid(release: Release, why: str) -> Invalid:
     return Invalid(Reason.HELM_FAILED, f"{release.chart}: {why}")
 
 
-def explained(code: int, errors: str, withheld: Iterable[str], limits: Limits) -> str:
+def summarize_error(code: int, errors: str, withheld: Iterable[str], limits: HelmLimits) -> str:
     """What helm said, as one line of at most `MESSAGE` characters, without warnings and without what is withheld."""
     if code != 1:  # 1 is helm's own way to fail; anything else is the end of the process
         how = f"was ended by signal {-code}" if code < 0 else f"ended with code {code}"
@@ -177,7 +177,7 @@ def _without(text: str, withheld: Iterable[str]) -> str:
     return text
 
 
-async def run(command: Sequence[str], folder: str, limits: Limits) -> _Said:
+async def run(command: Sequence[str], folder: str, limits: HelmLimits) -> _Said:
     """Run helm in a folder that is its home. Raises OSError, TimeoutError, _TooMuch; then, and when cancelled, it is gone."""
     process = await processes.start(
         *command,
@@ -202,7 +202,7 @@ async def run(command: Sequence[str], folder: str, limits: Limits) -> _Said:
         await processes.end(process)
 
 
-def _environment(folder: str, limits: Limits) -> Mapping[str, str]:
+def _environment(folder: str, limits: HelmLimits) -> Mapping[str, str]:
     homes = {f"HELM_{name}_HOME": str(Path(folder, name.lower())) for name in ("CACHE", "CONFIG", "DATA")}
     # No network: what a chart refers to is not fetched. (Go asks no proxy for loopback addresses: `remote_schema` is for those.)
     nowhere = dict.fromkeys(("HTTP_PROXY", "HTTPS_PROXY"), "http://0.0.0.0:1")
@@ -210,7 +210,7 @@ def _environment(folder: str, limits: Limits) -> Mapping[str, str]:
     return {"PATH": os.environ.get("PATH", ""), "HOME": folder, "TMPDIR": folder, **homes, **nowhere, **memory}
 
 
-def _bound(pid: int, limits: Limits) -> None:
+def _bound(pid: int, limits: HelmLimits) -> None:
     """Bound a process that has just started; where the system cannot, time and output are the bounds that are left."""
     with contextlib.suppress(OSError):  # no such file where the system has no such killer
         Path(f"/proc/{pid}/oom_score_adj").write_text("1000")  # when memory is short, take it and not us

@@ -12,7 +12,7 @@ _EXACT: Final = re.compile(r"v?(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)(-[0-9A-Z
 
 
 @dataclass(frozen=True, slots=True)
-class Chart:
+class ChartRef:
     """A chart `name` of the repository (`https://`, `http://`) or registry (`oci://`) at `url`.
 
     `version` may be empty (the latest that is no pre-release) or a constraint (`~1.2`). `docker_config` is the content of a
@@ -62,7 +62,7 @@ class Release:
     version of helm, any when None. `withheld` are texts that no message may quote: values that came from a Secret.
     """
 
-    chart: Chart
+    chart: ChartRef
     name: str
     namespace: str
     values: str = field(default="", repr=False)

@@ -11,11 +11,11 @@ import orjson
 from apis.problems import Unavailable
 from manager.render.helm import binary
 from manager.render.helm.archives import Archive, Archives, RepositoryUnreachable
-from manager.render.helm.chart import Chart, Release
+from manager.render.helm.chart import ChartRef, Release
 from manager.render.helm.pull import job as pulling
 from policy.chart_addresses import Network
 
-__all__ = ["Chart", "Charts", "Release", "RepositoryUnreachable"]
+__all__ = ["ChartRef", "Charts", "Release", "RepositoryUnreachable"]
 
 RUNS: Final = 2  # of helm at once
 KEPT: Final = 32 * (1 << 20)  # characters of results
@@ -35,15 +35,15 @@ class Charts:
         *,
         allowed: Sequence[Network] = (),
         servers: Sequence[str] = (),
-        limits: binary.Limits | None = None,
-        pulls: pulling.Limits | None = None,
+        limits: binary.HelmLimits | None = None,
+        pulls: pulling.PullLimits | None = None,
         latest: float = 60.0,
     ) -> None:
         """`binaries` are paths of helm, those on PATH when there are none; `servers` are hosts of API servers.
 
         `latest` is for how many seconds a pulled version that may move is good (none named, or a constraint).
         """
-        self._limits = limits or binary.Limits()
+        self._limits = limits or binary.HelmLimits()
         self._programs = binary.Programs(binaries, self._limits)
         self._archives = Archives([str(network) for network in allowed], servers, pulls, latest=latest)
         self._runs = asyncio.Semaphore(RUNS)
@@ -67,7 +67,7 @@ class Charts:
             self._results.move_to_end(key)
             return self._results[key]
 
-    async def check(self, chart: Chart) -> None:
+    async def check(self, chart: ChartRef) -> None:
         """Can the chart be had? Raises RepositoryUnreachable, Invalid."""
         await self._archives.get(chart)
 

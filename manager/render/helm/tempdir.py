@@ -15,7 +15,7 @@ from typing import Final
 PREFIX: Final = "copyhold-charts-"
 
 
-class Folder:
+class TempDir:
     """A folder at `path`, for this user alone. Raises OSError when none can be made.
 
     Who lives holds a lock on its own, which no crash leaves behind: what can be locked belongs to nobody any more.

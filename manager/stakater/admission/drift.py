@@ -5,17 +5,17 @@ from apis.meta import Manifest
 from apis.stakater.v2template import KIND as TEMPLATE
 from apis.stakater.v2templateinstance import KIND as INSTANCE
 from apis.stakater.v2templateinstance import template_of
-from manager.admission.responses import ALLOWED, refused
-from manager.kube.interfaces import NAMESPACES, World
-from policy.stakater.drift import Change, Claim, claim, denial
+from manager.admission.responses import ALLOWED, deny
+from manager.kube.interfaces import NAMESPACES, ClusterReader
+from policy.stakater.drift import OwningInstance, RequestedChange, claim, denial
 
 
 class Drift:
     """Answers about outputs of v2. Reads live, as the manager: a Template that was just made strict binds at once."""
 
-    def __init__(self, world: World, account: Identity | None) -> None:
+    def __init__(self, reader: ClusterReader, account: Identity | None) -> None:
         """`account` acts for all instances; None: nobody does."""
-        self._world = world
+        self._reader = reader
         self._account = account.user if account is not None else ""
 
     async def review(self, request: Manifest) -> Manifest:
@@ -28,21 +28,21 @@ class Drift:
         template = await self._template(instance) if instance is not None else None
         user = (request.get("userInfo") or {}).get("username") or ""
         new = request.get("object")
-        change = Change(user, old, new, await self._ending(request.get("namespace") or ""))
+        change = RequestedChange(user, old, new, await self._ending(request.get("namespace") or ""))
         message = denial(change, instance, template, self._account)
-        return refused(message) if message else ALLOWED
+        return deny(message) if message else ALLOWED
 
-    async def _instance(self, owner: Claim) -> Manifest | None:
-        resource = await self._world.resource(INSTANCE.api_version, INSTANCE.kind)
-        return await self._world.get(resource, owner.namespace, owner.name)
+    async def _instance(self, owner: OwningInstance) -> Manifest | None:
+        resource = await self._reader.resource(INSTANCE.api_version, INSTANCE.kind)
+        return await self._reader.get(resource, owner.namespace, owner.name)
 
     async def _template(self, instance: Manifest) -> Manifest | None:
         named = template_of(instance)
         if named is None:
             return None
-        resource = await self._world.resource(TEMPLATE.api_version, TEMPLATE.kind)
-        return await self._world.get(resource, named.namespace, named.name)
+        resource = await self._reader.resource(TEMPLATE.api_version, TEMPLATE.kind)
+        return await self._reader.get(resource, named.namespace, named.name)
 
     async def _ending(self, namespace: str) -> bool:
-        found = await self._world.get(NAMESPACES, "", namespace, metadata=True) if namespace else None
+        found = await self._reader.get(NAMESPACES, "", namespace, metadata=True) if namespace else None
         return found is not None and "deletionTimestamp" in found["metadata"]

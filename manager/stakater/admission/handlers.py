@@ -4,19 +4,19 @@ from collections.abc import Mapping
 
 from apis.intent import Family
 from manager.admission.server import Handler
-from manager.kube.interfaces import World
+from manager.kube.interfaces import ClusterReader
 from manager.stakater.admission.drift import Drift
 from manager.stakater.admission.hooks import DRIFT, asked_kinds, path_of
-from manager.stakater.admission.instances import Instances
-from manager.stakater.admission.templates import Templates
+from manager.stakater.admission.instances import InstanceWebhook
+from manager.stakater.admission.templates import TemplateWebhook
 from policy.account import Accounts
 
 
-def handlers(world: World, families: frozenset[Family], accounts: Accounts) -> Mapping[str, Handler]:
+def handlers(world: ClusterReader, families: frozenset[Family], accounts: Accounts) -> Mapping[str, Handler]:
     """The paths that `hooks` registers for these families."""
     asked: dict[str, Handler] = {}
     for kind in asked_kinds(families):
-        asked[path_of(kind)] = (Templates if kind.lower is None else Instances)(world, kind).review
+        asked[path_of(kind)] = (TemplateWebhook if kind.lower is None else InstanceWebhook)(world, kind).review
     if Family.V2 in families:
         asked[DRIFT] = Drift(world, accounts.families.get(Family.V2)).review
     return asked

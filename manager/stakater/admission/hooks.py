@@ -19,7 +19,7 @@ from apis.meta import Manifest
 from apis.stakater import V2
 from apis.stakater.marks import STRICT
 from manager.admission.policies import IS_MANAGER, NOT_SYSTEM, VALIDATING
-from manager.admission.webhooks import EVERYWHERE, Place, Reach, configuration, webhook
+from manager.admission.webhooks import EVERYWHERE, Place, WebhookScope, configuration, webhook
 
 DRIFT = "/drift"
 SECONDS = 10
@@ -53,7 +53,7 @@ def path_of(kind: Kind) -> str:
     return f"/validate-{kind.group.replace('.', '-')}-{kind.version}-{kind.kind.lower()}"
 
 
-def configurations(families: frozenset[Family], place: Place, bundle: str, reach: Reach) -> Sequence[Manifest]:
+def configurations(families: frozenset[Family], place: Place, bundle: str, reach: WebhookScope) -> Sequence[Manifest]:
     """One configuration for each of these families that has webhooks. Pure.
 
     `bundle` are the CAs, as PEM, by which the API server checks whom it asks. Where `reach` ends at namespaces, what is in none
@@ -67,7 +67,7 @@ def configurations(families: frozenset[Family], place: Place, bundle: str, reach
     ]
 
 
-def name_of(family: Family, reach: Reach = EVERYWHERE) -> str:
+def name_of(family: Family, reach: WebhookScope = EVERYWHERE) -> str:
     """What the configuration of a family is called."""
     return f"{reach.name}-{family}"
 
@@ -95,7 +95,7 @@ def _drift(place: Place, bundle: str) -> Manifest:
     }
 
 
-def _reaching(hook: Manifest, reach: Reach) -> Manifest:
+def _reaching(hook: Manifest, reach: WebhookScope) -> Manifest:
     """With the labels that an object must have, beside those by which the webhook selects anyway."""
     if not reach.labels:
         return hook

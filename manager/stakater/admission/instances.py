@@ -2,15 +2,15 @@
 
 from apis.kind import Kind, Parent
 from apis.meta import Manifest
-from manager.admission.responses import ALLOWED, refused
-from manager.kube.interfaces import World
+from manager.admission.responses import ALLOWED, deny
+from manager.kube.interfaces import ClusterReader
 
 
-class Instances:
+class InstanceWebhook:
     """Answers about one kind of instances. Reads live, as the manager: a Template that was made just now counts."""
 
-    def __init__(self, world: World, kind: Kind) -> None:
-        self._world = world
+    def __init__(self, reader: ClusterReader, kind: Kind) -> None:
+        self._reader = reader
         self._kind = kind
 
     async def review(self, request: Manifest) -> Manifest:
@@ -21,16 +21,16 @@ class Instances:
         named, before = (Parent(self._kind, each).template for each in (new, old or {}))
         title = self._kind.title(new)
         if before is not None and named != before:
-            return refused(
+            return deny(
                 f"{title}: spec.template is immutable, and is {before.name}: to use another Template, delete the instance and"
                 " make it anew"
             )
         if named is None:
-            return refused(f"{title}: spec.template is missing: name a Template")
-        resource = await self._world.resource(named.api_version, named.kind)
-        found = await self._world.get(resource, "", named.name, metadata=True)
+            return deny(f"{title}: spec.template is missing: name a Template")
+        resource = await self._reader.resource(named.api_version, named.kind)
+        found = await self._reader.get(resource, "", named.name, metadata=True)
         if found is None:
-            return refused(f"{title}: spec.template: there is no Template {named.name} in {named.group}: create it first")
+            return deny(f"{title}: spec.template: there is no Template {named.name} in {named.group}: create it first")
         if old is None and "deletionTimestamp" in found["metadata"]:
-            return refused(f"{title}: spec.template: Template {named.name} is being deleted: name another one")
+            return deny(f"{title}: spec.template: Template {named.name} is being deleted: name another one")
         return ALLOWED

@@ -8,16 +8,16 @@ from apis.meta import Key, Manifest, Ref
 from apis.problems import Blocked
 from apis.reasons import Reason
 from apis.stakater import LEGACY
-from manager.admission.responses import ALLOWED, refused
-from manager.kube.interfaces import Resource, World
-from manager.stakater.v1.templates import blocked
+from manager.admission.responses import ALLOWED, deny
+from manager.kube.interfaces import ClusterReader, Resource
+from manager.stakater.v1.templates import blocked_message
 
 
-class Templates:
+class TemplateWebhook:
     """Answers about the Templates of one family. Reads live, as the manager: an instance that was made just now counts."""
 
-    def __init__(self, world: World, kind: Kind) -> None:
-        self._world = world
+    def __init__(self, reader: ClusterReader, kind: Kind) -> None:
+        self._reader = reader
         self._kind = kind
         self._instances = parents(frozenset({kind.family}))
 
@@ -29,22 +29,22 @@ class Templates:
         key = Ref.of(old).key
         found = [str(parent) for kind in self._instances for parent in await self._naming(kind, key)]
         found += await self._tenants(key) if self._kind.family is Family.LEGACY else []
-        return refused(blocked(key, found)) if found else ALLOWED
+        return deny(blocked_message(key, found)) if found else ALLOWED
 
     async def _naming(self, kind: Kind, key: Key) -> list[Parent]:
-        resource = await self._world.resource(kind.api_version, kind.kind)
-        found = [Parent(kind, item) for item in (await self._world.list(resource)).items]
+        resource = await self._reader.resource(kind.api_version, kind.kind)
+        found = [Parent(kind, item) for item in (await self._reader.list(resource)).items]
         return [parent for parent in found if parent.template is not None and parent.template.key == key]
 
     async def _tenants(self, key: Key) -> list[str]:
         """The Tenants of the legacy group that have instances of it made; the kind need not be there."""
         resource = await self._tenant_kind()
-        items = (await self._world.list(resource)).items if resource is not None else []
+        items = (await self._reader.list(resource)).items if resource is not None else []
         return [f"Tenant {item['metadata']['name']}" for item in items if key.name in _wanted(item)]
 
     async def _tenant_kind(self) -> Resource | None:
         try:
-            return await self._world.any_version(LEGACY, "Tenant")
+            return await self._reader.any_version(LEGACY, "Tenant")
         except Blocked as problem:
             if problem.reason != Reason.KIND_UNKNOWN:
                 raise

@@ -14,9 +14,9 @@ from apis.problems import Forbidden, Gone
 from apis.reasons import Reason
 from apis.record import Record
 from apis.stakater.instance import POLICY
-from manager.kube.interfaces import Actor, Resource, World
-from manager.reconcile.context import Desk
-from manager.reconcile.state import Tenure
+from manager.kube.interfaces import Actor, ClusterReader, Resource
+from manager.reconcile.context import ReconcileContext
+from manager.reconcile.state import ParentState
 from policy.account import account
 from policy.ssa.ownership import controller_of
 from policy.stakater.frozen import forsaken, of_original
@@ -24,48 +24,48 @@ from policy.tenancy import select
 
 log = structlog.get_logger("copyhold")
 
-WIDTH = 8
+MAX_CONCURRENT_LISTS = 8
 """How many lists are read at the same time."""
 
 NEEDED = frozenset({"list", "get", "delete"})
 
 
-async def inherit(desk: Desk, tenure: Tenure) -> None:
+async def adopt(ctx: ReconcileContext, state: ParentState) -> None:
     """Put on record what the original has made where it is not wanted any more. Reads metadata, as the account.
 
     A kind that the account may not list is left out, and the log says so. Raises the problems of reading: then the status goes on
     to say where there is something to look for.
     """
-    parent, around = tenure.parent, desk.around(tenure.parent)
+    parent, plan_ctx = state.parent, ctx.plan_ctx(state.parent)
     deployed = of_original(parent)
     if not deployed:
         return
     intent = parent.intent()
-    units = select(intent, around.tenancy, reserved=around.reserved).units.keys()
-    left = forsaken(deployed, units, around.tenancy.namespaces)
+    units = select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved).units.keys()
+    left = forsaken(deployed, units, plan_ctx.tenancy.namespaces)
     if not left:
         return
-    identity = account(intent, parent.namespace, around.accounts)
+    identity = account(intent, parent.namespace, plan_ctx.accounts)
     actor, who = Actor(identity, parent.uid), f"{identity.namespace}/{identity.name}"
-    kinds = [kind for kind in await desk.cluster.served() if kind.namespaced and kind.verbs >= NEEDED]
+    kinds = [kind for kind in await ctx.cluster.served() if kind.namespaced and kind.verbs >= NEEDED]
     pairs = [(kind, space) for space in left for kind in kinds]
-    gate = asyncio.Semaphore(WIDTH)
+    gate = asyncio.Semaphore(MAX_CONCURRENT_LISTS)
 
     async def listed(kind: Resource, space: str) -> list[Manifest] | None:
         async with gate:
-            return await _controlled(around.world, kind, space, actor, parent)
+            return await _controlled(plan_ctx.reader, kind, space, actor, parent)
 
     answers = list(zip(pairs, await asyncio.gather(*(listed(*pair) for pair in pairs)), strict=True))
     unread = sorted({kind.plural for (kind, _), found in answers if found is None})
     log.info("looked for what the original has made", parent=str(parent), namespaces=left, forbidden=unread)
     records = (_record(one, kind, space, who) for (kind, space), found in answers for one in found or ())
-    tenure.records |= {record.key: record for record in records if record.key not in tenure.records}
+    state.records |= {record.key: record for record in records if record.key not in state.records}
 
 
-async def _controlled(world: World, kind: Resource, space: str, actor: Actor, parent: Parent) -> list[Manifest] | None:
+async def _controlled(reader: ClusterReader, kind: Resource, space: str, actor: Actor, parent: Parent) -> list[Manifest] | None:
     """The objects of a kind that name this parent as their controller; None where they may not be listed."""
     try:
-        found = (await world.list(kind, space, actor=actor, metadata=True)).items
+        found = (await reader.list(kind, space, actor=actor, metadata=True)).items
     except Gone:
         return []
     except Forbidden:

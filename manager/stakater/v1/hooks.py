@@ -1,10 +1,10 @@
 """What a pass over an instance of version 1, or of the legacy group, does in its own way."""
 
-from manager.reconcile.hooks import Course
-from manager.stakater.v1.adopt import inherit
-from manager.stakater.v1.finalize import take_down
+from manager.reconcile.hooks import Hooks
+from manager.stakater.v1.adopt import adopt
+from manager.stakater.v1.finalize import finalize
 from manager.stakater.v1.report import report
 
-COURSE = Course(report, take_down, inherit)
+HOOKS = Hooks(report, finalize, adopt)
 """Its status in the words of its documents, an end that leaves to garbage collection what the instance controls, and what the
 original has left."""

@@ -7,11 +7,11 @@ from dataclasses import dataclass
 from apis.problems import Problem
 from apis.reasons import Reason
 from apis.stakater.template import Mapping
-from manager.reconcile.rendered import Mapped
-from manager.render.documents import Document, copied
-from manager.stakater.errors import told
-from manager.stakater.v1.request import Ask
-from manager.stakater.v1.sources import Originals
+from manager.reconcile.rendered import MappedObject
+from manager.render.documents import Document, copy_of
+from manager.stakater.errors import with_reason
+from manager.stakater.v1.request import RenderRequest
+from manager.stakater.v1.sources import SourceObjects
 from policy.stakater.tenants import check_mapping
 
 PLACE = "resourceMappings"
@@ -23,7 +23,7 @@ class Copies:
     """What one namespace gets. A mapping that failed has a problem, and hides nothing of the others."""
 
     documents: tuple[Document, ...]
-    mapped: tuple[Mapped, ...]
+    mapped: tuple[MappedObject, ...]
 
     @property
     def problems(self) -> tuple[Problem, ...]:
@@ -31,22 +31,22 @@ class Copies:
         return tuple(one.problem for one in self.mapped if one.problem is not None)
 
 
-async def copies(originals: Originals, asks: Sequence[Ask]) -> list[Copies]:
+async def copies(originals: SourceObjects, asks: Sequence[RenderRequest]) -> list[Copies]:
     """The copies for each Ask."""
     return await asyncio.gather(*(_copies(originals, one) for one in asks))
 
 
-async def _copies(originals: Originals, one: Ask) -> Copies:
+async def _copies(originals: SourceObjects, one: RenderRequest) -> Copies:
     wanted = [found for found in _mappings(one) if found[2].namespace != one.unit.namespace]  # never a copy of itself
     answers = await asyncio.gather(*(_copy(originals, one, *mapping) for mapping in wanted))
     mapped = (
-        Mapped(kind, mapping.name, answer if isinstance(answer, Problem) else None)
+        MappedObject(kind, mapping.name, answer if isinstance(answer, Problem) else None)
         for (kind, _, mapping), answer in zip(wanted, answers, strict=True)
     )
     return Copies(tuple(answer for answer in answers if isinstance(answer, Document)), tuple(mapped))
 
 
-def _mappings(one: Ask) -> Iterator[tuple[str, str, Mapping]]:
+def _mappings(one: RenderRequest) -> Iterator[tuple[str, str, Mapping]]:
     """(kind, place, mapping) of all of them."""
     mappings = one.chosen.resources.resource_mappings
     if mappings is not None:
@@ -54,13 +54,13 @@ def _mappings(one: Ask) -> Iterator[tuple[str, str, Mapping]]:
             yield from ((kind, f"{PLACE}.{field}[{index}]", mapping) for index, mapping in enumerate(found))
 
 
-async def _copy(originals: Originals, one: Ask, kind: str, place: str, mapping: Mapping) -> Document | Problem:
+async def _copy(originals: SourceObjects, one: RenderRequest, kind: str, place: str, mapping: Mapping) -> Document | Problem:
     inputs = originals.inputs
     try:
         if inputs.parent.kind.namespaced:
             check_mapping(mapping.namespace, one.unit.namespace, inputs.tenancy)
         found = await originals.find(kind, mapping.namespace, mapping.name)
     except Problem as problem:
-        return told(problem, Reason.MAPPING_FAILED, f"{one.chosen.at(place)}: {problem}")
+        return with_reason(problem, Reason.MAPPING_FAILED, f"{one.chosen.at(place)}: {problem}")
     # An immutable original is renewed by making it anew, and its copies have to follow that: they are not immutable.
-    return Document({field: value for field, value in copied(found).items() if field != "immutable"}, place)
+    return Document({field: value for field, value in copy_of(found).items() if field != "immutable"}, place)

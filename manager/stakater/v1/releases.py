@@ -6,31 +6,31 @@ from collections.abc import Sequence
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from apis.stakater.template import SetValue
-from manager.reconcile.plan_context import Surroundings
+from manager.reconcile.plan_context import PlanContext
 from manager.render.documents import ChartJob, ChartTexts, Document
-from manager.render.helm.chart import Chart, Release
-from manager.stakater.errors import told
-from manager.stakater.v1.request import REPOSITORY, Ask
-from manager.stakater.v1.sources import Originals
+from manager.render.helm.chart import ChartRef, Release
+from manager.stakater.errors import with_reason
+from manager.stakater.v1.request import REPOSITORY, RenderRequest
+from manager.stakater.v1.sources import SourceObjects
 from manager.stakater.v1.texts import Answers, objects
 from policy.stakater.hooks import installs
 from policy.stakater.keys import ENCODED, text
 
 
-async def releases(around: Surroundings, originals: Originals, asks: Sequence[Ask]) -> Answers:
+async def render_releases(plan_ctx: PlanContext, originals: SourceObjects, asks: Sequence[RenderRequest]) -> Answers:
     """The documents of each Ask's chart."""
     jobs = {at: ChartJob(one.chosen.chart, one.values) for at, one in enumerate(asks) if one.chosen.chart is not None}
-    texts = await around.renderer.charts(list(jobs.values()))
-    printed = await asyncio.gather(*(_printed(around, originals, asks[at], one) for at, one in zip(jobs, texts, strict=True)))
+    texts = await plan_ctx.renderer.charts(list(jobs.values()))
+    printed = await asyncio.gather(*(_printed(plan_ctx, originals, asks[at], one) for at, one in zip(jobs, texts, strict=True)))
     rendered = dict(zip(jobs, printed, strict=True))
     outputs = {at: text for at, text in rendered.items() if isinstance(text, str)}
-    read = await around.renderer.manifests(list(outputs.values()), "helm")
+    read = await plan_ctx.renderer.manifests(list(outputs.values()), "helm")
     documents = {at: _installed(asks[at], answer) for at, answer in zip(outputs, read, strict=True)}
     problems = {at: answer for at, answer in rendered.items() if isinstance(answer, Problem)}
     return [problems.get(at) or documents.get(at, []) for at in range(len(asks))]
 
 
-def _installed(one: Ask, answer: list[Document] | Problem) -> list[Document] | Problem:
+def _installed(one: RenderRequest, answer: list[Document] | Problem) -> list[Document] | Problem:
     """What helm would install: hooks of other times would run at once."""
     if isinstance(answer, Problem):
         return _told(one, answer)
@@ -38,25 +38,27 @@ def _installed(one: Ask, answer: list[Document] | Problem) -> list[Document] | P
     return _told(one, found) if isinstance(found, Problem) else found
 
 
-async def _printed(around: Surroundings, originals: Originals, one: Ask, texts: ChartTexts | Problem) -> str | Problem:
+async def _printed(
+    plan_ctx: PlanContext, originals: SourceObjects, one: RenderRequest, texts: ChartTexts | Problem
+) -> str | Problem:
     """What helm prints for one namespace."""
     if isinstance(texts, Problem):
         return _told(one, texts, texts.reason)
-    if around.charts is None:
+    if plan_ctx.charts is None:
         message = "this manager renders no charts: install helm where it runs, or name it by --helm"
         return _told(one, Blocked(Reason.HELM_FAILED, message))
     try:
-        return await around.charts.render(await _release(originals, one, texts))
+        return await plan_ctx.charts.render(await _release(originals, one, texts))
     except Problem as problem:
         return _told(one, problem, problem.reason)
 
 
-async def _release(originals: Originals, one: Ask, texts: ChartTexts) -> Release:
+async def _release(originals: SourceObjects, one: RenderRequest, texts: ChartTexts) -> Release:
     """What helm is asked for, credentials included. Raises Invalid, Blocked, Unavailable."""
     for field in (f"{REPOSITORY}.name", f"{REPOSITORY}.repoUrl"):
         if not texts.plain.get(field):
             raise Invalid(Reason.HELM_FAILED, f"{field} is missing: add it")
-    chart = Chart(
+    chart = ChartRef(
         url=texts.plain[f"{REPOSITORY}.repoUrl"],
         name=texts.plain[f"{REPOSITORY}.name"],
         version=texts.plain[f"{REPOSITORY}.version"],
@@ -74,7 +76,7 @@ def _forced(setting: SetValue, value: str) -> bool:
     return setting.force_string or (value != setting.value and value.lower() == "null")
 
 
-async def _credential(originals: Originals, one: Ask, texts: ChartTexts, place: str) -> str:
+async def _credential(originals: SourceObjects, one: RenderRequest, texts: ChartTexts, place: str) -> str:
     """One key of a Secret, in the target namespace where none is named; "" where no Secret is named."""
     key = texts.guarded.get(f"{place}.key")
     if key is None:
@@ -83,12 +85,12 @@ async def _credential(originals: Originals, one: Ask, texts: ChartTexts, place: 
     try:
         found = await originals.find("Secret", namespace, name, one.unit.key if namespace == one.unit.namespace else "")
     except Problem as problem:
-        raise told(problem, Reason.HELM_FAILED, f"{place}: {problem}") from problem
+        raise with_reason(problem, Reason.HELM_FAILED, f"{place}: {problem}") from problem
     try:
         return text(ENCODED, found, key)
     except Problem as problem:
-        raise told(problem, Reason.HELM_FAILED, f"{place}: Secret {namespace}/{name}: {problem}") from problem
+        raise with_reason(problem, Reason.HELM_FAILED, f"{place}: Secret {namespace}/{name}: {problem}") from problem
 
 
-def _told(one: Ask, problem: Problem, reason: Reason = Reason.HELM_FAILED) -> Problem:
-    return told(problem, reason, f"{one.chosen.at('helm')}: {problem}")
+def _told(one: RenderRequest, problem: Problem, reason: Reason = Reason.HELM_FAILED) -> Problem:
+    return with_reason(problem, reason, f"{one.chosen.at('helm')}: {problem}")

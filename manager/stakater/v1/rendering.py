@@ -11,55 +11,55 @@ from datetime import datetime
 from apis.intent import Group, Intent
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
-from manager.kube.interfaces import Resource, World
-from manager.reconcile.plan_context import Surroundings
-from manager.reconcile.rendered import Made, Resolved
+from manager.kube.interfaces import ClusterReader, Resource
+from manager.reconcile.plan_context import PlanContext
+from manager.reconcile.rendered import RenderedInstance, ResolvedParameter
 from manager.reconcile.sources import Inputs
 from manager.render.documents import Document
 from manager.stakater.v1.mappings import Copies, copies
-from manager.stakater.v1.releases import releases
-from manager.stakater.v1.request import Ask, Chosen, ask, choose
-from manager.stakater.v1.sources import Originals
+from manager.stakater.v1.releases import render_releases
+from manager.stakater.v1.request import Chosen, RenderRequest, ask, choose
+from manager.stakater.v1.sources import SourceObjects
 from manager.stakater.v1.texts import gotemplates, manifests
-from policy.stakater.v1write_options import manner
+from policy.stakater.v1write_options import write_options
 from policy.tenancy import Unit
 
 
-async def made(
-    around: Surroundings, inputs: Inputs, _: Intent, pairs: Sequence[tuple[Unit, Group]], now: datetime
-) -> list[Made | Problem]:
+async def render_instances(
+    plan_ctx: PlanContext, inputs: Inputs, _: Intent, pairs: Sequence[tuple[Unit, Group]], now: datetime
+) -> list[RenderedInstance | Problem]:
     """What each namespace gets, or the problem of the source that keeps all of it: half a Template is not applied.
 
     A mapping that fails is a problem of its own: the rest is applied.
     """
     groups = {id(group): group for _, group in pairs}
-    chosen = {known: _chosen(around, group) for known, group in groups.items()}
+    chosen = {known: _chosen(plan_ctx, group) for known, group in groups.items()}
     prepared = [_ask(chosen[id(group)], unit, inputs) for unit, group in pairs]
-    asks = [one for one in prepared if isinstance(one, Ask)]
-    originals = Originals(inputs, around.reserved)
+    asks = [one for one in prepared if isinstance(one, RenderRequest)]
+    originals = SourceObjects(inputs, plan_ctx.reserved)
     sources = (
-        await manifests(around.renderer, asks),
-        await gotemplates(around.renderer, asks, now),
-        await releases(around, originals, asks),
+        await manifests(plan_ctx.renderer, asks),
+        await gotemplates(plan_ctx.renderer, asks, now),
+        await render_releases(plan_ctx, originals, asks),
     )
     mapped = await copies(originals, asks)
     rendered = [_joined(parts) for parts in zip(*sources, strict=True)]
-    wide = await _cluster_scoped(around.world, rendered)
+    wide = await _cluster_scoped(plan_ctx.reader, rendered)
     found = zip(asks, rendered, mapped, strict=True)
     answers = (_made(one, documents, copied, inputs, wide) for one, documents, copied in found)
-    return [next(answers) if isinstance(one, Ask) else one for one in prepared]
+    return [next(answers) if isinstance(one, RenderRequest) else one for one in prepared]
 
 
-def _chosen(around: Surroundings, group: Group) -> Chosen | Problem:
+def _chosen(plan_ctx: PlanContext, group: Group) -> Chosen | Problem:
     if group.instance is None:
         return Invalid(Reason.INVALID, "spec.template: required: add the name of a Template")
     try:
-        return choose(around.templates, group.instance)
+        return choose(plan_ctx.templates, group.instance)
     except Problem as problem:
         return problem
 
 
-def _ask(chosen: Chosen | Problem, unit: Unit, inputs: Inputs) -> Ask | Problem:
+def _ask(chosen: Chosen | Problem, unit: Unit, inputs: Inputs) -> RenderRequest | Problem:
     return chosen if isinstance(chosen, Problem) else ask(chosen, unit, inputs.tenancy)
 
 
@@ -73,11 +73,11 @@ def _joined(parts: Iterable[list[Document] | Problem]) -> list[Document] | Probl
     return documents
 
 
-async def _cluster_scoped(world: World, rendered: Iterable[list[Document] | Problem]) -> frozenset[tuple[str, str]]:
+async def _cluster_scoped(reader: ClusterReader, rendered: Iterable[list[Document] | Problem]) -> frozenset[tuple[str, str]]:
     """Which of the (apiVersion, kind) that were rendered live in no namespace. What is not served is told when it is placed."""
     documents = (document.manifest for answer in rendered if not isinstance(answer, Problem) for document in answer)
     kinds = list({(manifest["apiVersion"], manifest["kind"]) for manifest in documents})
-    answers = await asyncio.gather(*(world.resource(*kind) for kind in kinds), return_exceptions=True)
+    answers = await asyncio.gather(*(reader.resource(*kind) for kind in kinds), return_exceptions=True)
     for answer in answers:
         if isinstance(answer, BaseException) and not isinstance(answer, Problem):
             raise answer
@@ -86,24 +86,24 @@ async def _cluster_scoped(world: World, rendered: Iterable[list[Document] | Prob
 
 
 def _made(
-    one: Ask,
+    one: RenderRequest,
     rendered: list[Document] | Problem,
     mapped: Copies,
     inputs: Inputs,
     wide: frozenset[tuple[str, str]],
-) -> Made | Problem:
+) -> RenderedInstance | Problem:
     if isinstance(rendered, Problem):
         return rendered
 
     def written(document: Document, *, retain: bool) -> Document:
         manifest = document.manifest
         scoped = (manifest["apiVersion"], manifest["kind"]) in wide
-        how = manner(manifest, inputs.parent, one.chosen.manifest, cluster_scoped=scoped, retain=retain)
-        return replace(document, manner=how)
+        how = write_options(manifest, inputs.parent, one.chosen.manifest, cluster_scoped=scoped, retain=retain)
+        return replace(document, write_options=how)
 
     # A copy follows its original: a key that was taken out there, a revoked password say, does not live on.
     documents = [written(document, retain=True) for document in rendered]
     documents += [written(document, retain=False) for document in mapped.documents]
-    parameters = [Resolved(name, value) for name, value in one.chosen.given.items()]
+    parameters = [ResolvedParameter(name, value) for name, value in one.chosen.given.items()]
     space = (inputs.tenancy.namespaces.get(one.unit.namespace) or {}).get("metadata", {}).get("uid", "")
-    return Made(one.chosen.manifest, documents, parameters, mapped.mapped, mapped.problems, space)
+    return RenderedInstance(one.chosen.manifest, documents, parameters, mapped.mapped, mapped.problems, space)

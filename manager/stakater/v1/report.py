@@ -18,25 +18,25 @@ from apis.meta import Key, Manifest
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
 from apis.record import SHARED, Record
-from manager.reconcile.rendered import Made, Mapped
-from manager.reconcile.status import Standing, condition, conditions, line, spelled
-from policy.stakater.frozen import frozen
+from manager.reconcile.rendered import MappedObject, RenderedInstance
+from manager.reconcile.status import StatusInput, condition, conditions, line, summarize
+from policy.stakater.frozen import frozen_namespaces
 from policy.stakater.hashes import manifests_hash, mapping_hash
 from policy.stakater.v1status import (
     Entries,
-    Verdict,
-    Word,
+    UnitStatus,
+    V1State,
     as_told,
-    bounded,
     bounded_mappings,
     cut,
-    mapped,
+    format_manifests,
+    mapped_status,
     outcome,
-    shown,
+    truncate_entries,
 )
 
 
-def report(standing: Standing) -> Manifest:
+def report(standing: StatusInput) -> Manifest:
     """The status, without the fields that memory writes."""
     seen = _sorted(standing)
     return _single(seen) if standing.parent.kind.namespaced else _distributed(seen)
@@ -46,7 +46,7 @@ def report(standing: Standing) -> Manifest:
 class _Seen:
     """The standing of a parent, sorted by namespace. `fast` are the namespaces that stay Deployed whatever holds the parent."""
 
-    standing: Standing
+    standing: StatusInput
     before: Manifest
     fast: frozenset[str]
     failed: dict[str, list[Record]] = field(default_factory=dict)
@@ -64,24 +64,24 @@ class _Seen:
         return made is not None and (live is None or made.space in ("", live["metadata"].get("uid")))
 
 
-def _sorted(standing: Standing) -> _Seen:
+def _sorted(standing: StatusInput) -> _Seen:
     seen = _Seen(standing, standing.parent.status, _fast(standing))
     for record in standing.records.values():
         if not record.ok:
             seen.failed.setdefault(record.unit, []).append(record)
-    for trouble in standing.troubles:
-        seen.problems.setdefault(trouble.unit, []).append(trouble.problem)
+    for unit_problem in standing.problems:
+        seen.problems.setdefault(unit_problem.unit, []).append(unit_problem.problem)
     return seen
 
 
-def _fast(standing: Standing) -> frozenset[str]:
+def _fast(standing: StatusInput) -> frozenset[str]:
     """The namespaces of which this pass may not change what is said: that they are Deployed is what keeps them as they are."""
     parent = standing.parent
     try:
-        return frozen(parent, parent.intent(), None, standing.spaces)
+        return frozen_namespaces(parent, parent.intent(), None, standing.spaces)
     except Invalid:  # nothing can be rendered from this spec, so that nothing was: what stood before stands
         entries = parent.status.get("deployedNamespaces") or {parent.namespace: parent.status}
-        return frozenset(space for space, one in entries.items() if one.get("status") == Word.DEPLOYED)
+        return frozenset(space for space, one in entries.items() if one.get("status") == V1State.DEPLOYED)
 
 
 # An instance in its own namespace.
@@ -100,7 +100,7 @@ def _single(seen: _Seen) -> Manifest:
     }
     if made is not None:
         manifests = _manifests(made)
-        status |= {"templateHash": manifests_hash(manifests), "templateManifests": shown(manifests)}
+        status |= {"templateHash": manifests_hash(manifests), "templateManifests": format_manifests(manifests)}
         status |= _mapped(seen, space, made)
     applied = max((record.last_apply for record in standing.records.values()), default="")
     return status | _filled(observedAt=applied)
@@ -114,7 +114,7 @@ def _distributed(seen: _Seen) -> Manifest:
     known: Mapping[str, Manifest] = seen.before.get("deployedNamespaces") or {}
     spaces = standing.units if standing.units is not None else frozenset(known)
     verdicts = {space: _verdict(seen, space, known.get(space) or {}) for space in spaces}
-    deployed = bounded(verdicts | _left(seen, spaces), lambda space: _text(standing, space, known))
+    deployed = truncate_entries(verdicts | _left(seen, spaces), lambda space: _text(standing, space, known))
     for space, entry in deployed.items():
         entry |= _filled(uid=_uid(seen, space, known))
     status: Manifest = {
@@ -143,21 +143,21 @@ def _uid(seen: _Seen, space: str, known: Mapping[str, Manifest]) -> str:
     return made.space
 
 
-def _text(standing: Standing, space: str, known: Mapping[str, Manifest]) -> str:
+def _text(standing: StatusInput, space: str, known: Mapping[str, Manifest]) -> str:
     """The manifests of a namespace, as rendered now or as told before."""
     made = standing.made.get(space)
     if made is not None:
-        return shown(_manifests(made))
+        return format_manifests(_manifests(made))
     return (known.get(space) or {}).get("templateManifests") or ""
 
 
-def _left(seen: _Seen, spaces: frozenset[str]) -> dict[str, Verdict]:
+def _left(seen: _Seen, spaces: frozenset[str]) -> dict[str, UnitStatus]:
     """What is still there in namespaces that are not selected any more."""
     units = {record.unit for record in seen.standing.records.values()} if seen.standing.units is not None else set()
-    found: dict[str, Verdict] = {}
+    found: dict[str, UnitStatus] = {}
     for space in units - spaces - {SHARED}:
         failed = seen.failed.get(space)
-        waits = Verdict(Word.PENDING, str(Reason.NOT_WANTED))
+        waits = UnitStatus(V1State.PENDING, str(Reason.NOT_WANTED))
         found[space] = _failed(failed, frozenset(one.key for one in failed)) if failed else waits
     return found
 
@@ -177,65 +177,65 @@ def _all_mapped(seen: _Seen, spaces: Iterable[str]) -> Manifest:
 # What both have in common.
 
 
-def _verdict(seen: _Seen, space: str, before: Manifest) -> Verdict:
+def _verdict(seen: _Seen, space: str, before: Manifest) -> UnitStatus:
     """How a namespace stands; what this pass has not looked at stands as before."""
     standing = seen.standing
     if seen.as_before(space):
         return as_told(before)
     if standing.hold is not None:
-        return Verdict(Word.FAILED, str(standing.hold.reason), str(standing.hold))
+        return UnitStatus(V1State.FAILED, str(standing.hold.reason), str(standing.hold))
     problems = seen.problems.get(space)
     if problems:
-        return Verdict(Word.FAILED, str(problems[0].reason), "; ".join(dict.fromkeys(map(str, problems))))
+        return UnitStatus(V1State.FAILED, str(problems[0].reason), "; ".join(dict.fromkeys(map(str, problems))))
     failed = [*seen.failed.get(space, ()), *seen.failed.get(SHARED, ())]
     if failed:
         return _failed(failed, standing.leaving, _copies(space, standing.made.get(space)))
-    return Verdict(Word.DEPLOYED) if seen.is_made(space) else as_told(before)
+    return UnitStatus(V1State.DEPLOYED) if seen.is_made(space) else as_told(before)
 
 
-def _failed(records: Sequence[Record], leaving: frozenset[Key], copies: frozenset[Key] = frozenset()) -> Verdict:
+def _failed(records: Sequence[Record], leaving: frozenset[Key], copies: frozenset[Key] = frozenset()) -> UnitStatus:
     staying = {record.key: line(record) for record in records if record.key not in leaving}
     if staying:
         reason, told = Reason.MAPPING_FAILED if copies >= staying.keys() else Reason.APPLY_FAILED, list(staying.values())
-        return Verdict(Word.FAILED, str(reason), spelled(f"applying of {len(told)} resources failed", told))
+        return UnitStatus(V1State.FAILED, str(reason), summarize(f"applying of {len(told)} resources failed", told))
     lines = [line(record) for record in records]
-    return Verdict(Word.FAILED, str(Reason.DISPOSAL_FAILED), spelled(f"removal of {len(lines)} resources failed", lines))
+    return UnitStatus(V1State.FAILED, str(Reason.DISPOSAL_FAILED), summarize(f"removal of {len(lines)} resources failed", lines))
 
 
-def _manifests(made: Made) -> list[Manifest]:
+def _manifests(made: RenderedInstance) -> list[Manifest]:
     return [document.manifest for document in made.documents]
 
 
-def _copies(space: str, made: Made | None) -> frozenset[Key]:
+def _copies(space: str, made: RenderedInstance | None) -> frozenset[Key]:
     """What is copied into a namespace."""
     return frozenset(_copy(space, one) for one in made.mapped) if made is not None else frozenset()
 
 
-def _copy(space: str, one: Mapped) -> Key:
+def _copy(space: str, one: MappedObject) -> Key:
     return Key("", one.kind, space, one.name)
 
 
 _FIELDS = {"Secret": "mappedSecrets", "ConfigMap": "mappedConfigmaps"}
 
 
-def _mapped(seen: _Seen, space: str, made: Made) -> dict[str, Entries]:
+def _mapped(seen: _Seen, space: str, made: RenderedInstance) -> dict[str, Entries]:
     """What became of each Secret and ConfigMap that is copied into this namespace; meanwhile what was told of it before."""
     found: dict[str, Entries] = {}
     for kind, name in _FIELDS.items():
         before = _mapped_before(seen, space, name) if seen.standing.working else {}
-        entries = {one.name: mapped(_mapped_one(seen.standing, space, one)) for one in made.mapped if one.kind == kind}
-        waiting = {one: before[one] for one, entry in entries.items() if entry["status"] == Word.PENDING and one in before}
+        entries = {one.name: mapped_status(_mapped_one(seen.standing, space, one)) for one in made.mapped if one.kind == kind}
+        waiting = {one: before[one] for one, entry in entries.items() if entry["status"] == V1State.PENDING and one in before}
         found[name] = entries | waiting
     return found
 
 
-def _mapped_one(standing: Standing, space: str, one: Mapped) -> Verdict:
+def _mapped_one(standing: StatusInput, space: str, one: MappedObject) -> UnitStatus:
     record = standing.records.get(_copy(space, one))
     if one.problem is not None:
-        return Verdict(Word.FAILED, message=str(one.problem))
+        return UnitStatus(V1State.FAILED, message=str(one.problem))
     if record is None or (standing.working and not record.ok):
-        return Verdict(Word.PENDING)
-    return Verdict(Word.DEPLOYED) if record.ok else Verdict(Word.FAILED, message=line(record))
+        return UnitStatus(V1State.PENDING)
+    return UnitStatus(V1State.DEPLOYED) if record.ok else UnitStatus(V1State.FAILED, message=line(record))
 
 
 def _mapped_before(seen: _Seen, space: str, name: str) -> Entries:
@@ -245,13 +245,13 @@ def _mapped_before(seen: _Seen, space: str, name: str) -> Entries:
 
 
 _INSTALLED = {
-    Word.DEPLOYED: ("True", Reason.SUCCEEDED),
-    Word.FAILED: ("False", Reason.FAILED),
-    Word.PENDING: ("Unknown", Reason.PROGRESSING),
+    V1State.DEPLOYED: ("True", Reason.SUCCEEDED),
+    V1State.FAILED: ("False", Reason.FAILED),
+    V1State.PENDING: ("Unknown", Reason.PROGRESSING),
 }
 
 
-def _conditions(standing: Standing, install: Verdict | None = None) -> list[Manifest]:
+def _conditions(standing: StatusInput, install: UnitStatus | None = None) -> list[Manifest]:
     """Ready, Reconciling and Stalled; of an instance in many namespaces also InstallSucceeded and Running."""
     before = {one["type"]: one for one in standing.parent.status.get("conditions") or ()}
     told = [one for one in conditions(standing, before.values()) if one["type"] != "Cordoned"]

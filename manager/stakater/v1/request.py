@@ -10,7 +10,7 @@ from apis.problems import Blocked
 from apis.reasons import Reason
 from apis.stakater.template import Helm, Resources, Template
 from manager.render.documents import ChartTexts
-from policy.stakater.parameters import given
+from policy.stakater.parameters import resolve_values
 from policy.stakater.tenants import tenant_of
 from policy.substitution import Values
 from policy.tenancy import Tenancy, Unit
@@ -40,7 +40,7 @@ class Chosen:
 
 
 @dataclass(frozen=True, slots=True)
-class Ask:
+class RenderRequest:
     """A Template for one namespace."""
 
     unit: Unit
@@ -59,16 +59,18 @@ def choose(templates: Callable[[Ref], Manifest | None], instance: Instance) -> C
         raise Blocked(Reason.TEMPLATE_NOT_FOUND, message)
     template: Template = kind.parse(manifest)
     resources = template.resources or Resources()
-    values = given(template.parameters, instance.parameters, instance.template.name)
+    values = resolve_values(template.parameters, instance.parameters, instance.template.name)
     chart = _texts(resources.helm, instance.template.name) if resources.helm else None
     return Chosen(manifest, template, values, resources, chart)
 
 
-def ask(chosen: Chosen, unit: Unit, tenancy: Tenancy) -> Ask:
+def ask(chosen: Chosen, unit: Unit, tenancy: Tenancy) -> RenderRequest:
     """The same for one namespace, whose labels and annotations templates may refer to."""
     metadata = (tenancy.namespaces.get(unit.namespace) or {}).get("metadata") or {}
     labels, annotations = metadata.get("labels") or {}, metadata.get("annotations") or {}
-    return Ask(unit, chosen, Values(chosen.given, unit.namespace, tenant_of(unit.namespace, tenancy), labels, annotations))
+    return RenderRequest(
+        unit, chosen, Values(chosen.given, unit.namespace, tenant_of(unit.namespace, tenancy), labels, annotations)
+    )
 
 
 def _texts(helm: Helm, template: str) -> ChartTexts:

@@ -6,11 +6,11 @@ from apis.meta import Manifest
 from apis.problems import Blocked, Problem
 from apis.reasons import Reason
 from manager.reconcile.sources import Inputs, Source
-from manager.stakater.errors import told
+from manager.stakater.errors import with_reason
 
 
 @dataclass(frozen=True, slots=True)
-class Originals:
+class SourceObjects:
     """What is read for the namespaces of one instance; nothing in `reserved` namespaces, whatever the account may."""
 
     inputs: Inputs
@@ -23,10 +23,10 @@ class Originals:
             message = f"{title} is in the manager's own namespace, of which no Template reads anything: move it elsewhere"
             raise Blocked(Reason.REFUSED, message)
         try:
-            resource = await self.inputs.world.resource("v1", kind)
+            resource = await self.inputs.reader.resource("v1", kind)
             found = await self.inputs.read(Source(resource, namespace, name, ""), unit)
         except Problem as problem:
-            raise told(problem, problem.reason, f"{title}: {problem}") from problem
+            raise with_reason(problem, problem.reason, f"{title}: {problem}") from problem
         if not found:
             raise Blocked(Reason.SOURCE_MISSING, f"{title} is not there: create it")
         return found[0]

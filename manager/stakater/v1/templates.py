@@ -11,28 +11,28 @@ import structlog
 
 from apis.kind import Parent, find
 from apis.meta import Key, Manifest
-from manager.controller.status_loop import Shelf
-from manager.stakater.finalizers import wanted, write
+from manager.controller.status_loop import StatusLoop
+from manager.stakater.finalizers import desired_finalizers, write
 
 log = structlog.get_logger("copyhold")
 
-NAMED = 10
+MAX_LISTED_USERS = 10
 """How many referrers a message names."""
 
 
-class Templates(Shelf[str]):
+class V1TemplateLoop(StatusLoop[str]):
     """Puts the finalizer on Templates, and takes it off those that are being deleted and that nothing names any more."""
 
     async def _settle(self, key: Key, template: Manifest) -> None:
         kind = find(key.group, key.kind)
         assert kind is not None  # noqa: S101 - only Templates of ours are on the shelf
-        finalizers = wanted(template, kind.finalizer, used=self._is_used(key, template))
+        finalizers = desired_finalizers(template, kind.finalizer, used=self._is_used(key, template))
         if finalizers is not None:
             await write(self._cluster, kind, template, finalizers)
 
     def _is_used(self, key: Key, template: Manifest) -> bool:
-        users = list(self._state.users(key))
-        message = blocked(key, users) if users and "deletionTimestamp" in template["metadata"] else ""
+        users = list(self._cache.users(key))
+        message = blocked_message(key, users) if users and "deletionTimestamp" in template["metadata"] else ""
         if message != self._noted.get(key, ""):
             self._noted[key] = message
             if message:
@@ -40,7 +40,9 @@ class Templates(Shelf[str]):
         return bool(users)
 
 
-def blocked(key: Key, users: Sequence[Parent | str]) -> str:
+def blocked_message(key: Key, users: Sequence[Parent | str]) -> str:
     """What keeps a Template from being deleted: the first of the instances that name it, and what to do."""
-    names = ", ".join(sorted(map(str, users))[:NAMED]) + (f" and {len(users) - NAMED} more" if len(users) > NAMED else "")
+    names = ", ".join(sorted(map(str, users))[:MAX_LISTED_USERS]) + (
+        f" and {len(users) - MAX_LISTED_USERS} more" if len(users) > MAX_LISTED_USERS else ""
+    )
     return f"{key} is still used by {names}: delete them, or have them name another Template"

@@ -7,8 +7,8 @@ from apis.problems import Invalid, Problem
 from apis.reasons import Reason
 from manager.render.documents import Document, GoJob, SubstitutionJob
 from manager.render.pool import Renderer
-from manager.stakater.errors import told
-from manager.stakater.v1.request import Ask
+from manager.stakater.errors import with_reason
+from manager.stakater.v1.request import RenderRequest
 from policy.plan.placement import check_document
 from policy.stakater.parameters import unset
 
@@ -28,7 +28,7 @@ def objects(answer: list[Document] | Problem) -> list[Document] | Problem:
     return answer
 
 
-async def manifests(renderer: Renderer, asks: Sequence[Ask]) -> Answers:
+async def manifests(renderer: Renderer, asks: Sequence[RenderRequest]) -> Answers:
     """`resources.manifests`, their references replaced."""
     sources = {at: one.chosen.resources.manifests for at, one in enumerate(asks)}
     jobs = {at: SubstitutionJob(source, asks[at].values) for at, source in sources.items() if source}
@@ -36,12 +36,12 @@ async def manifests(renderer: Renderer, asks: Sequence[Ask]) -> Answers:
     return [_told(one, answers.get(at, [])) for at, one in enumerate(asks)]
 
 
-def _told(one: Ask, answer: list[Document] | Problem) -> list[Document] | Problem:
+def _told(one: RenderRequest, answer: list[Document] | Problem) -> list[Document] | Problem:
     found = objects(answer)
-    return told(found, found.reason, f"{one.chosen.at('manifests')}: {found}") if isinstance(found, Problem) else found
+    return with_reason(found, found.reason, f"{one.chosen.at('manifests')}: {found}") if isinstance(found, Problem) else found
 
 
-async def gotemplates(renderer: Renderer, asks: Sequence[Ask], now: datetime) -> Answers:
+async def gotemplates(renderer: Renderer, asks: Sequence[RenderRequest], now: datetime) -> Answers:
     """`resources.gotemplate`, whose root fields are the parameters and what is predefined; to ask for any other is an error."""
     jobs = {at: _job(one, text) for at, one in enumerate(asks) if (text := one.chosen.resources.gotemplate)}
     rendered = dict(zip(jobs, await renderer.gotemplates(list(jobs.values()), now), strict=True))
@@ -50,15 +50,15 @@ async def gotemplates(renderer: Renderer, asks: Sequence[Ask], now: datetime) ->
     return [_answer(one, rendered.get(at, ""), read.get(at, [])) for at, one in enumerate(asks)]
 
 
-def _answer(one: Ask, text: str | Problem, documents: list[Document] | Problem) -> list[Document] | Problem:
+def _answer(one: RenderRequest, text: str | Problem, documents: list[Document] | Problem) -> list[Document] | Problem:
     if isinstance(text, Problem):
-        return told(text, Reason.GOTEMPLATE_FAILED, f"{one.chosen.at('gotemplate')}: {text}")
+        return with_reason(text, Reason.GOTEMPLATE_FAILED, f"{one.chosen.at('gotemplate')}: {text}")
     found = objects(documents)
     if isinstance(found, Problem):
-        return told(found, Reason.GOTEMPLATE_UNREADABLE, f"{one.chosen.at('gotemplate')}: {found}")
+        return with_reason(found, Reason.GOTEMPLATE_UNREADABLE, f"{one.chosen.at('gotemplate')}: {found}")
     return found
 
 
-def _job(one: Ask, text: str) -> GoJob:
+def _job(one: RenderRequest, text: str) -> GoJob:
     data = {**unset(one.chosen.template.parameters, one.chosen.given), **one.values.roots}
     return GoJob(one.chosen.name, text, data, missing_error=True, secret=False)

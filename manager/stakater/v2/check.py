@@ -9,13 +9,13 @@ from apis.meta import Manifest
 from apis.problems import Invalid, Problem, Unavailable
 from apis.stakater.v2template import KIND, Helm, TemplateSpec
 from manager.kube.interfaces import Actor
-from manager.reconcile.plan_context import Surroundings
-from manager.stakater.v2.documents import GOTEMPLATE, VALUES, Context, Engines
+from manager.reconcile.plan_context import PlanContext
+from manager.stakater.v2.documents import GOTEMPLATE, VALUES, Engines, TemplateData
 from manager.stakater.v2.values import check_secrets
 from policy.account import of_family
-from policy.stakater.v2labels import manner
+from policy.stakater.v2labels import write_options
 from policy.stakater.v2parameters import check_literals, literals
-from policy.stakater.v2template import Verdict
+from policy.stakater.v2template import TemplateVerdict
 
 INSTANCE: Final = "instance"
 """Who instantiates in a dry run."""
@@ -23,7 +23,7 @@ INSTANCE: Final = "instance"
 _LABEL: Final = re.compile(r"\.labels\.(\w+)")
 
 
-async def check(around: Surroundings, template: Manifest, now: datetime) -> Verdict:
+async def check_template(plan_ctx: PlanContext, template: Manifest, now: datetime) -> TemplateVerdict:
     """What is wrong with a Template (specification, 4.6 and 4.7); nothing is applied.
 
     A dry run needs a literal for every parameter; a chart is pulled in any case. Raises Unavailable for what passes by itself.
@@ -31,39 +31,39 @@ async def check(around: Surroundings, template: Manifest, now: datetime) -> Verd
     try:
         spec: TemplateSpec = KIND.parse(template).spec
         check_literals(spec.parameters)
-        manner(spec.sync)
+        write_options(spec.sync)
     except Invalid as problem:
-        return Verdict(invalid=str(problem), structural=True)
+        return TemplateVerdict(invalid=str(problem), structural=True)
     name, text = (GOTEMPLATE, spec.gotemplate) if spec.helm is None else (VALUES, spec.helm.values_template)
-    (unreadable,) = await around.renderer.goparse([(name, text or "")])
+    (unreadable,) = await plan_ctx.renderer.goparse([(name, text or "")])
     if unreadable is not None:
-        return Verdict(invalid=_said(unreadable))
-    engines = _engines(around, template, now)
+        return TemplateVerdict(invalid=_said(unreadable))
+    engines = _engines(plan_ctx, template, now)
     context = _context(spec, template, text or "")
     if spec.helm is not None:
         return await _chart(engines, spec, spec.helm, context)
     if context is None:
-        return Verdict(open_parameters=_open(spec))
-    return Verdict(dry_run=await _dry_run(engines, spec, context))
+        return TemplateVerdict(open_parameters=_open(spec))
+    return TemplateVerdict(dry_run=await _dry_run(engines, spec, context))
 
 
-async def _chart(engines: Engines, spec: TemplateSpec, helm: Helm, context: Context | None) -> Verdict:
+async def _chart(engines: Engines, spec: TemplateSpec, helm: Helm, context: TemplateData | None) -> TemplateVerdict:
     if context is not None:
         try:
             await engines.values(helm, context)
         except Problem as problem:
-            return Verdict(invalid=_said(problem))
+            return TemplateVerdict(invalid=_said(problem))
     try:
         charts, chart = await engines.chart(helm)
         await charts.check(chart)
     except Problem as problem:
-        return Verdict(source=f"source access failed: {problem}")
+        return TemplateVerdict(source=f"source access failed: {problem}")
     if context is None:
-        return Verdict(source="", open_parameters=_open(spec))
-    return Verdict(source="", dry_run=await _dry_run(engines, spec, context))
+        return TemplateVerdict(source="", open_parameters=_open(spec))
+    return TemplateVerdict(source="", dry_run=await _dry_run(engines, spec, context))
 
 
-async def _dry_run(engines: Engines, spec: TemplateSpec, context: Context) -> str:
+async def _dry_run(engines: Engines, spec: TemplateSpec, context: TemplateData) -> str:
     try:
         await engines.documents(spec, context)
     except Problem as problem:
@@ -82,22 +82,22 @@ def _open(spec: TemplateSpec) -> tuple[str, ...]:
     return tuple(one.name for one in spec.parameters if one.value is None)
 
 
-def _context(spec: TemplateSpec, template: Manifest, text: str) -> Context | None:
+def _context(spec: TemplateSpec, template: Manifest, text: str) -> TemplateData | None:
     """An instance that gives nothing and has every label that the text names; None where a parameter has no literal."""
     if _open(spec):
         return None
     labels = dict.fromkeys(_LABEL.findall(text), INSTANCE)
-    return Context(literals(spec.parameters), INSTANCE, template["metadata"].get("namespace") or "", labels)
+    return TemplateData(literals(spec.parameters), INSTANCE, template["metadata"].get("namespace") or "", labels)
 
 
-def _engines(around: Surroundings, template: Manifest, now: datetime) -> Engines:
+def _engines(plan_ctx: PlanContext, template: Manifest, now: datetime) -> Engines:
     """Credentials are read as the account of the family."""
     namespace = template["metadata"].get("namespace") or ""
 
     async def secret(name: str) -> Manifest | None:
-        check_secrets(namespace, around.reserved)
-        actor = Actor(of_family(Family.V2, around.accounts), template["metadata"].get("uid") or "")
-        resource = await around.world.resource("v1", "Secret")
-        return await around.world.get(resource, namespace, name, actor=actor)
+        check_secrets(namespace, plan_ctx.reserved)
+        actor = Actor(of_family(Family.V2, plan_ctx.accounts), template["metadata"].get("uid") or "")
+        resource = await plan_ctx.reader.resource("v1", "Secret")
+        return await plan_ctx.reader.get(resource, namespace, name, actor=actor)
 
-    return Engines(around.renderer, around.charts, secret, now)
+    return Engines(plan_ctx.renderer, plan_ctx.charts, secret, now)

@@ -9,10 +9,10 @@ from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from apis.stakater.v2template import Helm, TemplateSpec
 from manager.render.documents import Document, GoJob
-from manager.render.helm.chart import Chart
+from manager.render.helm.chart import ChartRef
 from manager.render.helm.charts import Charts
 from manager.render.pool import Renderer
-from manager.stakater.errors import told
+from manager.stakater.errors import with_reason
 from manager.stakater.v2.release import ReadSecret, chart_of, release_of
 from policy.plan.placement import check_document
 from policy.stakater.hooks import installs
@@ -24,7 +24,7 @@ GOTEMPLATE, VALUES = "gotemplate", "helm.valuesTemplate"
 
 
 @dataclass(frozen=True, slots=True)
-class Context:
+class TemplateData:
     """What templates see: the values of the parameters, and who instantiates. `withheld` are texts that came from Secrets."""
 
     parameters: Mapping[str, Any]
@@ -50,7 +50,7 @@ class Engines:
     secret: ReadSecret
     now: datetime
 
-    async def documents(self, spec: TemplateSpec, context: Context) -> Sequence[Document]:
+    async def documents(self, spec: TemplateSpec, context: TemplateData) -> Sequence[Document]:
         """The documents, each with an identity. Raises problems with reason TemplateExecutionFailed or RepositoryUnreachable."""
         if spec.helm is not None:
             title, text = "helm", await self._chart(spec.helm, context)
@@ -61,7 +61,7 @@ class Engines:
             raise executing(found)
         return _checked([one for one in found if installs(one.manifest)] if spec.helm else found)
 
-    async def values(self, helm: Helm, context: Context) -> str:
+    async def values(self, helm: Helm, context: TemplateData) -> str:
         """The YAML mapping of a release's values. Raises Invalid, Unavailable."""
         if helm.values_template is None:
             return ""
@@ -71,7 +71,7 @@ class Engines:
             raise executing(problem)
         return text
 
-    async def chart(self, helm: Helm) -> tuple[Charts, Chart]:
+    async def chart(self, helm: Helm) -> tuple[Charts, ChartRef]:
         """The chart, and what can pull and render it. Raises RepositoryUnreachable problems of any class."""
         if self.charts is None:
             message = (
@@ -81,9 +81,11 @@ class Engines:
         try:
             return self.charts, await chart_of(helm.chart.repository, self.secret)
         except Problem as problem:
-            raise told(problem, Reason.REPOSITORY_UNREACHABLE, f"failed to pull chart: its credentials: {problem}") from problem
+            raise with_reason(
+                problem, Reason.REPOSITORY_UNREACHABLE, f"failed to pull chart: its credentials: {problem}"
+            ) from problem
 
-    async def _chart(self, helm: Helm, context: Context) -> str:
+    async def _chart(self, helm: Helm, context: TemplateData) -> str:
         values = await self.values(helm, context)
         charts, chart = await self.chart(helm)
         try:
@@ -100,7 +102,7 @@ class Engines:
 
 def executing(problem: Problem) -> Problem:
     """The problem as that of the stage in which a Template is executed; a chart that cannot be had is told from it."""
-    return problem if problem.reason is Reason.REPOSITORY_UNREACHABLE else told(problem, Reason.TEMPLATE_EXECUTION_FAILED)
+    return problem if problem.reason is Reason.REPOSITORY_UNREACHABLE else with_reason(problem, Reason.TEMPLATE_EXECUTION_FAILED)
 
 
 def _checked(documents: Sequence[Document]) -> Sequence[Document]:

@@ -7,11 +7,11 @@ from dataclasses import dataclass
 from apis.meta import Key
 from apis.problems import Blocked, Gone, Problem, Stale
 from apis.reasons import Reason
-from manager.reconcile.context import Desk, Wait
+from manager.reconcile.context import ReconcileContext, Wait
 from manager.reconcile.live import resource_of
-from manager.reconcile.plan_context import Trouble
+from manager.reconcile.plan_context import UnitProblem
 from manager.reconcile.planner import Proposal
-from manager.reconcile.ssa import rehearse as ask
+from manager.reconcile.ssa import dry_run as ask
 from policy.plan.decide import Decision, Verb
 from policy.plan.order import Plan
 
@@ -20,7 +20,7 @@ WAITS = frozenset({Reason.FOREIGN, Reason.TAKEN_OVER})
 
 
 @dataclass(frozen=True, slots=True)
-class Verdict:
+class DryRunVerdict:
     """What speaks against applying. `later` does not, but keeps the pass from being over: it becomes possible by this very pass.
 
     `stale` are targets that are not as they were decided on.
@@ -33,25 +33,30 @@ class Verdict:
     stale: frozenset[Key] = frozenset()
 
 
-async def rehearse(desk: Desk, plan: Plan, proposal: Proposal) -> Verdict:
+async def dry_run(ctx: ReconcileContext, plan: Plan, proposal: Proposal) -> DryRunVerdict:
     """A server-side dry run of every object that would be written, after all that is known without one."""
     coming = _kinds_to_come(plan)
-    later = [trouble for trouble in proposal.troubles if _comes(trouble, coming)]
-    refused = [(f"{trouble.source}: {trouble.problem}", trouble.problem) for trouble in proposal.troubles if trouble not in later]
+    later = [unit_problem for unit_problem in proposal.problems if _comes(unit_problem, coming)]
+    refused = [
+        (f"{unit_problem.source}: {unit_problem.problem}", unit_problem.problem)
+        for unit_problem in proposal.problems
+        if unit_problem not in later
+    ]
     conflicts = [decision for decision in plan.decisions if decision.verb is Verb.CONFLICT]
     refused += [(f"{each.key}: {each.reason}: {each.message}", Blocked(each.reason, each.message)) for each in conflicts]
     refused += [(f"{key}: {problem}", problem) for key, problem in _unseen(plan)]
     stale: list[Key] = []
     if not refused:
-        for key, problem in await _dry_run(desk, plan):
+        for key, problem in await _dry_run(ctx, plan):
             if isinstance(problem, Stale) and not isinstance(problem, Gone):
                 stale.append(key)
             else:
                 refused.append((f"{key}: {problem.reason}: {problem}", _for_good(problem)))
-    return Verdict(
+    return DryRunVerdict(
         refused=tuple(problem for _, problem in refused),
-        later=tuple(trouble.problem for trouble in later),
-        lines=tuple(line for line, _ in refused) or tuple(f"{trouble.source}: {trouble.problem}" for trouble in later),
+        later=tuple(unit_problem.problem for unit_problem in later),
+        lines=tuple(line for line, _ in refused)
+        or tuple(f"{unit_problem.source}: {unit_problem.problem}" for unit_problem in later),
         waits=frozenset(_waits(conflicts)),
         stale=frozenset(stale),
     )
@@ -88,10 +93,10 @@ def _kinds_to_come(plan: Plan) -> frozenset[tuple[str, str]]:
     return frozenset((spec.get("group", ""), (spec.get("names") or {}).get("kind", "")) for spec in definitions)
 
 
-def _comes(trouble: Trouble, coming: frozenset[tuple[str, str]]) -> bool:
+def _comes(unit_problem: UnitProblem, coming: frozenset[tuple[str, str]]) -> bool:
     """Is it only that the kind is not served yet, and does this rendering define it?"""
-    ref = trouble.ref
-    return trouble.problem.reason == Reason.KIND_UNKNOWN and ref is not None and (ref.group, ref.kind) in coming
+    ref = unit_problem.ref
+    return unit_problem.problem.reason == Reason.KIND_UNKNOWN and ref is not None and (ref.group, ref.kind) in coming
 
 
 def _spaces_to_come(plan: Plan) -> frozenset[str]:
@@ -105,17 +110,17 @@ def _spaces_to_come(plan: Plan) -> frozenset[str]:
 # The dry run.
 
 
-async def _dry_run(desk: Desk, plan: Plan) -> list[tuple[Key, Problem]]:
+async def _dry_run(ctx: ReconcileContext, plan: Plan) -> list[tuple[Key, Problem]]:
     """What the server refuses, by target."""
     spaces = _spaces_to_come(plan)
     writes = [each for each in plan.writes if each.item.desired is not None and each.verb is not Verb.REMOVE]
     asked = [each for each in writes if each.key.namespace not in spaces]
-    lanes = asyncio.Semaphore(desk.width)
+    lanes = asyncio.Semaphore(ctx.width)
 
     async def answer(decision: Decision) -> Problem | None:
         async with lanes:
             try:
-                await ask(desk.cluster, plan.owner, decision)
+                await ask(ctx.cluster, plan.owner, decision)
             except Problem as problem:
                 return problem
         return None

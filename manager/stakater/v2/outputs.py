@@ -10,19 +10,19 @@ from apis.problems import Blocked, Gone, Invalid, Problem
 from apis.reasons import Reason
 from apis.record import Record
 from manager.kube.interfaces import Actor, Cluster, Resource
-from manager.reconcile.context import Desk
+from manager.reconcile.context import ReconcileContext
 from manager.reconcile.live import resource_of
 from manager.reconcile.recover import recover
-from manager.reconcile.rendered import Made
+from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Source
-from manager.reconcile.state import Tenure
+from manager.reconcile.state import ParentState
 from policy.account import account
-from policy.kube.jsonpath import Budget
-from policy.stakater.outputs import LOOKS, Extracted, context_of, extract, joined, published, sources
+from policy.kube.jsonpath import VisitBudget
+from policy.stakater.outputs import MAX_VISITS, Extracted, context_of, extract, join_outputs, sources, visible_parameters
 
 
 @dataclass(frozen=True, slots=True)
-class Lookback:
+class OutputValues:
     """What the outputs came to. `failures` None: the Template has none. `problems`: reads that are tried again."""
 
     values: Mapping[str, Mapping[str, str]] | None = None
@@ -31,30 +31,32 @@ class Lookback:
     problems: tuple[Problem, ...] = ()
 
 
-async def look_back(desk: Desk, tenure: Tenure, template: Manifest, parameters: Mapping[str, object]) -> Lookback:
+async def read_outputs(
+    ctx: ReconcileContext, state: ParentState, template: Manifest, parameters: Mapping[str, object]
+) -> OutputValues:
     """Read the outputs of a Template, as the account of the instance; every object that is read is to be watched.
 
     Never raises a Problem: an output that cannot be read is said, and changes nothing else.
     """
     declared = (template.get("spec") or {}).get("outputs") or ()
     if not declared:
-        return Lookback()
-    reader = _Reader(desk, tenure)
-    context = context_of(tenure.parent.object, parameters)
-    found = joined([await reader.output(output, context) for output in declared])
-    return Lookback(found.values or None, found.failures, frozenset(reader.sources), tuple(reader.problems))
+        return OutputValues()
+    reader = _Reader(ctx, state)
+    context = context_of(state.parent.object, parameters)
+    found = join_outputs([await reader.output(output, context) for output in declared])
+    return OutputValues(found.values or None, found.failures, frozenset(reader.sources), tuple(reader.problems))
 
 
 class _Reader:
     """The objects of one instance, each read once."""
 
-    def __init__(self, desk: Desk, tenure: Tenure) -> None:
-        around, parent = desk.around(tenure.parent), tenure.parent
-        self._world = around.world
-        self._actor = Actor(account(parent.intent(), parent.namespace, around.accounts), parent.uid)
+    def __init__(self, ctx: ReconcileContext, state: ParentState) -> None:
+        plan_ctx, parent = ctx.plan_ctx(state.parent), state.parent
+        self._reader = plan_ctx.reader
+        self._actor = Actor(account(parent.intent(), parent.namespace, plan_ctx.accounts), parent.uid)
         self._home = parent.namespace
-        self._records = {record.ref: record for record in tenure.records.values() if record.uid and not record.gone}
-        self._budget = Budget(LOOKS)
+        self._records = {record.ref: record for record in state.records.values() if record.uid and not record.gone}
+        self._budget = VisitBudget(MAX_VISITS)
         self._read: dict[Key, Manifest | None] = {}
         self.sources: set[Source] = set()
         self.problems: list[Problem] = []
@@ -76,15 +78,17 @@ class _Reader:
         resource, ref = resource_of(record), record.ref
         self.sources.add(Source(resource, ref.namespace, ref.name, ""))
         if record.key not in self._read:
-            self._read[record.key] = await self._world.get(resource, ref.namespace, ref.name, actor=self._actor)
+            self._read[record.key] = await self._reader.get(resource, ref.namespace, ref.name, actor=self._actor)
         return self._read[record.key]
 
 
-def parameters_of(made: Made | None, parent: Parent, resolved: Iterable[Manifest], *, frozen: bool) -> dict[str, object]:
+def parameters_of(
+    made: RenderedInstance | None, parent: Parent, resolved: Iterable[Manifest], *, frozen: bool
+) -> dict[str, object]:
     """What outputs may name: of a frozen instance, and of one that is about to be, only what its status shows."""
     if made is None:
-        return dict(published(parent.status.get("resolvedParameters") or ()))
-    return dict(published(resolved)) if frozen else {each.name: each.value for each in made.parameters}
+        return dict(visible_parameters(parent.status.get("resolvedParameters") or ()))
+    return dict(visible_parameters(resolved)) if frozen else {each.name: each.value for each in made.parameters}
 
 
 async def discover(cluster: Cluster, parent: Parent, tracked: Iterable[tuple[str, str]]) -> dict[Key, Record]:

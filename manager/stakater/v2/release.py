@@ -7,8 +7,8 @@ from apis.meta import Manifest
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from apis.stakater.v2template import Helm, HelmVersion, Repository
-from manager.render.helm.chart import Chart, Release
-from manager.stakater.errors import told
+from manager.render.helm.chart import ChartRef, Release
+from manager.stakater.errors import with_reason
 from policy.stakater.keys import ENCODED, content, text
 
 MAJOR: Final = {HelmVersion.V3: 3, HelmVersion.V4: 4}
@@ -21,10 +21,10 @@ ReadSecret = Callable[[str], Awaitable[Manifest | None]]
 """The Secret of this name in the namespace of the Template, or None."""
 
 
-async def chart_of(repository: Repository, read: ReadSecret) -> Chart:
+async def chart_of(repository: Repository, read: ReadSecret) -> ChartRef:
     """The chart, with what lets it be pulled. Raises Blocked for a Secret that is not there or of no use."""
     if repository.auth is None or repository.auth.secret_ref is None:
-        return Chart(repository.url, repository.name, repository.version)
+        return ChartRef(repository.url, repository.name, repository.version)
     name = repository.auth.secret_ref.name
     secret = await read(name)
     if secret is None:
@@ -33,10 +33,10 @@ async def chart_of(repository: Repository, read: ReadSecret) -> Chart:
         username, password = _word(secret, "username"), _word(secret, "password") or _word(secret, "token")
         config = content(ENCODED, secret, DOCKER_CONFIG) if _has(secret, DOCKER_CONFIG) else b""
     except Problem as problem:
-        raise told(problem, Reason.REPOSITORY_UNREACHABLE, f"Secret {name} of auth.secretRef: {problem}") from problem
+        raise with_reason(problem, Reason.REPOSITORY_UNREACHABLE, f"Secret {name} of auth.secretRef: {problem}") from problem
     if not password and not config:
         raise _useless(name, f"has no credentials: give it username and password, or for a registry {DOCKER_CONFIG}")
-    return Chart(repository.url, repository.name, repository.version, username, password, config)
+    return ChartRef(repository.url, repository.name, repository.version, username, password, config)
 
 
 def _word(secret: Manifest, key: str) -> str:
@@ -51,7 +51,7 @@ def _useless(name: str, why: str) -> Blocked:
     return Blocked(Reason.REPOSITORY_UNREACHABLE, f"Secret {name} of auth.secretRef {why}")
 
 
-def release_of(helm: Helm, chart: Chart, instance: str, namespace: str, values: str, withheld: frozenset[str]) -> Release:
+def release_of(helm: Helm, chart: ChartRef, instance: str, namespace: str, values: str, withheld: frozenset[str]) -> Release:
     """The release of one instance. Raises Invalid when its name is one that helm refuses."""
     name = helm.release_name or instance
     if len(name) > LONGEST:

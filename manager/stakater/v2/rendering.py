@@ -7,71 +7,73 @@ from datetime import datetime
 from functools import partial
 from typing import Any
 
-from apis.intent import Group, Instance, Intent, Parameter
+from apis.intent import Group, Instance, Intent, ParameterValue
 from apis.meta import Manifest, Ref
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from apis.stakater.v2template import KIND, TemplateSpec
-from manager.reconcile.plan_context import Surroundings
-from manager.reconcile.rendered import Made, Resolved
+from manager.reconcile.plan_context import PlanContext
+from manager.reconcile.rendered import RenderedInstance, ResolvedParameter
 from manager.reconcile.sources import Inputs
 from manager.render.documents import Document
-from manager.stakater.v2.documents import Context, Engines, executing
-from manager.stakater.v2.values import SECRETS, Reader
-from policy.stakater.v2labels import manner, stamped
+from manager.stakater.v2.documents import Engines, TemplateData, executing
+from manager.stakater.v2.values import SECRETS, ValueReader
+from policy.stakater.v2labels import add_labels, write_options
 from policy.stakater.v2parameters import check, resolve
 from policy.stakater.v2targets import check_output, check_target
 from policy.tenancy import Unit, labels_of
 
 
-async def made(
-    around: Surroundings, inputs: Inputs, intent: Intent, pairs: Sequence[tuple[Unit, Group]], now: datetime
-) -> list[Made | Problem]:
+async def render_instances(
+    plan_ctx: PlanContext, inputs: Inputs, intent: Intent, pairs: Sequence[tuple[Unit, Group]], now: datetime
+) -> list[RenderedInstance | Problem]:
     """What the Template comes to for each unit; the Problem of the first stage that failed, which its reason names.
 
     The stages are TemplateNotFound, NamespaceNotPermitted, the parameters, TemplateExecutionFailed.
     """
     del intent
-    return await asyncio.gather(*(_made(around, inputs, unit, group.instance, now) for unit, group in pairs))
+    return await asyncio.gather(*(_made(plan_ctx, inputs, unit, group.instance, now) for unit, group in pairs))
 
 
-async def _made(around: Surroundings, inputs: Inputs, unit: Unit, instance: Instance | None, now: datetime) -> Made | Problem:
+async def _made(
+    plan_ctx: PlanContext, inputs: Inputs, unit: Unit, instance: Instance | None, now: datetime
+) -> RenderedInstance | Problem:
     if instance is None:
         raise ValueError("a group of an instance names its Template")
     try:
-        template, spec = _template(around, instance.template)
-        labels = labels_of(around.tenancy.namespaces.get(unit.namespace) or {"metadata": {}})
+        template, spec = _template(plan_ctx, instance.template)
+        labels = labels_of(plan_ctx.tenancy.namespaces.get(unit.namespace) or {"metadata": {}})
         check_target(spec.target_namespaces, instance.template, unit.namespace, labels)
-        reader = Reader(inputs, unit.namespace, around.reserved)
+        reader = ValueReader(inputs, unit.namespace, plan_ctx.reserved)
         parameters = await _parameters(reader, spec, instance)
-        documents = await _documents(around, reader, spec, instance, parameters, now)
+        documents = await _documents(plan_ctx, reader, spec, instance, parameters, now)
     except Problem as problem:
         return problem
-    return Made(template, documents, tuple(_resolved(inputs, parameters)), unserved=inputs.unserved)
+    return RenderedInstance(template, documents, tuple(_resolved(inputs, parameters)), unserved=inputs.unserved)
 
 
-def _template(around: Surroundings, ref: Ref) -> tuple[Manifest, TemplateSpec]:
-    template = around.templates(ref)
+def _template(plan_ctx: PlanContext, ref: Ref) -> tuple[Manifest, TemplateSpec]:
+    template = plan_ctx.templates(ref)
     if template is None:
         message = f"Template {ref.namespace}/{ref.name} is not there: create it, or correct spec.templateRef"
         raise Blocked(Reason.TEMPLATE_NOT_FOUND, message)
     try:
         spec: TemplateSpec = KIND.parse(template).spec
-        manner(spec.sync)
+        write_options(spec.sync)
     except Invalid as problem:
         raise executing(problem) from problem
     return template, spec
 
 
-async def _parameters(reader: Reader, spec: TemplateSpec, instance: Instance) -> dict[str, Any]:
+async def _parameters(reader: ValueReader, spec: TemplateSpec, instance: Instance) -> dict[str, Any]:
     """Checked before anything is read: what is wrong with the spec needs no object to be seen."""
     check(spec.parameters, instance.parameters, f"{instance.template.namespace}/{instance.template.name}")
     return resolve(spec.parameters, instance.parameters, await reader.values(instance.parameters))
 
 
 async def _documents(
-    around: Surroundings,
-    reader: Reader,
+    plan_ctx: PlanContext,
+    reader: ValueReader,
     spec: TemplateSpec,
     instance: Instance,
     parameters: Mapping[str, Any],
@@ -80,22 +82,22 @@ async def _documents(
     """Credentials of charts are read as the account of the family, and never leave the Template's namespace."""
     parent = reader.inputs.parent
     secrets = [parameters[one.name] for one in instance.parameters if _secret(one)]
-    context = Context(parameters, parent.name, reader.home, parent.labels, bool(secrets), frozenset(_texts(secrets)))
-    engines = Engines(around.renderer, around.charts, partial(reader.secret, instance.template.namespace), now)
+    context = TemplateData(parameters, parent.name, reader.home, parent.labels, bool(secrets), frozenset(_texts(secrets)))
+    engines = Engines(plan_ctx.renderer, plan_ctx.charts, partial(reader.secret, instance.template.namespace), now)
     documents = await engines.documents(spec, context)
     for document in documents:
-        check_output(Ref.of(document.manifest), around.reserved, document.source)
+        check_output(Ref.of(document.manifest), plan_ctx.reserved, document.source)
     return [
         replace(
             document,
-            manifest=stamped(document.manifest, parent.object, spec.mode),
-            manner=manner(spec.sync, secret=bool(secrets)),
+            manifest=add_labels(document.manifest, parent.object, spec.mode),
+            write_options=write_options(spec.sync, secret=bool(secrets)),
         )
         for document in documents
     ]
 
 
-def _secret(parameter: Parameter) -> bool:
+def _secret(parameter: ParameterValue) -> bool:
     """May its value be one that no message quotes? That of a literal and of any other object may be shown."""
     return parameter.source is not None and parameter.source.kind == SECRETS[1]
 
@@ -113,8 +115,8 @@ def _texts(value: Any) -> Iterator[str]:
                 yield from _texts(item)
 
 
-def _resolved(inputs: Inputs, parameters: Mapping[str, Any]) -> Iterator[Resolved]:
+def _resolved(inputs: Inputs, parameters: Mapping[str, Any]) -> Iterator[ResolvedParameter]:
     given = (inputs.parent.object.get("spec") or {}).get("parameters") or ()
     sources = {one.get("name"): one.get("valueFrom") for one in given}
     for name, value in parameters.items():
-        yield Resolved(name, value, sources.get(name))
+        yield ResolvedParameter(name, value, sources.get(name))

@@ -4,36 +4,38 @@ from collections.abc import Iterable, Sequence
 from typing import Any
 
 from apis.meta import Manifest
-from manager.reconcile.rendered import Made, Resolved
-from manager.reconcile.state import Tenure
-from manager.stakater.v2.outputs import Lookback
+from manager.reconcile.rendered import RenderedInstance, ResolvedParameter
+from manager.reconcile.state import ParentState
+from manager.stakater.v2.outputs import OutputValues
 from policy.stakater.outputs import text
-from policy.stakater.v2status import Course, conditions, phase, rendered_resources
+from policy.stakater.v2status import Summary, build_conditions, phase_of, rendered_resources
 
 
-def status_of(tenure: Tenure, course: Course, tracked: Sequence[str], made: Made | None, back: Lookback | None) -> Manifest:
+def build_status(
+    state: ParentState, summary: Summary, tracked: Sequence[str], made: RenderedInstance | None, back: OutputValues | None
+) -> Manifest:
     """The status after a pass. What the pass did not come to (`made`, `back` None) stays as it was told before."""
-    before, generation = tenure.parent.status, tenure.parent.generation
+    before, generation = state.parent.status, state.parent.generation
     status: dict[str, Any] = {
-        "observedGeneration": generation if course.good else before.get("observedGeneration"),
-        "phase": phase(course),
+        "observedGeneration": generation if summary.good else before.get("observedGeneration"),
+        "phase": phase_of(summary),
         "resolvedParameters": before.get("resolvedParameters"),
         "resolvedTemplateRef": before.get("resolvedTemplateRef"),
-        "renderedResources": rendered_resources(tenure.records, course.disposal),
+        "renderedResources": rendered_resources(state.records, summary.disposal),
         "trackedGVKs": list(tracked) or None,
-        "firstAppliedAt": before.get("firstAppliedAt") or (course.now if course.clean else None),
+        "firstAppliedAt": before.get("firstAppliedAt") or (summary.now if summary.clean else None),
         "outputs": before.get("outputs"),
-        "conditions": conditions(course, before.get("conditions") or ()),
+        "conditions": build_conditions(summary, before.get("conditions") or ()),
     }
     if made is not None:
-        status["resolvedParameters"] = resolved(made)
+        status["resolvedParameters"] = resolved_parameters(made)
         status["resolvedTemplateRef"] = _reference(made.template)
     if back is not None:
         status["outputs"] = back.values
     return {name: value for name, value in status.items() if value is not None}
 
 
-def resolved(made: Made) -> list[Manifest]:
+def resolved_parameters(made: RenderedInstance) -> list[Manifest]:
     """Where each parameter's value came from; the value itself only where the Template asks for that."""
     shown = _exposed((made.template.get("spec") or {}).get("parameters") or ())
     return [_parameter(each, exposed=each.name in shown) for each in made.parameters]
@@ -43,7 +45,7 @@ def _exposed(declared: Iterable[Manifest]) -> frozenset[str]:
     return frozenset(each["name"] for each in declared if each.get("exposeInStatus"))
 
 
-def _parameter(resolved: Resolved, *, exposed: bool) -> Manifest:
+def _parameter(resolved: ResolvedParameter, *, exposed: bool) -> Manifest:
     value = {"value": text(resolved.value)} if exposed else {}
     source = {"valueFrom": resolved.source} if resolved.source is not None else {}
     return {"name": resolved.name, **value, **source}

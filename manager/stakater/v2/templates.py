@@ -15,15 +15,15 @@ import structlog
 
 from apis.meta import Key, Manifest
 from apis.stakater.v2template import KIND
-from manager.controller.status_loop import Shelf
-from manager.stakater.finalizers import wanted, write
-from manager.stakater.v2.check import check
-from policy.kube.timestamps import stamp
-from policy.stakater.v2template import Phase, Verdict, template_status
+from manager.controller.status_loop import StatusLoop
+from manager.stakater.finalizers import desired_finalizers, write
+from manager.stakater.v2.check import check_template
+from policy.kube.timestamps import format_time
+from policy.stakater.v2template import TemplatePhase, TemplateVerdict, template_status
 
 log = structlog.get_logger("copyhold")
 
-AGAIN = 60.0
+REVALIDATE_DELAY = 60.0
 """Seconds after which a Template is judged again whose chart could not be read: the repository tells nobody that it is back."""
 
 
@@ -33,21 +33,21 @@ class _Judged:
 
     uid: str
     generation: int
-    verdict: Verdict
+    verdict: TemplateVerdict
     at: datetime
 
     def passed(self, now: datetime) -> bool:
         """May it be another one by now, although the Template is the same?"""
-        return self.verdict.phase is Phase.ERROR and (now - self.at).total_seconds() >= AGAIN
+        return self.verdict.phase is TemplatePhase.ERROR and (now - self.at).total_seconds() >= REVALIDATE_DELAY
 
 
-class Templates(Shelf[_Judged]):
+class V2TemplateLoop(StatusLoop[_Judged]):
     """Writes the status of v2's Templates when it differs from what is there, and keeps their finalizers."""
 
     async def _settle(self, key: Key, template: Manifest) -> None:
         deleting = bool(template["metadata"].get("deletionTimestamp"))
-        users = sum(1 for _ in self._state.users(key))
-        finalizers = wanted(template, KIND.finalizer, used=bool(users))
+        users = sum(1 for _ in self._cache.users(key))
+        finalizers = desired_finalizers(template, KIND.finalizer, used=bool(users))
         if finalizers is not None:
             template = await write(self._cluster, KIND, template, finalizers)
         if deleting and not users:
@@ -57,16 +57,16 @@ class Templates(Shelf[_Judged]):
         elif finalizers is not None:
             log.info("Added finalizer to Template", template=KIND.title(template))
         verdict = await self._verdict(key, template)
-        await self._report(template, template_status(template, verdict, users, stamp(self._now())))
-        if verdict.phase is Phase.ERROR:
-            self.later(key, AGAIN)
+        await self._report(template, template_status(template, verdict, users, format_time(self._now())))
+        if verdict.phase is TemplatePhase.ERROR:
+            self.later(key, REVALIDATE_DELAY)
 
-    async def _verdict(self, key: Key, template: Manifest) -> Verdict:
+    async def _verdict(self, key: Key, template: Manifest) -> TemplateVerdict:
         """What is to be said of this generation of a Template. Raises Unavailable."""
         uid, generation = template["metadata"]["uid"], template["metadata"].get("generation", 0)
         known = self._noted.get(key)
         if known is None or (known.uid, known.generation) != (uid, generation) or known.passed(self._now()):
-            known = _Judged(uid, generation, await check(self._around(), template, self._now()), self._now())
+            known = _Judged(uid, generation, await check_template(self._plan_ctx(), template, self._now()), self._now())
             self._noted[key] = known
         return known.verdict
 

@@ -5,13 +5,13 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Final
 
-from apis.intent import KeyRef, ObjectRef, Parameter
+from apis.intent import KeyRef, ObjectRef, ParameterValue
 from apis.meta import Manifest
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from manager.kube.interfaces import Resource
 from manager.reconcile.sources import Inputs, Source
-from manager.stakater.errors import told
+from manager.stakater.errors import with_reason
 from policy.kube import jsonpath
 from policy.stakater.keys import text as text_of
 from policy.stakater.v2parameters import place
@@ -20,14 +20,14 @@ SECRETS: Final = ("", "Secret")  # group and kind
 
 
 @dataclass(frozen=True, slots=True)
-class Reader:
+class ValueReader:
     """Reads for one instance at `home`; never a Secret of a `reserved` namespace, whatever the account may."""
 
     inputs: Inputs
     home: str
     reserved: frozenset[str]
 
-    async def values(self, given: Sequence[Parameter]) -> dict[str, Any]:
+    async def values(self, given: Sequence[ParameterValue]) -> dict[str, Any]:
         """For each parameter that names a source: what it holds, or the Problem that kept it from being found.
 
         A key gives text; it is read at home unless another namespace is named. One object gives what the path finds in it: the
@@ -39,7 +39,7 @@ class Reader:
 
     async def secret(self, namespace: str, name: str) -> Manifest | None:
         """A Secret, or None where there is none. Raises Problem."""
-        found = await self._read(await self.inputs.world.resource("v1", SECRETS[1]), namespace, name)
+        found = await self._read(await self.inputs.reader.resource("v1", SECRETS[1]), namespace, name)
         return found[0] if found else None
 
     def _at_home(self, source: KeyRef | ObjectRef) -> KeyRef | ObjectRef:
@@ -49,10 +49,10 @@ class Reader:
         try:
             return await (self._key(source) if isinstance(source, KeyRef) else self._object(source))
         except Problem as problem:
-            return told(problem, Reason.PARAMETER_RESOLUTION_FAILED, f'parameter "{name}": {place(source)}: {problem}')
+            return with_reason(problem, Reason.PARAMETER_RESOLUTION_FAILED, f'parameter "{name}": {place(source)}: {problem}')
 
     async def _key(self, source: KeyRef) -> str:
-        found = await self._one(await self.inputs.world.resource("v1", source.kind), source.namespace, source.name)
+        found = await self._one(await self.inputs.reader.resource("v1", source.kind), source.namespace, source.name)
         return text_of(source.kind, found, source.key)
 
     async def _object(self, source: ObjectRef) -> Any:
@@ -86,21 +86,21 @@ def check_secrets(namespace: str, reserved: frozenset[str]) -> None:
         raise _invalid(f"Secrets of namespace {namespace} are the manager's own: keep yours in another namespace")
 
 
-def _path(text: str) -> jsonpath.Path:
+def _path(text: str) -> jsonpath.JsonPath:
     try:
         return jsonpath.parse(text)
     except jsonpath.BadPath as error:
         raise _invalid(f"objectFieldRef.jsonPath: {error}") from None
 
 
-def _of_one(path: jsonpath.Path, root: Manifest) -> Any:
+def _of_one(path: jsonpath.JsonPath, root: Manifest) -> Any:
     found = _found(path, root)
     if not found:
         raise _missing("the path finds nothing: correct it, or give a defaultValue")
     return found[0] if len(found) == 1 else found
 
 
-def _of_all(path: jsonpath.Path, root: Manifest) -> list[Any]:
+def _of_all(path: jsonpath.JsonPath, root: Manifest) -> list[Any]:
     """No objects make an empty list, as does a condition that none meets; objects without the field make a wrong path."""
     found = _found(path, root)
     if not found and root["items"] and not path.filters:
@@ -108,7 +108,7 @@ def _of_all(path: jsonpath.Path, root: Manifest) -> list[Any]:
     return found
 
 
-def _found(path: jsonpath.Path, root: Manifest) -> list[Any]:
+def _found(path: jsonpath.JsonPath, root: Manifest) -> list[Any]:
     try:
         return [value for value in path.find(root) if value is not None]
     except jsonpath.TooMuch as error:

@@ -93,7 +93,7 @@ class ResourceCheck(Opaque):
 
 
 @dataclass(frozen=True, slots=True)
-class Decision(Opaque):
+class CheckResult(Opaque):
     """An answer; `error` is None unless there was none."""
 
     cel: ClassVar[Type] = DECISION
@@ -134,22 +134,22 @@ def service_account(authorizer: Authorizer, namespace: str, name: str) -> Author
     return Authorizer(authorizer.check, (namespace, name))
 
 
-def check_path(budget: Budget, check: PathCheck, verb: str) -> Decision:
+def check_path(budget: Budget, check: PathCheck, verb: str) -> CheckResult:
     """Ask whether the verb (of HTTP) is allowed on the path."""
     return _decide(budget, check.authorizer, Attributes(verb, check.authorizer.account, path=check.path))
 
 
-def check_resource(budget: Budget, check: ResourceCheck, verb: str) -> Decision:
+def check_resource(budget: Budget, check: ResourceCheck, verb: str) -> CheckResult:
     """Ask whether the verb (of the API) is allowed on the resource."""
     return _decide(budget, check.authorizer, replace(check.asked, verb=verb))
 
 
-def _decide(budget: Budget, authorizer: Authorizer, asked: Attributes) -> Decision:
+def _decide(budget: Budget, authorizer: Authorizer, asked: Attributes) -> CheckResult:
     budget.charge(COST)
     try:
-        return Decision(*authorizer.check(asked))
+        return CheckResult(*authorizer.check(asked))
     except NoDecision as error:
-        return Decision(False, error=str(error))
+        return CheckResult(False, error=str(error))
 
 
 def _narrower(say: Callable[[Attributes, str], Attributes]) -> Callable[[ResourceCheck, str], ResourceCheck]:

@@ -12,7 +12,7 @@ from policy.cel.error import CelError, Exhausted
 from policy.cel.ext.seen import Seen
 from policy.cel.library import Function, Library, Macro, globally, member
 from policy.cel.macros import Fresh
-from policy.cel.syntax import Bind, Call, Loop, Name, Node, Refused
+from policy.cel.syntax import Bind, Call, Loop, Name, Node, ParseError
 from policy.cel.times import Duration, Timestamp, duration
 from policy.cel.types import BOOL, BYTES, DOUBLE, DURATION, DYN, INT, STRING, TIMESTAMP, UINT, T, Type, list_of
 from policy.cel.values import INT_MAX, INT_MIN, UINT_MAX, UInt, compare, equal, name_of, normal
@@ -229,7 +229,7 @@ def _sort_by(call: Call, fresh: Fresh) -> Node:
     """`list.sortBy(x, key)`: the list is bound, so that it is computed once, and sorted by a map over it."""
     name, key = call.arguments
     if call.target is None or not isinstance(name, Name) or name.name.startswith("."):
-        raise Refused("`sortBy` is called on a list with a variable and a key", call.at)
+        raise ParseError("`sortBy` is called on a list with a variable and a key", call.at)
     mapped = Loop(fresh(), call.at, "map", Name(fresh(), call.at, _ITEMS), (name.name,), None, key)
     ordered = Call(fresh(), call.at, _KEYED, Name(fresh(), call.at, _ITEMS), (mapped,))
     return Bind(fresh(), call.at, _ITEMS, call.target, ordered)

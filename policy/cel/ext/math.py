@@ -8,7 +8,7 @@ from policy.cel.budget import Budget
 from policy.cel.error import CelError
 from policy.cel.library import Function, Library, Macro, Overload, globally
 from policy.cel.macros import Expander, Fresh
-from policy.cel.syntax import Call, Constant, Item, ListOf, MapOf, Name, Node, Refused
+from policy.cel.syntax import Call, Constant, ListItem, ListOf, MapOf, Name, Node, ParseError
 from policy.cel.types import BOOL, DOUBLE, DYN, INT, UINT, Type, list_of
 from policy.cel.values import INT_MAX, INT_MIN, UINT_MAX, UInt, compare
 
@@ -74,12 +74,12 @@ def _expand(function: str) -> Expander:
         checked = tuple(item.value for item in alone.items) if isinstance(alone, ListOf) else call.arguments
         for argument in checked:
             if not _maybe_number(argument):
-                raise Refused(f"`math.{call.name}` takes numbers or one list of numbers", argument.at)
+                raise ParseError(f"`math.{call.name}` takes numbers or one list of numbers", argument.at)
         if not checked:
-            raise Refused(f"`math.{call.name}` takes at least one number", call.at)
+            raise ParseError(f"`math.{call.name}` takes at least one number", call.at)
         arguments = call.arguments
         if len(arguments) > 2:
-            arguments = (ListOf(fresh(), call.at, tuple(Item(argument) for argument in arguments)),)
+            arguments = (ListOf(fresh(), call.at, tuple(ListItem(argument) for argument in arguments)),)
         return Call(fresh(), call.at, function, None, arguments)
 
     return expand

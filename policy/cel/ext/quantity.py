@@ -14,7 +14,7 @@ TYPE = opaque("kubernetes.Quantity")
 
 
 @dataclass(frozen=True, slots=True)
-class Quantity(Opaque):
+class QuantityValue(Opaque):
     """A quantity as a value of CEL; equal when the numbers are."""
 
     cel: ClassVar[Type] = TYPE
@@ -25,11 +25,11 @@ class Quantity(Opaque):
         return str(self.number)
 
 
-def parse(budget: Budget, text: str) -> Quantity:
+def parse(budget: Budget, text: str) -> QuantityValue:
     """Read a quantity. Raises CelError."""
     budget.read(len(text))
     try:
-        return Quantity(exact.parse(text))
+        return QuantityValue(exact.parse(text))
     except exact.NotAQuantity as error:
         raise CelError(str(error)) from error
 
@@ -45,7 +45,7 @@ def is_quantity(budget: Budget, text: str) -> bool:
     return True
 
 
-def as_integer(quantity: Quantity) -> int:
+def as_integer(quantity: QuantityValue) -> int:
     """The number as an int. Raises CelError where `isInteger` is false."""
     number = quantity.number.integer()
     if number is None:
@@ -53,29 +53,29 @@ def as_integer(quantity: Quantity) -> int:
     return number
 
 
-def add(budget: Budget, quantity: Quantity, other: Quantity | int) -> Quantity:
+def add(budget: Budget, quantity: QuantityValue, other: QuantityValue | int) -> QuantityValue:
     """The exact sum. Raises CelError when it has too many digits."""
     return _combine(budget, quantity, _number(other))
 
 
-def sub(budget: Budget, quantity: Quantity, other: Quantity | int) -> Quantity:
+def sub(budget: Budget, quantity: QuantityValue, other: QuantityValue | int) -> QuantityValue:
     """The exact difference. Raises CelError when it has too many digits."""
     return _combine(budget, quantity, _number(other).negated())
 
 
-def _number(value: Quantity | int) -> exact.Quantity:
-    return value.number if isinstance(value, Quantity) else exact.of(value, exact.Format.EXPONENT)
+def _number(value: QuantityValue | int) -> exact.Quantity:
+    return value.number if isinstance(value, QuantityValue) else exact.of(value, exact.QuantityFormat.EXPONENT)
 
 
-def _combine(budget: Budget, quantity: Quantity, other: exact.Quantity) -> Quantity:
+def _combine(budget: Budget, quantity: QuantityValue, other: exact.Quantity) -> QuantityValue:
     budget.charge(1 + quantity.number.unscaled.bit_length() // 64)
     try:
-        return Quantity(quantity.number.add(other))
+        return QuantityValue(quantity.number.add(other))
     except exact.NotAQuantity as error:
         raise CelError(str(error)) from error
 
 
-def compare(a: Quantity, b: Quantity) -> int:
+def compare(a: QuantityValue, b: QuantityValue) -> int:
     """-1, 0 or 1 as the first is less, equal or greater."""
     return a.number.compare(b.number)
 

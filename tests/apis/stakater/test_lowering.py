@@ -11,7 +11,7 @@ from apis.intent import (
     Intent,
     KeyRef,
     ObjectRef,
-    Parameter,
+    ParameterValue,
     Policy,
     Scope,
     ScopeKind,
@@ -89,7 +89,7 @@ def test_parameters_and_sync_are_carried_over(make, api_version: str) -> None:  
     """In their order; a parameter without a value is told from an empty one."""
     parameters = [{"name": "B", "value": "1"}, {"name": "A", "value": ""}, {"name": "C"}]
     lowered = given(make(api_version, sync=True, parameters=parameters))
-    assert lowered.parameters == (Parameter("B", "1"), Parameter("A", ""), Parameter("C", None))
+    assert lowered.parameters == (ParameterValue("B", "1"), ParameterValue("A", ""), ParameterValue("C", None))
     assert (lowered.sync, lowered.elsewhere) == (True, False)
 
 
@@ -111,33 +111,33 @@ def test_a_template_without_a_namespace_is_in_the_instances_own() -> None:
 @pytest.mark.parametrize(
     ("written", "parameter"),
     [
-        pytest.param({"value": "b"}, Parameter("a", "b"), id="text"),
-        pytest.param({"value": ""}, Parameter("a", ""), id="empty text"),
-        pytest.param({"value": 3}, Parameter("a", "3"), id="a number"),
-        pytest.param({"value": True}, Parameter("a", "true"), id="a boolean"),
+        pytest.param({"value": "b"}, ParameterValue("a", "b"), id="text"),
+        pytest.param({"value": ""}, ParameterValue("a", ""), id="empty text"),
+        pytest.param({"value": 3}, ParameterValue("a", "3"), id="a number"),
+        pytest.param({"value": True}, ParameterValue("a", "true"), id="a boolean"),
         pytest.param(
             {"valueFrom": {"secretKeyRef": {"name": "s", "key": "k"}}, "defaultValue": 0},
-            Parameter("a", source=KeyRef("Secret", "s", "k"), default="0"),
+            ParameterValue("a", source=KeyRef("Secret", "s", "k"), default="0"),
             id="a Secret, and what stands in",
         ),
         pytest.param(
             {"valueFrom": {"configMapKeyRef": {"name": "c", "key": "k", "namespace": "n"}}},
-            Parameter("a", source=KeyRef("ConfigMap", "c", "k", "n")),
+            ParameterValue("a", source=KeyRef("ConfigMap", "c", "k", "n")),
             id="a ConfigMap elsewhere",
         ),
         pytest.param(
             {"valueFrom": {"objectFieldRef": {"apiVersion": "v1", "kind": "Service", "name": "s", "jsonPath": ".spec"}}},
-            Parameter("a", source=ObjectRef("v1", "Service", ".spec", "s")),
+            ParameterValue("a", source=ObjectRef("v1", "Service", ".spec", "s")),
             id="one object",
         ),
         pytest.param(
             {"valueFrom": {"objectFieldRef": {"apiVersion": "v1", "kind": "Pod", "namespace": "n", "jsonPath": ".items"}}},
-            Parameter("a", source=ObjectRef("v1", "Pod", ".items", namespace="n")),
+            ParameterValue("a", source=ObjectRef("v1", "Pod", ".items", namespace="n")),
             id="all objects of a namespace",
         ),
     ],
 )
-def test_a_parameter_of_v2_is_given_or_read(written: Manifest, parameter: Parameter) -> None:
+def test_a_parameter_of_v2_is_given_or_read(written: Manifest, parameter: ParameterValue) -> None:
     """What is left out, the reader knows the meaning of."""
     assert given(v2_instance({"name": "a"} | written)).parameters == (parameter,)
 

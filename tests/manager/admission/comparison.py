@@ -7,9 +7,9 @@ from typing import Any, cast
 from apis.copyhold.tenant import KIND as TENANT
 from apis.meta import Manifest
 from manager.admission.evaluate import Reviewer
-from manager.admission.policies import Policy
+from manager.admission.policies import AdmissionPolicy
 from manager.admission.webhooks import Url, standing
-from manager.embedded.auth.rbac import CLUSTER_ROLE_BINDINGS, CLUSTER_ROLES, Authorizer
+from manager.embedded.auth.rbac import CLUSTER_ROLE_BINDINGS, CLUSTER_ROLES, RbacAuthorizer
 from manager.embedded.auth.reviews import Reviews
 from manager.embedded.meta.served import Served
 from manager.embedded.meta.status import StatusError
@@ -17,7 +17,7 @@ from manager.embedded.policies import AdmissionRequest, Policies
 from manager.embedded.policies.matching import Matched, labels
 from manager.embedded.policies.policies import BINDINGS, POLICIES
 from manager.embedded.policies.variables import questions, values
-from manager.embedded.storage.store import Key
+from manager.embedded.storage.store import StoreKey
 from manager.embedded.webhooks.hook import Hook
 from manager.embedded.webhooks.review import call
 from manager.kube.interfaces import Cluster, Listing, Resource
@@ -34,7 +34,7 @@ class Stored:
 
     # What the embedded cluster reads.
 
-    def read(self, key: Key) -> Manifest | None:
+    def read(self, key: StoreKey) -> Manifest | None:
         """One object."""
         return next((each for each in self.manifests(key.resource) if each["metadata"]["name"] == key.name), None)
 
@@ -51,7 +51,7 @@ class Stored:
     async def get(self, resource: Resource, namespace: str, name: str, *, metadata: bool = False) -> Manifest | None:
         """A namespace, without its status."""
         assert (resource.kind, metadata) == ("Namespace", True)
-        found = self.read(Key("namespaces", "", name))
+        found = self.read(StoreKey("namespaces", "", name))
         return found and {"metadata": found["metadata"]}
 
     async def resource(self, api_version: str, kind: str) -> Resource:
@@ -68,7 +68,7 @@ class Stored:
         assert (resource.kind, namespace) == ("SubjectAccessReview", "")
         self.asked.append(manifest)
         nobody = cast(Any, None)
-        return Reviews(Authorizer(self), nobody, nobody, self, nobody).answer(manifest, nobody)
+        return Reviews(RbacAuthorizer(self), nobody, nobody, self, nobody).answer(manifest, nobody)
 
     def grant(self, user: str, *rules: Manifest) -> None:
         """Give a user cluster-wide rights."""
@@ -92,14 +92,14 @@ class Verdict:
         return not self.says
 
 
-class Court:
+class Comparison:
     """One policy before both judges."""
 
-    def __init__(self, policy: Policy, stored: Stored) -> None:
+    def __init__(self, policy: AdmissionPolicy, stored: Stored) -> None:
         manifest, binding = policy.manifests()
         self._stored = stored
         own = Stored({**stored.objects, POLICIES: [manifest], BINDINGS: [binding]})
-        self._authorizer = Authorizer(own)
+        self._authorizer = RbacAuthorizer(own)
         self._policies = Policies(own, lambda *_: TENANTS, self._authorizer)
         self._hook = Hook.of(standing([policy], Url("h", 1), "")["webhooks"][0], "x")
         self._reviewer = Reviewer(cast(Cluster, stored), policy)
@@ -128,5 +128,5 @@ class Court:
         return Verdict() if answer["allowed"] else Verdict(answer["status"]["code"], answer["status"]["message"])
 
     def _labels(self, namespace: str) -> Manifest:
-        found = self._stored.read(Key("namespaces", "", namespace))
+        found = self._stored.read(StoreKey("namespaces", "", namespace))
         return dict(labels(found or {}))

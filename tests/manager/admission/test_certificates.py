@@ -22,38 +22,38 @@ from manager.admission.certificates import (
     LIFETIME,
     NAME,
     RENEWED,
+    CertificateData,
     Certificates,
-    Files,
-    Held,
-    Own,
-    Shared,
-    renewed,
+    FileCertificates,
+    LocalCertificates,
+    SecretCertificates,
+    renew,
 )
 from manager.admission.server import Server
 from manager.app.connect import endpoint
 from manager.kube.client import ApiCluster
 from manager.transport.client import Client
-from manager.transport.pki import authority, issued
+from manager.transport.pki import authority, issue
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, ref
 
 HOSTS = ("copyhold.system.svc", "127.0.0.1")
 START = datetime(2030, 1, 1, tzinfo=UTC)
 DAY = timedelta(days=1)
-FIRST = renewed(None, HOSTS, START)
+FIRST = renew(None, HOSTS, START)
 
 
-def leaf(held: Held) -> x509.Certificate:
+def leaf(held: CertificateData) -> x509.Certificate:
     """The certificate that is shown."""
     return x509.load_pem_x509_certificates(held.chain.encode())[0]
 
 
-def cas(held: Held) -> list[x509.Certificate]:
+def cas(held: CertificateData) -> list[x509.Certificate]:
     """The CAs that are trusted."""
     return x509.load_pem_x509_certificates(held.bundle.encode())
 
 
-def signed_by(held: Held) -> x509.Certificate:
+def signed_by(held: CertificateData) -> x509.Certificate:
     """The CA of the bundle that signed what is shown."""
     return next(ca for ca in cas(held) if ca.subject == leaf(held).issuer)
 
@@ -74,12 +74,12 @@ def test_what_is_made_first_is_a_ca_and_a_certificate_of_it() -> None:
 def test_nothing_is_renewed_before_it_is_due() -> None:
     """The very same value, so that nothing is written."""
     for after in (timedelta(), 30 * DAY, LIFETIME - RENEWED - timedelta(seconds=1)):
-        assert renewed(FIRST, HOSTS, START + after) is FIRST
+        assert renew(FIRST, HOSTS, START + after) is FIRST
 
 
 def test_a_serving_certificate_is_renewed_by_the_same_ca() -> None:
     """After 60 days of 90, with a new key."""
-    later = renewed(FIRST, HOSTS, START + LIFETIME - RENEWED)
+    later = renew(FIRST, HOSTS, START + LIFETIME - RENEWED)
     assert (later.bundle, later.ca_key) == (FIRST.bundle, FIRST.ca_key)
     assert leaf(later).not_valid_after_utc == START + LIFETIME - RENEWED + LIFETIME
     assert later.key != FIRST.key
@@ -88,38 +88,38 @@ def test_a_serving_certificate_is_renewed_by_the_same_ca() -> None:
 def test_a_ca_gets_its_successor_a_year_before_its_end() -> None:
     """Both are trusted then; the new one signs from the day after, when everybody has it."""
     now = START + CA_LIFETIME - CA_RENEWED
-    before = renewed(FIRST, HOSTS, now - RENEWED)
-    both = renewed(before, HOSTS, now)
+    before = renew(FIRST, HOSTS, now - RENEWED)
+    both = renew(before, HOSTS, now)
     assert cas(both)[1:] == cas(FIRST)
     assert both.ca_key != FIRST.ca_key
     assert both.chain == before.chain
-    assert renewed(both, HOSTS, now + DAY / 2) is both
-    after = renewed(both, HOSTS, leaf(both).not_valid_after_utc - RENEWED)
+    assert renew(both, HOSTS, now + DAY / 2) is both
+    after = renew(both, HOSTS, leaf(both).not_valid_after_utc - RENEWED)
     assert signed_by(after) == cas(both)[0]
-    end = renewed(after, HOSTS, START + CA_LIFETIME + DAY)
+    end = renew(after, HOSTS, START + CA_LIFETIME + DAY)
     assert cas(end) == cas(both)[:1]
 
 
 def test_a_new_ca_signs_nothing_in_its_first_day() -> None:
     """What is due in the same moment is signed by the old one, and what is due soon after waits."""
     now = START + CA_LIFETIME - CA_RENEWED
-    due = renewed(renewed(FIRST, HOSTS, now - (LIFETIME - RENEWED)), HOSTS, now)
+    due = renew(renew(FIRST, HOSTS, now - (LIFETIME - RENEWED)), HOSTS, now)
     assert len(cas(due)) == 2
     assert leaf(due).not_valid_before_utc == now - DAY
     assert signed_by(due) == cas(FIRST)[0]
-    soon = renewed(renewed(FIRST, HOSTS, now - (LIFETIME - RENEWED) + DAY / 2), HOSTS, now)
-    assert renewed(soon, HOSTS, now + DAY / 2) is soon
-    assert signed_by(renewed(soon, HOSTS, now + DAY)) == cas(soon)[0]
+    soon = renew(renew(FIRST, HOSTS, now - (LIFETIME - RENEWED) + DAY / 2), HOSTS, now)
+    assert renew(soon, HOSTS, now + DAY / 2) is soon
+    assert signed_by(renew(soon, HOSTS, now + DAY)) == cas(soon)[0]
 
 
 def test_other_names_need_another_certificate() -> None:
     """A Service that was renamed is served under its new name at once."""
-    other = renewed(FIRST, ("new.system.svc",), START + DAY)
+    other = renew(FIRST, ("new.system.svc",), START + DAY)
     assert other.bundle == FIRST.bundle
     assert other.chain != FIRST.chain
 
 
-OTHER = renewed(None, HOSTS, START)
+OTHER = renew(None, HOSTS, START)
 
 
 @pytest.mark.parametrize(
@@ -133,17 +133,17 @@ OTHER = renewed(None, HOSTS, START)
         pytest.param(replace(FIRST, chain=OTHER.chain, key=OTHER.key), id="a certificate of another CA"),
     ],
 )
-def test_what_cannot_be_used_is_made_anew(broken: Held) -> None:
+def test_what_cannot_be_used_is_made_anew(broken: CertificateData) -> None:
     """A Secret that somebody damaged does not keep anybody from working."""
-    mended = renewed(broken, HOSTS, START + DAY)
+    mended = renew(broken, HOSTS, START + DAY)
     leaf(mended).verify_directly_issued_by(cas(mended)[0])
-    assert renewed(mended, HOSTS, START + DAY) is mended
+    assert renew(mended, HOSTS, START + DAY) is mended
 
 
 def test_after_a_long_sleep_everything_is_new() -> None:
     """A CA that has ended signs nothing."""
     now = START + CA_LIFETIME + 2 * DAY
-    late = renewed(FIRST, HOSTS, now)
+    late = renew(FIRST, HOSTS, now)
     assert [ca.not_valid_after_utc for ca in cas(late)] == [now + CA_LIFETIME]
 
 
@@ -152,10 +152,10 @@ def test_after_a_long_sleep_everything_is_new() -> None:
 def test_whoever_trusts_the_bundle_of_yesterday_believes_the_certificate_of_today(steps: list[int]) -> None:
     """At any time, with looks at most two months apart: a bundle that is a step old still holds the CA that signed."""
     now = START + CA_LIFETIME - CA_RENEWED - 100 * DAY
-    held = renewed(FIRST, HOSTS, now)
+    held = renew(FIRST, HOSTS, now)
     for days in steps:
         before, now = held, now + days * DAY
-        held = renewed(held, HOSTS, now)
+        held = renew(held, HOSTS, now)
         assert leaf(held).not_valid_after_utc > now
         assert leaf(held).issuer in [ca.subject for ca in cas(before)]
         assert all(ca.not_valid_after_utc > now for ca in cas(held))
@@ -187,13 +187,13 @@ async def handshake(port: int, bundle: str) -> bytes:
     return got
 
 
-def _renewing() -> tuple[Own, Callable[[timedelta], None]]:
+def _renewing() -> tuple[LocalCertificates, Callable[[timedelta], None]]:
     now = [datetime.now(UTC) - 80 * DAY]
 
     def pass_(time: timedelta) -> None:
         now[0] += time
 
-    return Own(["127.0.0.1"], lambda: now[0]), pass_
+    return LocalCertificates(["127.0.0.1"], lambda: now[0]), pass_
 
 
 async def _shown_over_a_renewal() -> tuple[bytes, bytes]:
@@ -220,11 +220,11 @@ def test_a_renewed_certificate_is_shown_without_a_restart(loop: Callable[[], asy
 
 async def test_files_are_read_again_when_they_change(tmp_path: Path) -> None:
     """As cert-manager renews them, another kind of CA included."""
-    certificates = Files(tmp_path)
+    certificates = FileCertificates(tmp_path)
     seen = []
     for _ in range(2):
         ca = authority("theirs", datetime.now(UTC), DAY)
-        pair = issued(ca, "x", ["127.0.0.1"], datetime.now(UTC), DAY)
+        pair = issue(ca, "x", ["127.0.0.1"], datetime.now(UTC), DAY)
         for name, text in (("tls.crt", pair.certificate), ("tls.key", pair.key), ("ca.crt", ca.certificate)):
             (tmp_path / name).write_text(text)
         await certificates.refresh()
@@ -235,7 +235,7 @@ async def test_files_are_read_again_when_they_change(tmp_path: Path) -> None:
 
 async def test_files_that_cannot_be_used_say_so(tmp_path: Path) -> None:
     """What was in force stays in force; the message names the folder and what must be in it, and no key."""
-    certificates = Files(tmp_path)
+    certificates = FileCertificates(tmp_path)
     with pytest.raises(Invalid, match=r"no certificate can be read.*--admission-certificate"):
         await certificates.refresh()
     for name in ("tls.crt", "ca.crt"):
@@ -258,8 +258,8 @@ async def cluster(server: Access) -> AsyncIterator[ApiCluster]:
     await client.close()
 
 
-def _shared(cluster: ApiCluster, namespace: str, now: datetime | None = None) -> Shared:
-    return Shared(cluster, namespace, HOSTS, lambda: now or datetime.now(UTC))
+def _shared(cluster: ApiCluster, namespace: str, now: datetime | None = None) -> SecretCertificates:
+    return SecretCertificates(cluster, namespace, HOSTS, lambda: now or datetime.now(UTC))
 
 
 def _data(api: Api, namespace: str) -> dict[str, str]:

@@ -11,15 +11,15 @@ from apis.copyhold.tenant import KIND as TENANT
 from apis.meta import ACCOUNT_PREFIX, FINALIZER, GROUP, PARENT_EXTRA, PROTECTED, TARGET_PREFIX, TENANT_LABEL, Manifest
 from apis.problems import Unavailable
 from manager.admission import guards, permits, sync
-from manager.admission.evaluate import QUESTIONS, Rights, Unanswered
+from manager.admission.evaluate import QUESTIONS, KnownPermissions, NeedsAuthorization
 from manager.admission.match_conditions import NAMESPACE_CONTROLLER, REFUSED, conditions
-from manager.admission.policies import Policy
+from manager.admission.policies import AdmissionPolicy
 from manager.admission.protection import protection
-from manager.embedded.meta.attributes import Attributes, User
+from manager.embedded.meta.attributes import RequestAttributes, User
 from manager.embedded.policies import AdmissionRequest
-from manager.embedded.policies.request import Kind, Operation, Resource
+from manager.embedded.policies.request import Operation, VersionedKind, VersionedResource
 from manager.kube.interfaces import Cluster
-from tests.manager.admission.comparison import TENANTS, Court, Stored
+from tests.manager.admission.comparison import TENANTS, Comparison, Stored
 
 SPACE, GOING = "space", "going"
 ALL = sync.policies(manager_namespace="copyhold-system", allowed=["copyhold-system/distributor"])
@@ -56,14 +56,14 @@ def stored() -> Stored:
 
 
 def request(
-    user: User, kind: Kind, plural: str, old: Manifest | None, new: Manifest | None, subresource: str = ""
+    user: User, kind: VersionedKind, plural: str, old: Manifest | None, new: Manifest | None, subresource: str = ""
 ) -> AdmissionRequest:
     """What an API server makes of a write."""
     metadata = (new or old or {})["metadata"]
     return AdmissionRequest(
         operation=Operation.CREATE if old is None else Operation.DELETE if new is None else Operation.UPDATE,
         kind=kind,
-        resource=Resource(kind.group, kind.version, plural),
+        resource=VersionedResource(kind.group, kind.version, plural),
         user=user,
         object=new,
         old=old,
@@ -100,7 +100,7 @@ def config_map(metadata: Manifest | None, namespace: str, data: str = "a") -> Ma
 
 def of_protection(user: User) -> Iterator[AdmissionRequest]:
     """Every step of a ConfigMap from one state to another."""
-    kind = Kind("", "v1", "ConfigMap")
+    kind = VersionedKind("", "v1", "ConfigMap")
     for old, new, namespace in product(STATES.values(), STATES.values(), (SPACE, GOING)):
         if old is None and new is None:
             continue
@@ -112,7 +112,7 @@ def of_protection(user: User) -> Iterator[AdmissionRequest]:
 
 def of_namespaces(user: User) -> Iterator[AdmissionRequest]:
     """Every step of a namespace's labels."""
-    kind = Kind("", "v1", "Namespace")
+    kind = VersionedKind("", "v1", "Namespace")
     states: list[Manifest | None] = [None, {}, {"metal": "gold"}, {"metal": "tin"}, {TENANT_LABEL: "tin"}, {TENANT_LABEL: "none"}]
     for old, new in product(states, states):
         if new is not None or old is not None:
@@ -124,7 +124,7 @@ def of_namespaces(user: User) -> Iterator[AdmissionRequest]:
 
 def of_accounts(user: User) -> Iterator[AdmissionRequest]:
     """Parents that name accounts, here, there and in reserved namespaces."""
-    kind = Kind(GROUP, "v1alpha1", "GlobalTenantResource")
+    kind = VersionedKind(GROUP, "v1alpha1", "GlobalTenantResource")
     accounts = [
         None,
         {"namespace": SPACE, "name": "runner"},
@@ -140,14 +140,14 @@ def of_records(user: User) -> Iterator[AdmissionRequest]:
     """What we remember: made, changed, deleted."""
     record = {"metadata": {"name": "r"}}
     for old, new in ((None, record), (record, record), (record, None)):
-        yield request(user, Kind(GROUP, "v1alpha1", "TargetRecord"), "targetrecords", old, new)
+        yield request(user, VersionedKind(GROUP, "v1alpha1", "TargetRecord"), "targetrecords", old, new)
     tenant = {"metadata": {"name": "t"}}
-    yield request(user, Kind(GROUP, "v1alpha1", "Tenant"), "tenants", tenant, tenant, "status")
+    yield request(user, VersionedKind(GROUP, "v1alpha1", "Tenant"), "tenants", tenant, tenant, "status")
 
 
 def of_permits(user: User) -> Iterator[AdmissionRequest]:
     """Permits in some phases: made for oneself and for others, pushed on, edited, and deleted."""
-    kind = Kind(GROUP, "v1alpha1", "ResourcePermit")
+    kind = VersionedKind(GROUP, "v1alpha1", "ResourcePermit")
     step = {"index": 0, "type": "Requested", "actor": {"name": user.name, "type": "User"}, "hash": "a"}
     statuses: list[Manifest] = [
         {},
@@ -193,9 +193,9 @@ def test_every_policy_has_rows() -> None:
 @pytest.mark.parametrize("user", [*USERS.values(), *PEOPLE.values()], ids=[*USERS, *PEOPLE])
 @pytest.mark.parametrize("policy", POLICIES, ids=[policy.name for policy in POLICIES])
 @pytest.mark.soak
-async def test_the_webhook_says_what_the_policy_says(stored: Stored, policy: Policy, user: User) -> None:
+async def test_the_webhook_says_what_the_policy_says(stored: Stored, policy: AdmissionPolicy, user: User) -> None:
     """The same verdict, code and words, on every row."""
-    court = Court(policy, stored)
+    court = Comparison(policy, stored)
     for row in ROWS[policy.name](user):
         assert await court.webhook(row) == court.policy(row), row
 
@@ -203,9 +203,9 @@ async def test_the_webhook_says_what_the_policy_says(stored: Stored, policy: Pol
 @pytest.mark.parametrize("user", [*USERS.values(), *PEOPLE.values()], ids=[*USERS, *PEOPLE])
 @pytest.mark.parametrize("policy", POLICIES, ids=[policy.name for policy in POLICIES])
 @pytest.mark.soak
-def test_conditions_open_no_hole_and_ask_about_nothing_else(stored: Stored, policy: Policy, user: User) -> None:
+def test_conditions_open_no_hole_and_ask_about_nothing_else(stored: Stored, policy: AdmissionPolicy, user: User) -> None:
     """What is not asked about is allowed; what is asked about is refused, but in a namespace that goes, or by Tenants."""
-    court = Court(policy, stored)
+    court = Comparison(policy, stored)
     for row in ROWS[policy.name](user):
         if user.name == NAMESPACE_CONTROLLER and row.operation == Operation.DELETE and row.namespace != GOING:
             continue  # it never does that
@@ -217,7 +217,7 @@ def test_conditions_open_no_hole_and_ask_about_nothing_else(stored: Stored, poli
 def test_each_policy_refuses_and_allows_some_row(stored: Stored) -> None:
     """The tables above say something."""
     for policy in POLICIES:
-        court = Court(policy, stored)
+        court = Comparison(policy, stored)
         verdicts = {court.policy(row).passed for user in (*USERS.values(), *PEOPLE.values()) for row in ROWS[policy.name](user)}
         assert verdicts == {True, False}, policy.name
 
@@ -226,7 +226,7 @@ def test_each_policy_refuses_and_allows_some_row(stored: Stored) -> None:
 
 
 @pytest.mark.parametrize("policy", POLICIES, ids=[policy.name for policy in POLICIES])
-def test_conditions_read_nothing_that_a_webhook_has_not(policy: Policy) -> None:
+def test_conditions_read_nothing_that_a_webhook_has_not(policy: AdmissionPolicy) -> None:
     """No variables, no namespace, no parameters; and the parser of a server takes 100,000 characters."""
     for condition in conditions(policy):
         assert not re.search(r"\bvariables\b|\bnamespaceObject\b|\bparams\b", condition["expression"])
@@ -241,23 +241,23 @@ def test_conditions_read_nothing_that_a_webhook_has_not(policy: Policy) -> None:
 
 async def test_rights_are_asked_of_the_server_once_and_only_when_needed(stored: Stored) -> None:
     """Of two Tenants the one that would gain the namespace; before that, whether the user may assign to all."""
-    court = Court(guards.tenants(), stored)
+    court = Comparison(guards.tenants(), stored)
     gold = {"metadata": {"name": "n", "labels": {"metal": "gold"}}}
-    row = request(USERS["alice"], Kind("", "v1", "Namespace"), "namespaces", None, gold)
+    row = request(USERS["alice"], VersionedKind("", "v1", "Namespace"), "namespaces", None, gold)
     assert not (await court.webhook(row)).passed
     asked = [review["spec"]["resourceAttributes"] for review in stored.asked]
     assert [(each["verb"], each["name"]) for each in asked] == [("assign", ""), ("assign", "gold")]
     stored.asked.clear()
-    await Court(protection(), stored).webhook(next(of_protection(USERS["alice"])))
+    await Comparison(protection(), stored).webhook(next(of_protection(USERS["alice"])))
     assert stored.asked == []
 
 
 async def test_rights_are_asked_of_the_server_as_of_the_user(stored: Stored) -> None:
     """With groups and extra, which an authorizer may look at."""
-    rights = Rights(cast(Cluster, stored))
+    rights = KnownPermissions(cast(Cluster, stored))
     user = User("alice", "1", ("team",), {"scopes": ("a", "b")})
-    question = Attributes(user, "update", GROUP, "*", "records")
-    with pytest.raises(Unanswered):
+    question = RequestAttributes(user, "update", GROUP, "*", "records")
+    with pytest.raises(NeedsAuthorization):
         rights.decide(question)
     await rights.ask(question)
     assert not rights.decide(question).allowed
@@ -277,11 +277,13 @@ async def test_one_review_asks_about_a_bounded_number_of_rights(stored: Stored) 
     stored.objects[TENANTS.resource] = [{"metadata": {"name": f"t{n}"}, "spec": selector} for n in range(QUESTIONS + 1)]
     made = {"metadata": {"name": "n", "labels": {"all": "yes"}}}
     with pytest.raises(Unavailable, match="change fewer labels at once"):
-        await Court(guards.tenants(), stored).webhook(request(User("bob"), Kind("", "v1", "Namespace"), "namespaces", None, made))
+        await Comparison(guards.tenants(), stored).webhook(
+            request(User("bob"), VersionedKind("", "v1", "Namespace"), "namespaces", None, made)
+        )
     assert len(stored.asked) == QUESTIONS
 
 
 async def test_a_namespace_that_is_not_there_is_none_that_goes(stored: Stored) -> None:
     """A request about it is judged as in any namespace."""
-    row = request(USERS["alice"], Kind("", "v1", "ConfigMap"), "configmaps", config_map(HELD, "nowhere"), None)
-    assert "is held by" in (await Court(protection(), stored).webhook(row)).says
+    row = request(USERS["alice"], VersionedKind("", "v1", "ConfigMap"), "configmaps", config_map(HELD, "nowhere"), None)
+    assert "is held by" in (await Comparison(protection(), stored).webhook(row)).says

@@ -12,7 +12,7 @@ from apis.problems import Blocked
 from manager.admission import fallback, webhooks
 from manager.admission.policies import API_VERSION, MUTATING, VALIDATING
 from manager.admission.sync import keep, policies, remove
-from manager.admission.webhooks import NAME, Asked, Reach, Url
+from manager.admission.webhooks import NAME, Url, WebhookScope, WebhookSelection
 from manager.app.connect import endpoint
 from manager.embedded.cluster import Embedded
 from manager.install.installer import Installed, install
@@ -43,10 +43,10 @@ async def names(cluster: ApiCluster, kind: str) -> list[str]:
 
 async def test_such_a_server_is_known_by_discovery(cluster: ApiCluster) -> None:
     """By the kind that it does not serve; any other one does."""
-    assert not await fallback.enforced(cluster)
+    assert not await fallback.supports_policies(cluster)
     async with Embedded() as running:
         client = Client(endpoint(running.url, running.ca, running.token))
-        assert await fallback.enforced(ApiCluster(client))
+        assert await fallback.supports_policies(ApiCluster(client))
         await client.close(1.0)
 
 
@@ -59,8 +59,8 @@ async def test_our_kinds_are_installed_without_policies(cluster: ApiCluster) -> 
 async def test_a_configuration_stands_for_policies_and_goes_with_an_uninstall(cluster: ApiCluster) -> None:
     """It is written once, left by a server that ends, and deleted by whoever removes our policies."""
     wanted = (f"{MUTATING}/{NAME}", f"{VALIDATING}/{NAME}", f"{VALIDATING}/{OURS}")
-    assert await webhooks.keep(cluster, PLACE, "CA", asked=Asked(policies=STANDING)) == wanted
-    assert await webhooks.keep(cluster, PLACE, "CA", asked=Asked(policies=STANDING)) == ()
+    assert await webhooks.keep(cluster, PLACE, "CA", asked=WebhookSelection(policies=STANDING)) == wanted
+    assert await webhooks.keep(cluster, PLACE, "CA", asked=WebhookSelection(policies=STANDING)) == ()
     await webhooks.withdraw(cluster, PLACE)
     assert (await names(cluster, MUTATING), await names(cluster, VALIDATING)) == ([], [OURS])
     assert await remove(cluster) == (f"{VALIDATING}/{OURS}",)
@@ -68,14 +68,14 @@ async def test_a_configuration_stands_for_policies_and_goes_with_an_uninstall(cl
 
 async def test_nothing_stands_for_policies_on_a_server_that_was_renewed(cluster: ApiCluster) -> None:
     """It would refuse without us what the server's own policies allow."""
-    await webhooks.keep(cluster, PLACE, "CA", asked=Asked(policies=STANDING))
+    await webhooks.keep(cluster, PLACE, "CA", asked=WebhookSelection(policies=STANDING))
     await webhooks.keep(cluster, PLACE, "CA")
     assert await names(cluster, VALIDATING) == [NAME]
 
 
 def test_every_policy_has_a_webhook_that_must_be_answered() -> None:
     """With the policy's own rules and selector, within the reach that is asked for."""
-    made = webhooks.standing(STANDING, PLACE, "CA", Reach("test", ("here",)))
+    made = webhooks.standing(STANDING, PLACE, "CA", WebhookScope("test", ("here",)))
     assert made["metadata"]["name"] == "test-policies"
     for policy, webhook in zip(STANDING, made["webhooks"], strict=True):
         matched = policy.manifests()[0]["spec"]["matchConstraints"]
@@ -84,7 +84,7 @@ def test_every_policy_has_a_webhook_that_must_be_answered() -> None:
         assert (webhook["failurePolicy"], webhook["sideEffects"]) == ("Fail", "None")
         assert webhook["objectSelector"] == matched["objectSelector"]
         assert webhook["rules"] == [rule | {"scope": "Namespaced"} for rule in matched["resourceRules"]]
-        assert webhook["namespaceSelector"] == Reach("test", ("here",)).selector
+        assert webhook["namespaceSelector"] == WebhookScope("test", ("here",)).selector
 
 
 # Versions

@@ -5,7 +5,7 @@ from collections.abc import Callable
 import pytest
 
 from apis.kind import EVERY, NATIVE
-from manager.admission.policies import BINDING, LABELS, NOT_SYSTEM, POLICY, Policy, Rule, Validation
+from manager.admission.policies import BINDING, LABELS, NOT_SYSTEM, POLICY, AdmissionPolicy, ResourceRule, Validation
 from manager.admission.sync import manifests, policies
 from tests.support.api import Api, Manifest
 from tests.support.policies import MANAGER_NAMESPACE
@@ -58,7 +58,9 @@ def test_the_server_finds_no_fault_in_an_expression(
     api: Api, policies: tuple[Manifest, ...], unique: Callable[[str], str], temporary: Callable[[Manifest], Manifest]
 ) -> None:
     """Expressions compile when a policy is written: one that does not is refused, so those that are there do."""
-    broken = Policy(unique("broken"), (Rule(("",), ("configmaps",), ("CREATE",)),), (Validation("nothing", "x", "'x'"),))
+    broken = AdmissionPolicy(
+        unique("broken"), (ResourceRule(("",), ("configmaps",), ("CREATE",)),), (Validation("nothing", "x", "'x'"),)
+    )
     answer = api.create(broken.manifests()[0]).expect(422)
     assert "undeclared reference to 'nothing'" in answer.message
     stored = api.list("admissionregistration.k8s.io/v1", POLICY, labelSelector="app.kubernetes.io/managed-by=copyhold").body
@@ -67,7 +69,9 @@ def test_the_server_finds_no_fault_in_an_expression(
 
 def test_parts_that_a_policy_lacks_are_left_out() -> None:
     """The server stores no empty lists, so neither do we send any."""
-    policy, binding = Policy("x", (Rule(("",), ("pods",), ("CREATE",)),), (Validation("true", "no", "'no'"),)).manifests()
+    policy, binding = AdmissionPolicy(
+        "x", (ResourceRule(("",), ("pods",), ("CREATE",)),), (Validation("true", "no", "'no'"),)
+    ).manifests()
     assert set(policy["spec"]) == {"failurePolicy", "matchConstraints", "validations"}
     assert policy["spec"]["matchConstraints"]["objectSelector"] == {}
     assert set(binding["spec"]) == {"policyName", "validationActions"}

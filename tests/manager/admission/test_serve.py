@@ -12,12 +12,13 @@ from apis.meta import GROUP, Manifest
 from apis.problems import Forbidden, Invalid, Problem
 from manager.admission import webhooks
 from manager.admission.policies import API_VERSION, MUTATING, VALIDATING
-from manager.admission.serve import Serving, served, serving
+from manager.admission.serve import Serving, serving
+from manager.admission.serve import serve as served
 from manager.admission.sync import remove
 from manager.admission.webhooks import NAME, PERMITS, TEMPLATES, Place, Service, Url
 from manager.app.connect import endpoint
 from manager.embedded.cluster import Embedded
-from manager.install.installer import installed
+from manager.install.installer import temporary_install
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
 from manager.transport.client import Client
@@ -86,7 +87,7 @@ async def cluster() -> AsyncIterator[ApiCluster]:
     async with Embedded() as running:
         client = Client(endpoint(running.url, running.ca, running.token))
         cluster = ApiCluster(client)
-        async with installed(cluster, namespace="copyhold-system"):
+        async with temporary_install(cluster, namespace="copyhold-system"):
             yield cluster
         await client.close(1.0)
 

@@ -12,7 +12,7 @@ import pytest
 
 from apis.problems import Unavailable
 from manager.admission import server as module
-from manager.admission.certificates import Own
+from manager.admission.certificates import LocalCertificates
 from manager.admission.server import BODY_BOUND, Handler, Server
 from tests.support.logs import logged
 from tests.support.timeouts import BRIEF
@@ -83,7 +83,7 @@ HANDLERS: dict[str, Handler] = {"/permits": allow, "/defect": fail, "/unavailabl
 @asynccontextmanager
 async def serving(handlers: Mapping[str, Handler] = HANDLERS, **more: Any) -> AsyncIterator[Callable[[], Awaitable[Client]]]:
     """A server; what is given connects to it, trusting its CA alone."""
-    certificates = Own([HOST], lambda: datetime.now(UTC))
+    certificates = LocalCertificates([HOST], lambda: datetime.now(UTC))
     await certificates.refresh()
     server = Server(handlers, certificates, **more)
     port = await server.start(HOST, 0)
@@ -234,7 +234,7 @@ async def test_a_client_that_asks_before_it_sends_is_told_to_go_on() -> None:
 
 async def test_more_than_the_width_wait_for_their_turn(monkeypatch: pytest.MonkeyPatch) -> None:
     """No more are decided at the same time, and nobody is forgotten."""
-    monkeypatch.setattr(module, "WIDTH", 2)
+    monkeypatch.setattr(module, "MAX_CONCURRENT_REVIEWS", 2)
     running: list[int] = []
     full, go = asyncio.Event(), asyncio.Event()
     peak = 0
@@ -308,7 +308,7 @@ async def test_a_stop_lets_the_last_answer_out() -> None:
         await go.wait()
         return {"allowed": True}
 
-    certificates = Own([HOST], lambda: datetime.now(UTC))
+    certificates = LocalCertificates([HOST], lambda: datetime.now(UTC))
     await certificates.refresh()
     server = Server({"/permits": wait}, certificates)
     port = await server.start(HOST, 0)

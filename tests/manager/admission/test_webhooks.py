@@ -10,8 +10,8 @@ import pytest
 from apis.kind import Kind
 from apis.meta import GROUP, PARENT_EXTRA
 from manager.admission.policies import MUTATING, VALIDATING
-from manager.admission.webhooks import PERMITS, TEMPLATES, Reach, Service, Url, manifests
-from tests.support.admission import Outside, allowed, asked, ours, outside
+from manager.admission.webhooks import PERMITS, TEMPLATES, Service, Url, WebhookScope, manifests
+from tests.support.admission import ThreadedWebhook, allowed, asked, ours, outside
 from tests.support.api import Api, Manifest, Reply, eventually, ref
 
 OURS = f"{GROUP}/v1alpha1"
@@ -66,7 +66,7 @@ def test_a_server_is_found_by_its_place(place: Service | Url, client: Manifest, 
 
 def test_what_is_limited_to_namespaces_asks_about_nothing_else() -> None:
     """Under its own name; a selector of namespaces alone would let everything cluster-scoped in."""
-    made = manifests(Url("h", 1), "", Reach("trial", ("a", "b")))
+    made = manifests(Url("h", 1), "", WebhookScope("trial", ("a", "b")))
     assert [each["metadata"]["name"] for each in made] == ["trial", "trial"]
     hooks = [webhook for each in made for webhook in each["webhooks"]]
     selector = {"matchExpressions": [{"key": "kubernetes.io/metadata.name", "operator": "In", "values": ["a", "b"]}]}
@@ -85,14 +85,14 @@ def test_what_is_not_limited_asks_about_all() -> None:
 
 
 @pytest.fixture(scope="module")
-def manager() -> Iterator[Outside]:
+def manager() -> Iterator[ThreadedWebhook]:
     """What stands for the manager."""
     with outside() as server:
         yield server
 
 
 @pytest.fixture
-def registered(api: Api, crds: tuple[Kind, ...], manager: Outside, unique: Any, namespace: str) -> Iterator[str]:
+def registered(api: Api, crds: tuple[Kind, ...], manager: ThreadedWebhook, unique: Any, namespace: str) -> Iterator[str]:
     """Our webhooks, for a namespace of the test's own, in force."""
     manager.handlers |= {PERMITS: allowed, TEMPLATES: allowed}
     manager.seen.clear()
@@ -122,14 +122,14 @@ def _patching(path: str, value: object) -> Callable[[Manifest], Manifest]:
     return lambda request: {"allowed": True, "patchType": "JSONPatch", "patch": b64encode(patch).decode()}
 
 
-def test_what_a_server_stores_is_what_we_wrote(api: Api, manager: Outside, unique: Any, namespace: str) -> None:
+def test_what_a_server_stores_is_what_we_wrote(api: Api, manager: ThreadedWebhook, unique: Any, namespace: str) -> None:
     """All defaults are spelled out, so that a look at it finds nothing to repair."""
     for manifest in ours(manager.place, manager.bundle, unique("hooks"), namespace):
         stored = api.create(manifest, dryRun="All").expect(201).body
         assert stored["webhooks"] == manifest["webhooks"]
 
 
-def test_a_permit_becomes_what_admission_makes_of_it(api: Api, manager: Outside, registered: str) -> None:
+def test_a_permit_becomes_what_admission_makes_of_it(api: Api, manager: ThreadedWebhook, registered: str) -> None:
     """At its creation its requester, at a transition its whole status; a dry run is told to be one."""
     requester = {"name": "system:admin", "type": "User"}
     user = api.as_user("system:admin", groups=MASTERS)
@@ -153,7 +153,7 @@ def test_a_permit_becomes_what_admission_makes_of_it(api: Api, manager: Outside,
     assert manager.seen[PERMITS][-1]["dryRun"]
 
 
-def test_a_refusal_reaches_the_user_in_our_words(api: Api, manager: Outside, registered: str) -> None:
+def test_a_refusal_reaches_the_user_in_our_words(api: Api, manager: ThreadedWebhook, registered: str) -> None:
     """With its code and reason."""
     refusal = {"code": 409, "reason": "Conflict", "message": "this is not what you have seen"}
     manager.handlers[PERMITS] = lambda request: {"allowed": False, "status": refusal}
@@ -164,7 +164,7 @@ def test_a_refusal_reaches_the_user_in_our_words(api: Api, manager: Outside, reg
     )
 
 
-def test_the_manager_itself_is_not_asked_about_what_it_writes(api: Api, manager: Outside, registered: str) -> None:
+def test_the_manager_itself_is_not_asked_about_what_it_writes(api: Api, manager: ThreadedWebhook, registered: str) -> None:
     """Known by the extra with the permit's UID; with another one, and for a creation, it is asked like anybody."""
     made = api.create(_permit(registered)).expect(201).body
     manager.seen.clear()
@@ -181,7 +181,7 @@ def test_the_manager_itself_is_not_asked_about_what_it_writes(api: Api, manager:
 
 
 def test_while_nobody_answers_permits_are_refused_and_nothing_else(
-    api: Api, manager: Outside, registered: str, temporary: Callable[[Manifest], Manifest]
+    api: Api, manager: ThreadedWebhook, registered: str, temporary: Callable[[Manifest], Manifest]
 ) -> None:
     """Templates are made and changed, what is there is deleted, and its namespace goes; then permits are made again."""
     made = api.create(_permit(registered)).expect(201).body

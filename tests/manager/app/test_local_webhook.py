@@ -5,7 +5,7 @@ import pytest
 from apis.problems import Unavailable
 from manager.app import local_webhook
 from manager.kube.client import ApiCluster
-from manager.kube.dynamic import Editor
+from manager.kube.dynamic import DynamicClient
 from manager.transport.client import Client
 from tests.realserver.access import Access
 from tests.support.controller import endpoint
@@ -16,10 +16,10 @@ async def test_a_server_that_does_not_ask_is_told_with_the_remedy(
     server: Access, namespace: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Nothing is registered for this namespace: a permit in it would be made, and nobody could prove who asked for it."""
-    monkeypatch.setattr(local_webhook, "PATIENCE", 0.2)
+    monkeypatch.setattr(local_webhook, "REGISTRATION_TIMEOUT", 0.2)
     client = Client(endpoint(server))
     try:
         with pytest.raises(Unavailable, match=r"does not reach our admission .*name an address .* with --admission-url"):
-            await local_webhook.in_force(Editor(ApiCluster(client)), namespace)
+            await local_webhook.wait_for_webhook(DynamicClient(ApiCluster(client)), namespace)
     finally:
         await client.close()

@@ -17,14 +17,14 @@ from apis.stakater import LEGACY, V1
 from manager.cli.commands import main
 from manager.cli.plan_output import document, lines
 from manager.dryrun.folder import Folder, Found, openapi
-from manager.dryrun.preview import Change, OnPaper
+from manager.dryrun.preview import FieldChange, OfflinePreview
 from manager.inspect.plan import COLLECTED, Planner, plan
-from manager.inspect.plan_report import Sheet, exit_code
+from manager.inspect.plan_report import PlanReport, exit_code
 from manager.render.coercion import Schemas
 from manager.render.pool import Renderer
 from manager.stakater.families import DROP_IN
 from policy.account import Accounts
-from policy.inventory import Shard, Stored, plan_write
+from policy.inventory import Shard, StoredInventory, plan_write
 from tests.realserver.access import Access
 from tests.support import templates
 from tests.support.api import Api, ref
@@ -40,19 +40,19 @@ ONLY_BUILD = {"matchLabels": {"kubernetes.io/metadata.name": "build"}}
 GROUPS = pytest.mark.parametrize("group", [V1, LEGACY])
 
 
-async def planned(renderer: Renderer, *manifests: Manifest, account: Identity | None = ACCOUNT) -> tuple[Sheet, ...]:
+async def planned(renderer: Renderer, *manifests: Manifest, account: Identity | None = ACCOUNT) -> tuple[PlanReport, ...]:
     """The plan over these objects, without a server."""
     folder = Folder(Found(deepcopy(manifest), f"file line {number}") for number, manifest in enumerate(manifests, 1))
     accounts = Accounts(families=dict.fromkeys(DROP_IN, account) if account is not None else {})
-    return await plan(Planner(folder, renderer, Schemas(openapi(folder)), accounts, OnPaper(folder), NOW))
+    return await plan(Planner(folder, renderer, Schemas(openapi(folder)), accounts, OfflinePreview(folder), NOW))
 
 
-def verbs(sheets: tuple[Sheet, ...]) -> list[tuple[str, str, str]]:
+def verbs(sheets: tuple[PlanReport, ...]) -> list[tuple[str, str, str]]:
     """Verb, reason and target, in order."""
     return [(str(one.verb), str(one.reason), str(one.decision.key)) for sheet in sheets for one in sheet.targets]
 
 
-def text(sheets: tuple[Sheet, ...]) -> str:
+def text(sheets: tuple[PlanReport, ...]) -> str:
     """What people read."""
     return "\n".join(line.text for line in lines(sheets))
 
@@ -103,7 +103,7 @@ async def test_who_has_acted_so_far_is_asked_when_no_account_is_given(renderer: 
     """The records say who that is: nobody has to know what the manager was told."""
     parent = single()
     known = replace(record(want(namespace="build", unit="build")), account="platform/templates")
-    memory = plan_write(parent.uid, Stored(), {known.key: known}, inline=False)
+    memory = plan_write(parent.uid, StoredInventory(), {known.key: known}, inline=False)
     shards = [ref("copyhold.dev/v1alpha1", "TargetRecord", one.name) | _stored(one) for one in memory.puts]
     live = _held(parent.uid, parent.manager)
     (sheet,) = await planned(renderer, BUILD, template(), parent.object | {"status": memory.status}, live, *shards, account=None)
@@ -138,7 +138,10 @@ async def test_a_dropped_line_stays_and_null_removes(renderer: Renderer) -> None
     manifest = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings"}, "data": {"a": "1", "gone": None}}
     (sheet,) = await planned(renderer, BUILD, live, template(manifests=[manifest]), single().object)
     (target,) = sheet.targets
-    assert (str(target.verb), target.preview.changes) == ("Adopt", (Change(".data.a", "0", "1"), Change(".data.gone", "1")))
+    assert (str(target.verb), target.preview.changes) == (
+        "Adopt",
+        (FieldChange(".data.a", "0", "1"), FieldChange(".data.gone", "1")),
+    )
 
 
 async def test_what_garbage_collection_will_take_is_shown_as_removed(renderer: Renderer) -> None:
@@ -147,7 +150,7 @@ async def test_what_garbage_collection_will_take_is_shown_as_removed(renderer: R
     going = deepcopy(parent.object)
     going["metadata"] |= {"deletionTimestamp": "2026-01-01T00:00:00Z", "finalizers": [parent.kind.finalizer]}
     known = record(want(namespace="build", unit="build"))
-    memory = plan_write(parent.uid, Stored(), {known.key: known}, inline=False)
+    memory = plan_write(parent.uid, StoredInventory(), {known.key: known}, inline=False)
     shards = [ref("copyhold.dev/v1alpha1", "TargetRecord", one.name) | _stored(one) for one in memory.puts]
     live = _held(parent.uid, parent.manager)
     sheets = await planned(renderer, BUILD, template(), going | {"status": memory.status}, live, *shards)

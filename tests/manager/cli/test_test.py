@@ -8,7 +8,7 @@ from rich.console import Console
 
 from manager.cli.commands import main
 from manager.cli.test import Printer
-from manager.examples.runner import Result, StepResult
+from manager.examples.runner import ExampleResult, StepResult
 
 FOLDER = Path(__file__).parents[3] / "examples" / "adopt"
 
@@ -28,7 +28,7 @@ def test_a_terminal_sees_which_step_is_being_taken() -> None:
     step = StepResult("it\x1b[2J is there", 0.5, "- a\n+ b\x07")
     printer.progress.begins(2, 5, step.title)
     printer.progress.ends(step)
-    printer.sums_up([Result("one", "One", (step,)), Result("two", "Two", (StepResult("x", 0.5),))])
+    printer.sums_up([ExampleResult("one", "One", (step,)), ExampleResult("two", "Two", (StepResult("x", 0.5),))])
     text = file.getvalue()
     assert "step 2 of 5: it\N{REPLACEMENT CHARACTER}[2J is there" in text
     assert "\x1b[2J" not in text

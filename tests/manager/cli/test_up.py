@@ -24,7 +24,7 @@ from manager.cli.commands import main
 from manager.embedded import kubeconfig
 from tests.support.api import Api, eventually, ref
 from tests.support.tether import tethered
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 ROOT = Path(__file__).parents[3]
 QUOTA = ROOT / "examples" / "quota"
@@ -56,7 +56,7 @@ class Up:
     def end(self, number: int = signal.SIGINT) -> int:
         """Send a signal; answers the exit code."""
         self.process.send_signal(number)
-        return self.process.wait(patient(20))
+        return self.process.wait(scaled(20))
 
     def api(self) -> Api:
         """The administrator's client, by what the kubeconfig says."""
@@ -129,7 +129,7 @@ def _terminal() -> Iterator[Output]:
 def _stop(process: subprocess.Popen[bytes]) -> None:
     if process.poll() is None:
         process.kill()
-        process.wait(patient(10))
+        process.wait(scaled(10))
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, pytest.param(signal.SIGTERM, marks=pytest.mark.soak)])

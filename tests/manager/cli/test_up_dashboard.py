@@ -12,11 +12,11 @@ from apis.meta import Key, Ref
 from apis.problems import Blocked, Problem, Stale
 from apis.reasons import Reason
 from apis.record import Record
-from manager.cli.up_dashboard import Line, News, ParentRow, TargetRow, Watcher, board, rows, short_age
+from manager.cli.up_dashboard import ActivityLine, LastActivity, ParentRow, TargetRow, Watcher, board, rows, short_age
 from manager.kube.interfaces import Cluster, Resource
 from manager.reconcile.executor import Outcome
-from manager.reconcile.inventory import Memory
-from manager.reconcile.state import Tenure
+from manager.reconcile.inventory import Inventory
+from manager.reconcile.state import ParentState
 from policy.plan.decide import Decision, Item, Verb
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
@@ -45,11 +45,11 @@ def record(key: Key = KEY, *, ok: bool = True, reason: Reason = Reason.SUCCEEDED
     )
 
 
-def tenure(owner: Parent, *records: Record) -> Tenure:
+def parent_state(owner: Parent, *records: Record) -> ParentState:
     """The parent in the manager's editor."""
     resource = Resource("copyhold.dev", "v1alpha1", "GlobalTenantResource", "globaltenantresources", False)
-    memory = Memory(cast(Cluster, None), owner, resource, resource, inline=True)  # no test here lets it be written
-    return Tenure(owner, memory, {one.key: one for one in records})
+    memory = Inventory(cast(Cluster, None), owner, resource, resource, inline=True)  # no test here lets it be written
+    return ParentState(owner, memory, {one.key: one for one in records})
 
 
 def outcome(verb: Verb, reason: Reason, *, wrote: bool = False, problem: Problem | None = None, message: str = "") -> Outcome:
@@ -86,17 +86,17 @@ def test_a_step_of_a_permit_is_a_line_with_phase_actor_and_end(phase: str, said:
         "Active": {"actor": system, "reason": "ActivatedBySystem", "until": "2026-01-02T03:34:05Z"},
         "Denied": {"actor": {"name": "bob", "type": "User"}, "reason": "DeniedByReviewer", "message": "not today"},
     }
-    lines: list[Line] = []
+    lines: list[ActivityLine] = []
     watcher = Watcher(lines.append, now=lambda: NOW)
     watcher.stepped({"metadata": {"name": "x", "namespace": "a"}}, {"type": phase, **given[phase]})
-    assert lines == [Line(NOW, "ResourcePermit a/x", phase, said, good=good)]
+    assert lines == [ActivityLine(NOW, "ResourcePermit a/x", phase, said, good=good)]
 
 
 def heard(*outcomes: Outcome) -> list[str]:
     """The lines about these outcomes, one after the other."""
-    lines: list[Line] = []
+    lines: list[ActivityLine] = []
     watcher = Watcher(lines.append, now=lambda: NOW)
-    held = tenure(parent())
+    held = parent_state(parent())
     for one in outcomes:
         watcher.settled(held, one)
     return [str(line) for line in lines]
@@ -143,10 +143,10 @@ def test_what_was_wrong_is_news_again_after_it_was_right() -> None:
 def test_a_parent_that_is_gone_leaves_no_news_behind() -> None:
     """Its targets are forgotten; what was said stays among the last events."""
     watcher = Watcher(now=lambda: NOW)
-    held = tenure(parent())
+    held = parent_state(parent())
     watcher.settled(held, CREATED)
     watcher.told(held.parent, "Warning", Reason.FAILED, "a note")
-    assert watcher.news == {("uid-baseline", KEY): News(Verb.CREATE, Reason.MISSING, NOW)}
+    assert watcher.news == {("uid-baseline", KEY): LastActivity(Verb.CREATE, Reason.MISSING, NOW)}
     watcher.dropped(held.parent)
     assert watcher.news == {}
     assert [line.good for line in watcher.last] == [True, False]
@@ -156,8 +156,8 @@ def test_a_row_puts_what_is_wrong_first() -> None:
     """Parents by name, targets by name, but first those that are not as they should be, with the reason why."""
     one = parent("one", "False", "waits for two")
     bad = Key("", "ConfigMap", "z", "x")
-    held = tenure(one, record(), record(bad, ok=False, reason=Reason.FOREIGN, message="it exists"))
-    news = {("uid-one", KEY): News(Verb.CREATE, Reason.MISSING, NOW)}
+    held = parent_state(one, record(), record(bad, ok=False, reason=Reason.FOREIGN, message="it exists"))
+    news = {("uid-one", KEY): LastActivity(Verb.CREATE, Reason.MISSING, NOW)}
     found = rows([parent("two"), one], {"uid-one": held}, news)
     assert found == [
         ParentRow(
@@ -173,7 +173,7 @@ def test_a_row_puts_what_is_wrong_first() -> None:
     assert (going.ready, going.reason) == ("Unknown", "Deleting")
 
 
-def drawn(parents: list[ParentRow], lines: list[Line], height: int) -> list[str]:
+def drawn(parents: list[ParentRow], lines: list[ActivityLine], height: int) -> list[str]:
     """The board as text."""
     console = Console(file=StringIO(), width=100, height=height, color_system=None)
     console.print(board("export KUBECONFIG=/x", parents, lines, NOW, height))
@@ -188,7 +188,7 @@ def test_the_board_shows_parents_targets_ages_and_events() -> None:
         TargetRow(KEY, True, "Create", "Missing", "", NOW - timedelta(minutes=3)),
     )
     row = ParentRow("GlobalTenantResource one", "False", "Failed", "look\x1b[2J below", targets)
-    lines = drawn([row], [Line(NOW, "ConfigMap a/x", "Create", "Missing", good=True)], 24)
+    lines = drawn([row], [ActivityLine(NOW, "ConfigMap a/x", "Create", "Missing", good=True)], 24)
     assert lines[0] == "export KUBECONFIG=/x"
     assert lines[2] == "GlobalTenantResource one  not ready  Failed: look�[2J below"
     assert lines[3].startswith("  Conflict  ConfigMap z/x  Foreign  0s  it exists it exists")
@@ -201,7 +201,7 @@ def test_the_board_fits_the_terminal_and_says_what_it_left_out() -> None:
     """However many targets there are."""
     targets = tuple(TargetRow(Key("", "ConfigMap", "a", f"x{n:03}"), True, "", "Succeeded", "", None) for n in range(300))
     row = ParentRow("GlobalTenantResource one", "True", "Succeeded", "", targets)
-    lines = drawn([row, row], [Line(NOW, "x", "y", "z", good=True)] * 8, 30)
+    lines = drawn([row, row], [ActivityLine(NOW, "x", "y", "z", good=True)] * 8, 30)
     assert len(lines) <= 30
     assert sum("more" in line for line in lines) == 2
     assert len(drawn([row] * 3, [], 5)) == 6  # too small a terminal: parents at least, and rich crops

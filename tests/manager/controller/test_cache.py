@@ -7,7 +7,7 @@ import pytest
 from apis.kind import EVERY, Kind, Parent, find, parents
 from apis.meta import TENANT_LABEL, Key, Manifest
 from apis.stakater import LEGACY, V1, V2
-from manager.controller.cache import State, is_ready, visible_change
+from manager.controller.cache import Cache, is_ready, visible_change
 from tests.support.build import parent
 
 READY = {"observedGeneration": 1, "conditions": [{"type": "Ready", "status": "True"}]}
@@ -28,9 +28,9 @@ def space(name: str, **labels: str) -> Manifest:
     return {"metadata": {"name": name, "labels": labels}}
 
 
-def state(*parents: Parent, tenants: list[Manifest] | None = None, namespaces: list[Manifest] | None = None) -> State:
+def state(*parents: Parent, tenants: list[Manifest] | None = None, namespaces: list[Manifest] | None = None) -> Cache:
     """What the watches have shown."""
-    return State(
+    return Cache(
         parents={one.uid: one for one in parents},
         tenants={one["metadata"]["name"]: one for one in tenants or []},
         namespaces={one["metadata"]["name"]: one for one in namespaces or []},

@@ -8,9 +8,9 @@ import pytest
 
 from apis.meta import Ref
 from apis.problems import Unavailable
-from manager.controller.cache import State
+from manager.controller.cache import Cache
 from manager.controller.cache_sync import catch_up
-from manager.kube.interfaces import World
+from manager.kube.interfaces import ClusterReader
 
 TEMPLATE = Ref("templates.stakater.com", "v1alpha1", "Template", "", "settings")
 STORED = {"metadata": {"uid": "one", "generation": 2}}
@@ -19,8 +19,8 @@ STORED = {"metadata": {"uid": "one", "generation": 2}}
 async def _waited(behind: float, monkeypatch: pytest.MonkeyPatch) -> float:
     """Seconds that a pass waits for a watch that is `behind` seconds late."""
     pauses: list[float] = []
-    world: Any = create_autospec(World, instance=True)
-    state: Any = create_autospec(State, instance=True)
+    world: Any = create_autospec(ClusterReader, instance=True)
+    state: Any = create_autospec(Cache, instance=True)
     world.get.return_value = STORED
     state.template.side_effect = lambda _: STORED if sum(pauses) >= behind else None
     with monkeypatch.context() as patched:

@@ -9,12 +9,12 @@ from apis.copyhold.tenant import KIND as TENANT
 from apis.kind import Kind, find
 from apis.meta import Key, Manifest
 from apis.stakater import LEGACY, V1, V2
-from manager.controller.cache import State
-from manager.controller.handlers import Ours
+from manager.controller.cache import Cache
+from manager.controller.handlers import EventHandlers
 from manager.controller.queue import Queue
-from manager.controller.triggers import Wakeups
+from manager.controller.triggers import Triggers
 from manager.kube.interfaces import Event
-from manager.reconcile.index import Index
+from manager.reconcile.index import TargetIndex
 
 ALL = "*"
 
@@ -30,14 +30,20 @@ class Scene:
     """A replica that hears of our kinds; `shelf` are the Templates of which their keepers were told, `tenants` the Tenants."""
 
     def __init__(self) -> None:
-        self.state, self.queue = State(), Queue[str]()
+        self.state, self.queue = Cache(), Queue[str]()
         self.shelf: list[Key] = []
         self.tenants: list[str] = []
-        wakeups = Wakeups(
-            self.state, Index(), self.queue, {}, frozenset(), tenant_changed=self.tenants.append, shelf_changed=self.shelf.append
+        triggers = Triggers(
+            self.state,
+            TargetIndex(),
+            self.queue,
+            {},
+            frozenset(),
+            tenant_changed=self.tenants.append,
+            shelf_changed=self.shelf.append,
         )
         self.moved: list[str] = []
-        self.ours = Ours(self.state, wakeups, self.moved.append)
+        self.ours = EventHandlers(self.state, triggers, self.moved.append)
 
     def hear(self, of: Kind, type_: str, manifest: Manifest) -> None:
         """An event of a kind."""

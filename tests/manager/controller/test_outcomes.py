@@ -10,15 +10,15 @@ from apis.record import Record
 from manager.controller.controller import Controller, Options
 from manager.kube.interfaces import Cluster, Resource
 from manager.reconcile.executor import Outcome
-from manager.reconcile.inventory import Memory
-from manager.reconcile.state import Tenure
+from manager.reconcile.inventory import Inventory
+from manager.reconcile.state import ParentState
 from manager.render.coercion import Schemas
 from manager.render.pool import Renderer
 from policy.plan.decide import Decision, Verb
 from policy.ssa.ownership import Live
 from tests.support.build import ME, OTHER, hold, item, live, parent, record, want
 from tests.support.objects import Objects
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 RECORDS = Resource("copyhold.dev", "v1alpha1", "TargetRecord", "targetrecords", namespaced=False)
 PARENTS = Resource("copyhold.dev", "v1alpha1", "GlobalTenantResource", "globaltenantresources", namespaced=False)
@@ -34,11 +34,11 @@ def controller(**options: Any) -> Controller:
     return Controller(cast(Cluster, Objects()), cast(Renderer, None), cast(Schemas, None), Options(**options))
 
 
-def tenure(of: Controller, uid: str, *records: Record) -> Tenure:
+def parent_state(of: Controller, uid: str, *records: Record) -> ParentState:
     """What the controller knows of a parent that it reconciles."""
     one = parent(uid, uid=uid)
-    memory = Memory(cast(Cluster, Objects()), one, RECORDS, PARENTS, inline=True)
-    made = of.tenures[uid] = Tenure(one, memory, {each.key: each for each in records})
+    memory = Inventory(cast(Cluster, Objects()), one, RECORDS, PARENTS, inline=True)
+    made = of.states[uid] = ParentState(one, memory, {each.key: each for each in records})
     return made
 
 
@@ -69,10 +69,10 @@ async def woken(of: Controller) -> set[str]:
 async def test_an_answer_wakes_the_other_parents_that_it_concerns(outcome: Outcome, expected: set[str]) -> None:
     """Nobody else tells them: the watch's echo equals what the index already holds."""
     subject = controller()
-    mine, _ = tenure(subject, ME, record()), tenure(subject, OTHER, record())
+    mine, _ = parent_state(subject, ME, record()), parent_state(subject, OTHER, record())
     subject.index.note(TARGET.key, live(*BOTH))
     mine.in_flight.add(TARGET.key)
-    subject.desk.settled(mine, outcome)
+    subject.ctx.settled(mine, outcome)
     assert await woken(subject) == expected
     assert mine.in_flight == set()
 
@@ -81,19 +81,19 @@ async def test_who_is_gone_stands_where_somebody_works() -> None:
     """Also in a process that serves but one family, and not the native one."""
     subject = controller(families=frozenset({Family.V1}))
     subject.queue.add("gone")
-    uid, _ = await asyncio.wait_for(subject.queue.take(Family.V1), patient(5))
+    uid, _ = await asyncio.wait_for(subject.queue.take(Family.V1), scaled(5))
     assert uid == "gone"
 
 
 async def test_an_answer_that_comes_after_a_newer_event_is_looked_at_again() -> None:
     """While a write is in flight events about its target pass by; one that was ahead of the answer is not lost."""
     subject = controller()
-    mine = tenure(subject, ME, record())
+    mine = parent_state(subject, ME, record())
     newer = live(hold(ME, fields="0000000000000000"), version="12")
     mine.in_flight.add(TARGET.key)
     subject.index.note(TARGET.key, newer)
-    subject.wakeups.target(TARGET.key, None, newer)
+    subject.triggers.target(TARGET.key, None, newer)
     assert await woken(subject) == set()
-    subject.desk.settled(mine, applied(live(hold(ME), version="11")))
+    subject.ctx.settled(mine, applied(live(hold(ME), version="11")))
     assert await woken(subject) == {ME}
     assert subject.index.live(TARGET.key) == newer

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, rule
 
 from manager.controller.queue import Queue, Work
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 WHOLE = Work(whole=True)
 PRESSING = "pressing"
@@ -49,7 +49,7 @@ async def taken(queue: Queue[str]) -> list[tuple[str, Work]]:
     """Everything that can be taken now, each handed back at once."""
     found = []
     while len(queue):
-        key, work = await asyncio.wait_for(queue.take(), patient(1))
+        key, work = await asyncio.wait_for(queue.take(), scaled(1))
         found.append((key, work))
         queue.done(key)
     return found
@@ -85,7 +85,7 @@ async def test_no_units_are_no_work() -> None:
     queue: Queue[str] = Queue()
     queue.add("a", ())
     assert len(queue) == 0
-    await asyncio.wait_for(queue.still(), patient(1))
+    await asyncio.wait_for(queue.still(), scaled(1))
 
 
 async def test_a_taker_waits_for_work() -> None:
@@ -129,7 +129,7 @@ async def test_what_arrives_while_a_key_runs_is_taken_after_it() -> None:
     await settle()
     assert not second.done()
     queue.done(key)
-    assert await asyncio.wait_for(second, patient(1)) == ("a", Work(units={"x"}))
+    assert await asyncio.wait_for(second, scaled(1)) == ("a", Work(units={"x"}))
 
 
 async def test_a_running_pass_takes_single_units_out() -> None:
@@ -143,7 +143,7 @@ async def test_a_running_pass_takes_single_units_out() -> None:
     assert queue.urgent("a") == frozenset()
     queue.done("a")
     assert len(queue) == 0
-    await asyncio.wait_for(queue.still(), patient(1))
+    await asyncio.wait_for(queue.still(), scaled(1))
 
 
 async def test_a_unit_that_is_not_free_is_kept_for_later() -> None:
@@ -173,14 +173,14 @@ async def test_still_means_nothing_ready_and_nothing_running() -> None:
     """Appointments may stand."""
     queue: Queue[str] = Queue()
     queue.later("a", None, 600)
-    await asyncio.wait_for(queue.still(), patient(1))
+    await asyncio.wait_for(queue.still(), scaled(1))
     queue.add("a")
     key, _ = await queue.take()
     waiter = asyncio.create_task(queue.still())
     await settle()
     assert not waiter.done()
     queue.done(key)
-    await asyncio.wait_for(waiter, patient(1))
+    await asyncio.wait_for(waiter, scaled(1))
     queue.stop()
 
 
@@ -190,14 +190,14 @@ async def test_whoever_drains_waits_only_for_what_it_concerns() -> None:
     queue.add("a")
     queue.add("b")
     await queue.take()
-    await asyncio.wait_for(queue.ended(lambda key: key == "b"), patient(1))
+    await asyncio.wait_for(queue.ended(lambda key: key == "b"), scaled(1))
     waiter = asyncio.create_task(queue.ended(lambda key: key == "a"))
     await queue.take()
     queue.done("b")
     await settle()
     assert not waiter.done()
     queue.done("a")
-    await asyncio.wait_for(waiter, patient(1))
+    await asyncio.wait_for(waiter, scaled(1))
 
 
 async def test_forgetting_drops_work_and_appointments(clock: Clock) -> None:
@@ -211,7 +211,7 @@ async def test_forgetting_drops_work_and_appointments(clock: Clock) -> None:
     assert await taken(queue) == [("b", Work(units={"x"}))]
     await clock.to(2)
     assert await taken(queue) == [("b", WHOLE)]
-    await asyncio.wait_for(queue.still(), patient(1))
+    await asyncio.wait_for(queue.still(), scaled(1))
 
 
 async def test_forgetting_a_running_key_leaves_it_to_its_taker() -> None:
@@ -235,7 +235,7 @@ async def test_what_is_pressing_stands_in_a_line_of_its_own() -> None:
     queue: Queue[str] = Queue(lambda key: PRESSING if key.isupper() else "")
     for key in ("a", "B", "c"):
         queue.add(key)
-    assert await asyncio.wait_for(queue.take(PRESSING), patient(1)) == ("B", WHOLE)
+    assert await asyncio.wait_for(queue.take(PRESSING), scaled(1)) == ("B", WHOLE)
     queue.done("B")
     assert await taken(queue) == [("a", WHOLE), ("c", WHOLE)]
 
@@ -248,10 +248,10 @@ async def test_what_becomes_pressing_in_line_changes_lines() -> None:
     queue.add("b", ("x",))
     pressing.add("b")
     queue.add("b", ("y",))
-    assert await asyncio.wait_for(queue.take(PRESSING), patient(1)) == ("b", Work(units={"x", "y"}))
+    assert await asyncio.wait_for(queue.take(PRESSING), scaled(1)) == ("b", Work(units={"x", "y"}))
     queue.done("b")
     assert await taken(queue) == [("a", WHOLE)]
-    await asyncio.wait_for(queue.still(), patient(1))
+    await asyncio.wait_for(queue.still(), scaled(1))
 
 
 async def test_what_is_pressing_waits_for_its_own_taker_only() -> None:
@@ -266,7 +266,7 @@ async def test_what_is_pressing_waits_for_its_own_taker_only() -> None:
     await settle()
     assert not waiting.done()
     queue.done("a")
-    assert await asyncio.wait_for(waiting, patient(1)) == ("a", WHOLE)
+    assert await asyncio.wait_for(waiting, scaled(1)) == ("a", WHOLE)
     queue.done("a")
 
 
@@ -404,7 +404,7 @@ class Handing(RuleBasedStateMachine):
     @rule()
     def take(self) -> None:
         """A taker gets all that is owed to a key that nobody has."""
-        key, work = self.loop.run_until_complete(asyncio.wait_for(self.queue.take(), patient(1)))
+        key, work = self.loop.run_until_complete(asyncio.wait_for(self.queue.take(), scaled(1)))
         assert key not in self.running
         owed = self.owed.pop(key)
         assert (work.whole, work.units) == (owed.whole, owed.units)

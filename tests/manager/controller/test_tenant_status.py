@@ -9,12 +9,12 @@ import pytest
 from apis.copyhold.tenant import KIND
 from apis.meta import TENANT_LABEL, Manifest
 from manager.controller import tenant_status
-from manager.controller.cache import State
-from manager.controller.tenant_status import Tenancies
-from manager.election.elector import Alone
+from manager.controller.cache import Cache
+from manager.controller.tenant_status import TenantStatusLoop
+from manager.election.elector import NoElection
 from manager.kube.interfaces import Cluster, Resource
 from tests.support.objects import Objects
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 TENANTS = Resource(KIND.group, KIND.version, KIND.kind, KIND.plural, namespaced=False)
 NOW = datetime(2026, 1, 1, tzinfo=UTC)
@@ -28,7 +28,7 @@ def tenant() -> Manifest:
 async def test_a_status_that_met_a_newer_tenant_is_written_once_that_is_known(monkeypatch: pytest.MonkeyPatch) -> None:
     """Two changes of namespaces follow each other faster than the watch shows our first status: the second is not lost."""
     monkeypatch.setattr(tenant_status, "PAUSE", 0.001)
-    cluster, state = Objects(TENANTS), State()
+    cluster, state = Objects(TENANTS), Cache()
     state.tenants["solar"] = cluster.put(TENANTS, tenant())
     state.namespaces["prod"] = {"metadata": {"name": "prod", "labels": {TENANT_LABEL: "solar"}}}
     newer = cluster.put(TENANTS, tenant() | {"status": {"size": 7}})  # our own former write, not seen yet
@@ -40,12 +40,12 @@ async def test_a_status_that_met_a_newer_tenant_is_written_once_that_is_known(mo
         return ""
 
     cluster.fault = second
-    loop = Tenancies(cast(Cluster, cluster), state, Alone(), lambda: NOW)
+    loop = TenantStatusLoop(cast(Cluster, cluster), state, NoElection(), lambda: NOW)
     working = asyncio.create_task(loop.run())
     loop.changed("solar")
     await asyncio.sleep(0)
     state.tenants["solar"] = newer  # the watch: only the status differs, so nobody is told
-    async with asyncio.timeout(patient(10)):
+    async with asyncio.timeout(scaled(10)):
         await again.wait()
     working.cancel()
     assert cluster.objects(TENANTS)[0]["status"]["namespaces"] == ["prod"]

@@ -11,16 +11,16 @@ from apis.problems import Blocked
 from apis.reasons import Reason
 from apis.record import Record
 from apis.stakater import V1, V2
-from manager.controller.cache import State
+from manager.controller.cache import Cache
 from manager.controller.queue import Queue
-from manager.controller.triggers import Wakeups, namespace_of
+from manager.controller.triggers import Triggers, namespace_of
 from manager.kube.interfaces import Cluster, Resource
-from manager.reconcile.index import Index
-from manager.reconcile.inventory import Memory
-from manager.reconcile.plan_context import Trouble
-from manager.reconcile.rendered import Made
+from manager.reconcile.index import TargetIndex
+from manager.reconcile.inventory import Inventory
+from manager.reconcile.plan_context import UnitProblem
+from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Source
-from manager.reconcile.state import Tenure
+from manager.reconcile.state import ParentState
 from policy.ssa.ownership import Live
 from tests.support.build import FIELDS, OTHER, hold, live, parent, record, want
 from tests.support.objects import Objects
@@ -71,17 +71,17 @@ GOLD = {"tenantSelector": {"matchLabels": {"plan": "gold"}}}
 class Scene:
     """A small cluster, as the watches have shown it: two tenants, some namespaces, and parents in each scope."""
 
-    state: State
-    index: Index
+    state: Cache
+    index: TargetIndex
     queue: Queue[str]
-    wakeups: Wakeups
+    triggers: Triggers
     told: list[str]
 
-    def tenure(self, of: Parent, *records: Record, **known: Any) -> Tenure:
+    def parent_state(self, of: Parent, *records: Record, **known: Any) -> ParentState:
         """What this replica knows of a parent that it has reconciled."""
-        memory = Memory(cast(Cluster, Objects()), of, RECORDS, PARENTS, inline=True)
-        made = Tenure(of, memory, {one.key: one for one in records}, **known)
-        self.wakeups.tenures[of.uid] = made
+        memory = Inventory(cast(Cluster, Objects()), of, RECORDS, PARENTS, inline=True)
+        made = ParentState(of, memory, {one.key: one for one in records}, **known)
+        self.triggers.states[of.uid] = made
         return made
 
     async def woken(self) -> dict[str, set[str]]:
@@ -104,12 +104,12 @@ class Scene:
                 if manifest is not None:
                     known[name] = manifest
         self.state.changed()
-        self.wakeups.places(set(spaces or {}), set(tenants or {}), before)
+        self.triggers.places(set(spaces or {}), set(tenants or {}), before)
 
 
 def scene(*parents: Parent) -> Scene:
     """Tenants solar (gold) and lunar (silver) with two and one namespaces, and one that is free."""
-    state = State(
+    state = Cache(
         parents={one.uid: one for one in parents},
         tenants={"solar": tenant("solar", plan="gold"), "lunar": tenant("lunar", plan="silver")},
         namespaces={
@@ -117,9 +117,9 @@ def scene(*parents: Parent) -> Scene:
             for one in (space("solar-dev", "solar"), space("solar-prod", "solar"), space("lunar-dev", "lunar"), space("free"))
         },
     )
-    index, queue, told = Index(), Queue[str](), list[str]()
-    wakeups = Wakeups(state, index, queue, {}, frozenset({"copyhold-system"}), told.append)
-    return Scene(state, index, queue, wakeups, told)
+    index, queue, told = TargetIndex(), Queue[str](), list[str]()
+    triggers = Triggers(state, index, queue, {}, frozenset({"copyhold-system"}), told.append)
+    return Scene(state, index, queue, triggers, told)
 
 
 EVERY = (
@@ -247,7 +247,9 @@ async def test_a_namespace_that_leaves_wakes_only_its_unit() -> None:
     """What was applied there has to be taken back; the others are left alone."""
     there = scene(*EVERY)
     for one in EVERY:
-        there.tenure(one, record(want(namespace="solar-prod", unit="solar-prod")), units=frozenset({"solar-dev", "solar-prod"}))
+        there.parent_state(
+            one, record(want(namespace="solar-prod", unit="solar-prod")), units=frozenset({"solar-dev", "solar-prod"})
+        )
     there.places(spaces={"solar-prod": space("solar-prod")})
     woken = await there.woken()
     assert woken == {one.uid: {"solar-prod"} for one in EVERY}
@@ -257,7 +259,7 @@ async def test_a_namespace_that_is_gone_wakes_who_had_targets_there() -> None:
     """Also a parent whose unit is another one: its record is forgotten when the object is gone."""
     of = selecting("tenants", scope="Tenant")
     there = scene(of)
-    there.tenure(of, record(want(namespace="solar-dev", unit="solar"), tenant="solar"), units=frozenset({"solar", "lunar"}))
+    there.parent_state(of, record(want(namespace="solar-dev", unit="solar"), tenant="solar"), units=frozenset({"solar", "lunar"}))
     there.places(spaces={"solar-dev": None})
     assert await there.woken() == {"tenants": {"solar"}}
 
@@ -266,7 +268,7 @@ async def test_a_namespace_where_nothing_was_rendered_is_a_unit_too() -> None:
     """A unit without targets may have sources that read its namespace."""
     of = selecting("every")
     there = scene(of)
-    there.tenure(of, units=frozenset({"solar-dev"}))
+    there.parent_state(of, units=frozenset({"solar-dev"}))
     there.places(spaces={"solar-dev": space("solar-dev")})
     assert await there.woken() == {"every": {"solar-dev"}}
 
@@ -275,7 +277,7 @@ async def test_a_namespace_elsewhere_concerns_nobody() -> None:
     """Neither unit nor place of a target."""
     of = selecting("gold", **GOLD)
     there = scene(of)
-    there.tenure(of, record(), units=frozenset({"solar-dev"}))
+    there.parent_state(of, record(), units=frozenset({"solar-dev"}))
     there.places(spaces={"lunar-dev": space("lunar-dev", "lunar", annotations={"a": "b"})})
     assert await there.woken() == {}
 
@@ -284,7 +286,7 @@ async def test_a_tenant_that_was_selected_wakes_when_it_is_selected_no_more() ->
     """What it had is taken back."""
     of = selecting("gold", **GOLD)
     there = scene(of)
-    there.tenure(of, tenants=("solar",), units=frozenset({"solar-dev", "solar-prod"}))
+    there.parent_state(of, tenants=("solar",), units=frozenset({"solar-dev", "solar-prod"}))
     there.places(tenants={"solar": tenant("solar", plan="iron")})
     assert await there.woken() == {"gold": {ALL}}
 
@@ -293,7 +295,7 @@ async def test_a_tenant_that_is_gone_wakes_who_had_selected_it() -> None:
     """Its namespaces belong to nobody now."""
     of, other = selecting("gold", **GOLD), local("moon", "lunar-dev")
     there = scene(of, other)
-    there.tenure(of, tenants=("solar",), units=frozenset({"solar-dev", "solar-prod"}))
+    there.parent_state(of, tenants=("solar",), units=frozenset({"solar-dev", "solar-prod"}))
     there.places(tenants={"solar": None})
     assert await there.woken() == {"gold": {ALL}}
 
@@ -356,7 +358,7 @@ async def test_a_parent_that_changes_wakes_itself_and_its_dependents(
     there = scene(
         after, selecting("top", dependsOn=[{"name": "base"}]), selecting("third"), local("x", "a", dependsOn=[{"name": "base"}])
     )
-    there.wakeups.parent(before, after)
+    there.triggers.parent(before, after)
     assert await there.woken() == expected, reason
 
 
@@ -364,7 +366,7 @@ async def test_a_parent_that_is_gone_wakes_itself_and_its_dependents() -> None:
     """Itself, so that what is known of it is dropped."""
     base = selecting("base")
     there = scene(selecting("top", dependsOn=[{"name": "base"}]), selecting("third"))
-    there.wakeups.parent_gone(base)
+    there.triggers.parent_gone(base)
     assert await there.woken() == {"base": {ALL}, "top": {ALL}}
 
 
@@ -406,9 +408,9 @@ async def test_a_target_wakes_its_unit_when_it_is_not_as_recorded(
     """One unit of one parent."""
     of = selecting(MINE)
     there = scene(of, selecting("bystander"))
-    there.tenure(of, *([remembered] if remembered else []))
-    there.tenure(selecting("bystander"), record(WANT))
-    there.wakeups.target(WANT.key, live(MANAGER_HOLD), after)
+    there.parent_state(of, *([remembered] if remembered else []))
+    there.parent_state(selecting("bystander"), record(WANT))
+    there.triggers.target(WANT.key, live(MANAGER_HOLD), after)
     assert await there.woken() == ({MINE: {"solar-dev"}} if wakes else {}), reason
 
 
@@ -421,20 +423,20 @@ async def test_a_write_that_is_not_ours_is_undone_while_the_replica_before_us_ma
     """What it had sent bears our manager and the same fields, only other values: the target is applied again."""
     of = selecting(MINE)
     there = scene(of)
-    tenure = there.tenure(of, record(WANT))
-    there.wakeups.young = lambda uid: young if uid == MINE else 0.0
-    there.wakeups.target(WANT.key, AS_RECORDED, live(MANAGER_HOLD, version=version))
+    parent_state = there.parent_state(of, record(WANT))
+    there.triggers.young = lambda uid: young if uid == MINE else 0.0
+    there.triggers.target(WANT.key, AS_RECORDED, live(MANAGER_HOLD, version=version))
     assert await there.woken() == ({MINE: {"solar-dev"}} if woken else {})
-    assert (tenure.records[WANT.key].payload == "") is woken
+    assert (parent_state.records[WANT.key].payload == "") is woken
 
 
 async def test_every_holder_is_woken_by_what_changes_for_it() -> None:
     """A foreign write that takes a shared field takes it from both."""
     one, two = selecting("one"), selecting("two")
     there = scene(one, two)
-    there.tenure(one, record(WANT))
-    there.tenure(two, record(WANT, unit="elsewhere"))
-    there.wakeups.target(WANT.key, live(hold("one"), hold("two")), live(hold("one", fields="x"), hold("two", fields="y")))
+    there.parent_state(one, record(WANT))
+    there.parent_state(two, record(WANT, unit="elsewhere"))
+    there.triggers.target(WANT.key, live(hold("one"), hold("two")), live(hold("one", fields="x"), hold("two", fields="y")))
     assert await there.woken() == {"one": {"solar-dev"}, "two": {"elsewhere"}}
 
 
@@ -442,15 +444,15 @@ async def test_a_write_that_is_under_way_wakes_nobody() -> None:
     """Its answer is on its way."""
     of = selecting(MINE)
     there = scene(of)
-    there.tenure(of, record(WANT), in_flight={WANT.key})
-    there.wakeups.target(WANT.key, live(MANAGER_HOLD), live(hold(MINE, fields="x")))
+    there.parent_state(of, record(WANT), in_flight={WANT.key})
+    there.triggers.target(WANT.key, live(MANAGER_HOLD), live(hold(MINE, fields="x")))
     assert await there.woken() == {}
 
 
 async def test_a_holder_that_another_replica_reconciles_is_not_ours_to_wake() -> None:
     """Without a tenure there is nothing to compare with."""
     there = scene(selecting(MINE))
-    there.wakeups.target(WANT.key, live(MANAGER_HOLD), None)
+    there.triggers.target(WANT.key, live(MANAGER_HOLD), None)
     assert await there.woken() == {}
 
 
@@ -460,10 +462,10 @@ async def test_a_complete_list_shows_what_changed_while_nobody_watched() -> None
     there = scene(of)
     good, gone, drifted = want("good"), want("gone", unit="a"), want("drifted", unit="b")
     secret = want("s", kind="Secret", unit="c")
-    there.tenure(of, *(record(one) for one in (good, gone, drifted, secret)))
+    there.parent_state(of, *(record(one) for one in (good, gone, drifted, secret)))
     there.index.note(good.key, AS_RECORDED)
     there.index.note(drifted.key, live(hold(MINE, fields="x")))
-    there.wakeups.kind_seen("", "ConfigMap")
+    there.triggers.kind_seen("", "ConfigMap")
     assert await there.woken() == {MINE: {"a", "b"}}
 
 
@@ -474,10 +476,10 @@ async def test_an_unchanged_cluster_wakes_nobody_after_a_restart() -> None:
     first = record(WANT)
     keys = [Key("", "ConfigMap", f"n{at % 100}", f"t{at}") for at in range(10_000)]
     refs = (replace(first.ref, namespace=key.namespace, name=key.name) for key in keys)
-    there.tenure(of, *(replace(first, ref=ref, fields=FIELDS) for ref in refs))
+    there.parent_state(of, *(replace(first, ref=ref, fields=FIELDS) for ref in refs))
     for key in keys:
         there.index.note(key, AS_RECORDED)
-    there.wakeups.kind_seen("", "ConfigMap")
+    there.triggers.kind_seen("", "ConfigMap")
     assert await there.woken() == {}
 
 
@@ -485,10 +487,10 @@ async def test_new_kinds_wake_who_waits_for_one() -> None:
     """A CustomResourceDefinition came; others are left alone."""
     waiting, other, content = selecting("waiting"), selecting("other"), selecting("content")
     there = scene(waiting, other, content)
-    there.tenure(waiting, troubles={"a": (Trouble("a", Blocked(Reason.KIND_UNKNOWN, "no kind Gateway")),)})
-    there.tenure(other, troubles={"a": (Trouble("a", Blocked(Reason.SOURCE_MISSING, "no Secret")),)})
-    there.tenure(content).made = {"a": Made({})}
-    there.wakeups.kinds_changed()
+    there.parent_state(waiting, problems={"a": (UnitProblem("a", Blocked(Reason.KIND_UNKNOWN, "no kind Gateway")),)})
+    there.parent_state(other, problems={"a": (UnitProblem("a", Blocked(Reason.SOURCE_MISSING, "no Secret")),)})
+    there.parent_state(content).made = {"a": RenderedInstance({})}
+    there.triggers.kinds_changed()
     assert await there.woken() == {"waiting": {ALL}}
 
 
@@ -496,8 +498,8 @@ async def test_a_new_kind_wakes_who_has_a_default_in_its_place() -> None:
     """A parameter is to be read from an object of it: nothing failed, and nothing could be watched."""
     of = selecting("waiting")
     there = scene(of)
-    there.tenure(of).made = {"a": Made({}, unserved=True)}
-    there.wakeups.kinds_changed()
+    there.parent_state(of).made = {"a": RenderedInstance({}, unserved=True)}
+    there.triggers.kinds_changed()
     assert await there.woken() == {"waiting": {ALL}}
 
 
@@ -521,30 +523,30 @@ EACH = Source(SECRETS, "", "settings", "")
 async def test_a_source_wakes_who_read_it(source: Source, namespace: str, expected: dict[str, set[str]]) -> None:
     """All units, or the one that it was read for."""
     there = scene()
-    there.wakeups.read_by("one", [(PULL, frozenset({""})), (EACH, frozenset({"solar-dev", "solar-prod"}))])
-    there.wakeups.read_by("two", [(EACH, frozenset({"solar-dev"}))])
-    there.wakeups.source(source, namespace)
+    there.triggers.read_by("one", [(PULL, frozenset({""})), (EACH, frozenset({"solar-dev", "solar-prod"}))])
+    there.triggers.read_by("two", [(EACH, frozenset({"solar-dev"}))])
+    there.triggers.source(source, namespace)
     assert await there.woken() == expected
 
 
 async def test_a_source_that_begins_to_be_watched_is_looked_at_once_more() -> None:
     """What changed between the read and the watch is not missed."""
     there = scene()
-    there.wakeups.read_by("one", [(PULL, frozenset({""}))])
-    there.wakeups.read_by("two", [(EACH, frozenset({"solar-dev"}))])
-    there.wakeups.source_seen(PULL)
-    there.wakeups.source_seen(EACH)
+    there.triggers.read_by("one", [(PULL, frozenset({""}))])
+    there.triggers.read_by("two", [(EACH, frozenset({"solar-dev"}))])
+    there.triggers.source_seen(PULL)
+    there.triggers.source_seen(EACH)
     assert await there.woken() == {"one": {ALL}, "two": {"solar-dev"}}
 
 
 async def test_what_nobody_reads_any_more_is_told() -> None:
     """Its watch can end; what another still reads goes on."""
     there = scene()
-    assert there.wakeups.read_by("one", [(PULL, frozenset({""})), (EACH, frozenset({"a"}))]) == set()
-    assert there.wakeups.read_by("two", [(EACH, frozenset({"b"}))]) == set()
-    assert there.wakeups.read_by("one", []) == {PULL}
-    assert there.wakeups.sources == {EACH: {"two": frozenset({"b"})}}
-    there.wakeups.source(PULL, "platform")
+    assert there.triggers.read_by("one", [(PULL, frozenset({""})), (EACH, frozenset({"a"}))]) == set()
+    assert there.triggers.read_by("two", [(EACH, frozenset({"b"}))]) == set()
+    assert there.triggers.read_by("one", []) == {PULL}
+    assert there.triggers.sources == {EACH: {"two": frozenset({"b"})}}
+    there.triggers.source(PULL, "platform")
     assert await there.woken() == {}
 
 

@@ -15,7 +15,7 @@ from apis.reasons import Reason
 from apis.selector import Requirement, Selector
 from manager.dryrun.builtin_kinds import plural, well_known
 from manager.dryrun.folder import Folder, Found, openapi, read, selector_of
-from manager.dryrun.overlay import Overlaid, updated
+from manager.dryrun.overlay import Overlay, apply_file
 from manager.kube.interfaces import Resource
 from manager.render.coercion import Schemas
 from policy.plan.placement import NEEDED_VERBS
@@ -275,7 +275,7 @@ async def test_parents_tenants_and_namespaces_of_the_files_count_as_applied() ->
         namespace("solar-dev", stage="dev"),
         {"apiVersion": "copyhold.dev/v1alpha1", "kind": "Tenant", "metadata": {"name": "solar"}},
     )
-    world = Overlaid(below, above)
+    world = Overlay(below, above)
     spaces = await world.resource("v1", "Namespace")
     (space,) = (await world.list(spaces, labels="stage=dev,old")).items
     assert space["status"] == {"phase": "Active"}
@@ -286,14 +286,14 @@ async def test_parents_tenants_and_namespaces_of_the_files_count_as_applied() ->
 
 async def test_other_objects_of_the_files_are_left_out_where_there_is_a_server() -> None:
     """What is live is what the server says."""
-    world = Overlaid(folder(), folder(config_map()))
+    world = Overlay(folder(), folder(config_map()))
     assert await world.get(CONFIG_MAP, "solar-dev", "settings") is None
     assert (await world.list(CONFIG_MAP)).items == []
 
 
 async def test_a_kind_that_the_files_declare_is_known_before_the_server_has_it() -> None:
     """So that a change which brings both can be planned; a kind that nobody declares stays unknown."""
-    world = Overlaid(folder(), folder(WIDGET))
+    world = Overlay(folder(), folder(WIDGET))
     assert (await world.resource("example.com/v1", "Widget")).namespaced
     assert (await world.any_version("example.com", "Widget")).version == "v1"
     with pytest.raises(Blocked):
@@ -306,7 +306,7 @@ def test_an_update_keeps_what_the_server_set() -> None:
     """A changed spec is a new generation."""
     live = {"metadata": {"name": "a", "uid": "u", "generation": 3, "labels": {"a": "1"}}, "spec": {"x": 1}, "status": {"s": 1}}
     wanted = {"metadata": {"name": "a", "uid": "made up", "labels": {"b": "2"}}, "spec": {"x": 2}, "status": {"s": 9}}
-    assert updated(live, wanted) == {
+    assert apply_file(live, wanted) == {
         "metadata": {"name": "a", "uid": "u", "generation": 4, "labels": {"a": "1", "b": "2"}},
         "spec": {"x": 2},
         "status": {"s": 1},
@@ -368,5 +368,5 @@ def test_the_script_of_an_example_is_no_object(tmp_path: Path) -> None:
 def test_an_edit_beside_the_spec_is_a_new_generation() -> None:
     """A Template has its fields beside its metadata."""
     live = {"apiVersion": "v1", "kind": "Template", "metadata": {"name": "x", "generation": 3}, "resources": {"a": 1}}
-    assert updated(live, {**live, "metadata": {"name": "x"}})["metadata"]["generation"] == 3
-    assert updated(live, {**live, "metadata": {"name": "x"}, "resources": {"a": 2}})["metadata"]["generation"] == 4
+    assert apply_file(live, {**live, "metadata": {"name": "x"}})["metadata"]["generation"] == 3
+    assert apply_file(live, {**live, "metadata": {"name": "x"}, "resources": {"a": 2}})["metadata"]["generation"] == 4

@@ -9,11 +9,11 @@ from hypothesis import strategies as st
 from apis.meta import MANAGED, PARENT_PREFIX, Manifest
 from apis.reasons import Reason
 from manager.dryrun.folder import Folder, Found
-from manager.dryrun.preview import Change, OnPaper, Preview, changes
+from manager.dryrun.preview import FieldChange, OfflinePreview, Preview, changes
 from policy.plan.decide import Decision, Verb
 from policy.ssa.ownership import observe
 from policy.ssa.payload import payload
-from policy.ssa.simulate import falling, held_by_others, merged, same
+from policy.ssa.simulate import falling, held_by_others, same, simulate_apply
 from tests.support.build import MANAGER, ME, OWNER, applied, entry, item, record, stored, want
 
 LABELS = {MANAGED: "true", f"{PARENT_PREFIX}{ME}": "created"}
@@ -23,22 +23,26 @@ LABELS = {MANAGED: "true", f"{PARENT_PREFIX}{ME}": "created"}
     ("before", "after", "found"),
     [
         pytest.param({"a": 1}, {"a": 1}, [], id="equal"),
-        pytest.param({"a": 1}, {"a": 2}, [Change(".a", 1, 2)], id="a value"),
-        pytest.param({"a": 1}, {}, [Change(".a", 1)], id="goes"),
-        pytest.param({}, {"a": {"b": 1}}, [Change(".a.b", None, 1)], id="comes, leaf by leaf"),
-        pytest.param({}, {"a": {}}, [Change(".a", None, {})], id="an empty map comes"),
-        pytest.param({"l": {"x.io/y": "1"}}, {"l": {"x.io/y": "2"}}, [Change(".l[x.io/y]", "1", "2")], id="a key with a dot"),
-        pytest.param({"a": [1, 2]}, {"a": [1, 3, 4]}, [Change(".a[1]", 2, 3), Change(".a[2]", None, 4)], id="by position"),
+        pytest.param({"a": 1}, {"a": 2}, [FieldChange(".a", 1, 2)], id="a value"),
+        pytest.param({"a": 1}, {}, [FieldChange(".a", 1)], id="goes"),
+        pytest.param({}, {"a": {"b": 1}}, [FieldChange(".a.b", None, 1)], id="comes, leaf by leaf"),
+        pytest.param({}, {"a": {}}, [FieldChange(".a", None, {})], id="an empty map comes"),
+        pytest.param(
+            {"l": {"x.io/y": "1"}}, {"l": {"x.io/y": "2"}}, [FieldChange(".l[x.io/y]", "1", "2")], id="a key with a dot"
+        ),
+        pytest.param(
+            {"a": [1, 2]}, {"a": [1, 3, 4]}, [FieldChange(".a[1]", 2, 3), FieldChange(".a[2]", None, 4)], id="by position"
+        ),
         pytest.param(
             {"c": [{"name": "a", "i": 1}, {"name": "b"}]},
             {"c": [{"name": "b"}, {"name": "a", "i": 2}]},
-            [Change(".c[name=a].i", 1, 2)],
+            [FieldChange(".c[name=a].i", 1, 2)],
             id="by name",
         ),
-        pytest.param({"a": "x"}, {"a": {"b": 1}}, [Change(".a", "x", {"b": 1})], id="another type"),
+        pytest.param({"a": "x"}, {"a": {"b": 1}}, [FieldChange(".a", "x", {"b": 1})], id="another type"),
     ],
 )
-def test_changes_are_told_by_their_paths(before: Manifest, after: Manifest, found: list[Change]) -> None:
+def test_changes_are_told_by_their_paths(before: Manifest, after: Manifest, found: list[FieldChange]) -> None:
     """The leaves that differ, in order."""
     assert list(changes(before, after)) == found
 
@@ -64,9 +68,9 @@ def test_what_is_applied_is_there_afterwards(before: Manifest, wanted: Manifest)
     """And applying it once more changes nothing."""
     live = stored(body={"data": before})
     ours = body(**wanted)
-    once = merged(live, ours, MANAGER)
+    once = simulate_apply(live, ours, MANAGER)
     assert same(ours["data"], once["data"])
-    assert merged(once, ours, MANAGER) == once
+    assert simulate_apply(once, ours, MANAGER) == once
 
 
 OTHERS = entry("kubectl", {"f:data": {"f:theirs": {}, "f:shared": {}}})
@@ -103,14 +107,14 @@ def there(**data: str) -> Manifest:
 def test_an_apply_on_paper_follows_ownership(wanted: dict[str, str], data: dict[str, str]) -> None:
     """As server-side apply does."""
     live = there(mine="1", shared="s", old="o", theirs="t")
-    assert merged(live, body(**wanted), MANAGER)["data"] == data
+    assert simulate_apply(live, body(**wanted), MANAGER)["data"] == data
 
 
 def spec(live: Any, fields: Manifest, wanted: Any) -> Any:
     """What becomes of `spec` when a stranger applies `wanted` over `live`, whose owner has these fields."""
     there = stored(entry("kubectl", {"f:spec": fields}), body={"spec": live})
     ours = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings"}, "spec": wanted}
-    return merged(there, ours, MANAGER)["spec"]
+    return simulate_apply(there, ours, MANAGER)["spec"]
 
 
 @pytest.mark.parametrize(
@@ -142,7 +146,7 @@ def test_an_item_that_only_we_owned_goes() -> None:
     fields: Manifest = {"f:a": {'k:{"k":1}': {".": {}, "f:k": {}}, 'k:{"k":2}': {".": {}, "f:k": {}}}}
     there = stored(applied(f_spec=fields), labels=LABELS, body={"spec": {"a": [{"k": 1}, {"k": 2}]}})
     ours = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings"}, "spec": {"a": [{"k": 2}]}}
-    assert merged(there, ours, MANAGER)["spec"] == {"a": [{"k": 2}]}
+    assert simulate_apply(there, ours, MANAGER)["spec"] == {"a": [{"k": 2}]}
 
 
 def test_what_others_hold_with_another_value_is_a_conflict() -> None:
@@ -168,14 +172,14 @@ def test_what_only_we_own_falls_on_release() -> None:
 
 async def look(decision: Decision, live: Manifest) -> Preview:
     """The preview of a decision about this object in the files."""
-    return await OnPaper(Folder([Found(live, "file")]))(decision, OWNER)
+    return await OfflinePreview(Folder([Found(live, "file")]))(decision, OWNER)
 
 
 async def test_an_adoption_tells_fields_and_not_marks() -> None:
     """Marks are told as one word."""
     live = stored(entry("kubectl", {"f:data": {"f:b": {}}}), body={"data": {"b": "1"}})
     preview = await look(Decision(item(want(creation="Merge"), observe(live)), Verb.ADOPT, Reason.FOREIGN), live)
-    assert preview == Preview((Change(".data.a", None, "1"),), marks=True)
+    assert preview == Preview((FieldChange(".data.a", None, "1"),), marks=True)
 
 
 async def test_a_field_of_another_manager_is_a_conflict_on_paper() -> None:
@@ -184,7 +188,7 @@ async def test_a_field_of_another_manager_is_a_conflict_on_paper() -> None:
     gentle = await look(Decision(item(want(), observe(live)), Verb.APPLY, Reason.CHANGED), live)
     assert gentle == Preview(taken={".data.a": "kubectl"})
     forced = await look(Decision(item(want(force=True), observe(live)), Verb.APPLY, Reason.CHANGED), live)
-    assert forced == Preview((Change(".data.a", "2", "1"),), marks=True, taken={".data.a": "kubectl"})
+    assert forced == Preview((FieldChange(".data.a", "2", "1"),), marks=True, taken={".data.a": "kubectl"})
 
 
 async def test_an_apply_of_what_is_there_changes_nothing() -> None:
@@ -210,4 +214,4 @@ async def test_a_removal_needs_no_preview() -> None:
 
 def test_values_can_be_withheld() -> None:
     """Paths stay."""
-    assert Preview((Change(".data.a", "secret", "also secret"),)).without_values() == Preview((Change(".data.a"),))
+    assert Preview((FieldChange(".data.a", "secret", "also secret"),)).without_values() == Preview((FieldChange(".data.a"),))

@@ -12,8 +12,8 @@ import pytest
 
 from apis.kind import parents
 from apis.problems import Unavailable
-from manager.election.group import Crowd
-from manager.election.lease import Elector, Fence, Span, lease_of
+from manager.election.group import ElectionGroup
+from manager.election.lease import Fence, LeaseElector, Span, lease_of
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Cluster, Resource
 from policy.election.leases import Terms
@@ -22,7 +22,7 @@ from tests.support.api import Api, Manifest
 from tests.support.objects import Objects
 from tests.support.real import connect
 from tests.support.tether import tethered
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 LEASES = Resource("coordination.k8s.io", "v1", "Lease", "leases", namespaced=True)
 QUICK = Terms(lease=3.0, renew=0.2, retry=0.1, margin=0.3, drain=0.5, forget=3.5)
@@ -45,7 +45,7 @@ class Replica:
     def __init__(self, opened: Callable[[], AbstractAsyncContextManager[Cluster]], namespace: str, name: str, **options) -> None:
         self.held: set[int] = set()
         self.told: list[tuple[str, int]] = []
-        self.elector = Elector(opened, namespace, name, gained=self._gained, lost=self._lost, **options)
+        self.elector = LeaseElector(opened, namespace, name, gained=self._gained, lost=self._lost, **options)
 
     def _gained(self, shard: int) -> None:
         self.held.add(shard)
@@ -58,7 +58,7 @@ class Replica:
 
 async def eventually(condition: Callable[[], object]) -> None:
     """Wait until the condition holds."""
-    deadline = time.monotonic() + patient(10)
+    deadline = time.monotonic() + scaled(10)
     while not condition():
         assert time.monotonic() < deadline, "it never came to hold"
         await asyncio.sleep(0.01)
@@ -196,7 +196,7 @@ async def test_a_busy_main_loop_does_not_lose_its_leases():
 async def test_replicas_that_work_for_other_kinds_exclude_nobody():
     """Each crowd has all shards, by Leases of its own, and leaves those of the others alone."""
     objects = Objects(LEASES)
-    crowds = [Crowd(), *(Crowd.of([kind]) for kind in parents()[:2])]
+    crowds = [ElectionGroup(), *(ElectionGroup.of([kind]) for kind in parents()[:2])]
     replicas = [Replica(kept(objects), "manager", f"r{at}", terms=QUICK, crowd=crowd) for at, crowd in enumerate(crowds)]
     for replica in replicas:
         await replica.elector.start()

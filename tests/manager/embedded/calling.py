@@ -15,7 +15,7 @@ from manager.embedded.apiserver.server import ApiServer
 from manager.embedded.apiserver.watching import Watch
 from manager.embedded.controllers import Controllers
 from manager.embedded.meta.attributes import MASTERS, User
-from manager.embedded.meta.request import Request, Response
+from manager.embedded.meta.request import Reply, Request
 from manager.embedded.storage.store import Store
 
 Manifest = dict[str, Any]
@@ -33,7 +33,7 @@ class Answer:
 
     status: int
     body: Any
-    response: Response
+    response: Reply
 
     @property
     def version(self) -> int:
@@ -117,5 +117,5 @@ def config_map(name: str, **metadata: Any) -> Manifest:
     return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name, **metadata}, "data": {"a": "1"}}
 
 
-def _decoded(answer: Response) -> Any:
+def _decoded(answer: Reply) -> Any:
     return orjson.loads(answer.body) if answer.content_type.startswith("application/json") and answer.body else answer.body

@@ -34,7 +34,7 @@ from manager.kube import client as clusters
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Event, Resource
 from manager.transport.client import Client
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 CONFIG_MAP = Resource("", "v1", "ConfigMap", "configmaps", True)
 APPLIES = Match(verb="patch", resource="configmaps")
@@ -179,7 +179,7 @@ async def watched(cluster: ApiCluster, faults: Faults, make: Make, *written: str
     for name in written:
         await apply(cluster, name)
     try:
-        async with asyncio.timeout(patient(20)):
+        async with asyncio.timeout(scaled(20)):
             await reading
     except Problem as problem:
         return events, problem, since

@@ -10,13 +10,13 @@ import pytest
 
 from apis.meta import ACCOUNT_PREFIX, MANAGED, PARENT_EXTRA, PARENT_PREFIX, PROTECTED, TARGET_PREFIX, Manifest
 from manager.admission import sync
-from manager.embedded.auth.rbac import Authorizer
+from manager.embedded.auth.rbac import RbacAuthorizer
 from manager.embedded.meta.attributes import AUTHENTICATED, MASTERS, User
 from manager.embedded.meta.served import Served
 from manager.embedded.meta.status import StatusError
 from manager.embedded.policies import AdmissionRequest, Policies
 from manager.embedded.policies.checks import check_binding, check_policy
-from manager.embedded.policies.request import Kind, Operation, Resource
+from manager.embedded.policies.request import Operation, VersionedKind, VersionedResource
 from manager.embedded.storage.store import Store
 from tests.manager.embedded.auth.stored import ALICE, binding, drop, named, put, role, rule
 
@@ -41,7 +41,7 @@ class Stand:
         """Store the manifests, and a namespace `blue`."""
         store = Store()
         put(store, named("Namespace", "blue", status={"phase": "Active"}), *manifests)
-        return cls(store, Policies(store, _served, Authorizer(store)))
+        return cls(store, Policies(store, _served, RbacAuthorizer(store)))
 
     def verdict(self, request: AdmissionRequest) -> int:
         """200, or the code of the refusal."""
@@ -68,8 +68,8 @@ def request(new: Manifest | None, old: Manifest | None = None, user: User = ALIC
     metadata = (new or old or {})["metadata"]
     fields = {
         "operation": operation,
-        "kind": Kind("", "v1", "ConfigMap"),
-        "resource": Resource("", "v1", "configmaps"),
+        "kind": VersionedKind("", "v1", "ConfigMap"),
+        "resource": VersionedResource("", "v1", "configmaps"),
         "user": user,
         "object": new,
         "old": old,
@@ -129,7 +129,7 @@ def test_a_policy_counts_from_when_it_is_stored_to_when_it_is_deleted() -> None:
 
 def test_what_no_policy_is_about_is_not_looked_at() -> None:
     """A request costs nothing when no rule names its resource: its object is not even read."""
-    nothing = replace(request(config_map()), resource=Resource("", "v1", "secrets"), object={})
+    nothing = replace(request(config_map()), resource=VersionedResource("", "v1", "secrets"), object={})
     assert Stand.build(*policy()).verdict(nothing) == 200
 
 
@@ -138,11 +138,11 @@ def test_policies_are_not_asked_about_themselves() -> None:
     rules = [{"apiGroups": ["*"], "apiVersions": ["*"], "operations": ["*"], "resources": ["*"]}]
     stand = Stand.build(*policy(matchConstraints={"resourceRules": rules}))
     assert stand.verdict(request(config_map())) == 422
-    kind = Kind("admissionregistration.k8s.io", "v1", "ValidatingAdmissionPolicy")
-    resource = Resource("admissionregistration.k8s.io", "v1", "validatingadmissionpolicies")
+    kind = VersionedKind("admissionregistration.k8s.io", "v1", "ValidatingAdmissionPolicy")
+    resource = VersionedResource("admissionregistration.k8s.io", "v1", "validatingadmissionpolicies")
     assert stand.verdict(request(config_map(), kind=kind, resource=resource)) == 200
-    review = Kind("authorization.k8s.io", "v1", "SubjectAccessReview")
-    reviews = Resource("authorization.k8s.io", "v1", "subjectaccessreviews")
+    review = VersionedKind("authorization.k8s.io", "v1", "SubjectAccessReview")
+    reviews = VersionedResource("authorization.k8s.io", "v1", "subjectaccessreviews")
     assert stand.verdict(request(config_map(), kind=review, resource=reviews)) == 200
 
 
@@ -166,9 +166,9 @@ def test_another_version_of_the_same_resource_matches() -> None:
     expression = "object.apiVersion != 'x.io/v1' || request.kind.version != 'v1' || request.requestKind.version != 'v2'"
     asked = request(
         config_map() | {"apiVersion": "x.io/v2", "kind": "Thing"},
-        kind=Kind("x.io", "v2", "Thing"),
-        resource=Resource("x.io", "v2", "things"),
-        others={Resource("x.io", "v1", "things"): Kind("x.io", "v1", "Thing")},
+        kind=VersionedKind("x.io", "v2", "Thing"),
+        resource=VersionedResource("x.io", "v2", "things"),
+        others={VersionedResource("x.io", "v1", "things"): VersionedKind("x.io", "v1", "Thing")},
     )
     for policy_of_match, verdict in (("Equivalent", 422), ("Exact", 200)):
         constraints = {"resourceRules": rules, "matchPolicy": policy_of_match}
@@ -317,7 +317,10 @@ def test_an_account_is_named_by_who_may_act_as_it(new: Manifest, old: Manifest |
     """The policy asks the server's own authorizer."""
     mine = role("r", rule("serviceaccounts", "impersonate", resourceNames=["own"]), namespace="blue")
     stand = Stand.build(*ours(), mine, binding("b", "Role/r", "User/alice", namespace="blue"))
-    kind, resource = Kind("copyhold.dev", "v1alpha1", "TenantResource"), Resource("copyhold.dev", "v1alpha1", "tenantresources")
+    kind, resource = (
+        VersionedKind("copyhold.dev", "v1alpha1", "TenantResource"),
+        VersionedResource("copyhold.dev", "v1alpha1", "tenantresources"),
+    )
     assert stand.verdict(request(new, old, user, kind=kind, resource=resource)) == code
 
 
@@ -340,13 +343,22 @@ def test_a_namespace_joins_a_tenant_by_who_may_assign(labels: Manifest, user: Us
     mine = role("r", rule("tenants", "assign", "copyhold.dev", resourceNames=["wind"]))
     stand = Stand.build(*ours(), *tenants, mine, binding("b", "ClusterRole/r", "User/alice"))
     new = named("Namespace", "red") | {"metadata": {"name": "red", "labels": labels}}
-    asked = request(new, user=user, kind=Kind("", "v1", "Namespace"), resource=Resource("", "v1", "namespaces"), namespace="red")
+    asked = request(
+        new,
+        user=user,
+        kind=VersionedKind("", "v1", "Namespace"),
+        resource=VersionedResource("", "v1", "namespaces"),
+        namespace="red",
+    )
     assert stand.verdict(asked) == code
 
 
 def test_memory_is_written_by_who_may_update_records() -> None:
     """Neither the owner of a parent nor an account writes what the manager remembers."""
-    kind, resource = Kind("copyhold.dev", "v1alpha1", "TargetRecord"), Resource("copyhold.dev", "v1alpha1", "targetrecords")
+    kind, resource = (
+        VersionedKind("copyhold.dev", "v1alpha1", "TargetRecord"),
+        VersionedResource("copyhold.dev", "v1alpha1", "targetrecords"),
+    )
     record = named("TargetRecord", "t", "", "copyhold.dev/v1alpha1")
     stand = Stand.build(*ours())
     assert stand.verdict(request(record, user=ALICE, kind=kind, resource=resource)) == 403

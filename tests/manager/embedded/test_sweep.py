@@ -20,10 +20,10 @@ import uvloop
 from manager.embedded.faults import Faults, Match
 from manager.render.pool import Renderer
 from tests.support.controller import options
-from tests.support.crash_scenario import CHAPTERS, DELETED, RESCOPED, TARGETS, Story
-from tests.support.fault_server import FAULTS, LANES, RESTARTED, Calm, Choose, Wiring, wiring
+from tests.support.crash_scenario import CHAPTERS, DELETED, RESCOPED, TARGETS, CrashScenario
+from tests.support.fault_server import FAULTS, LANES, RESTARTED, Choose, FaultServer, RestartSafeApi, wiring
 from tests.support.lanes import one_after_the_other, side_by_side
-from tests.support.restarts import Player, player
+from tests.support.restarts import Restarter, player
 from tests.support.stage import Stage
 
 STRIDE = int(os.environ.get("COPYHOLD_STRIDE", "53"))
@@ -31,7 +31,7 @@ STRIDE = int(os.environ.get("COPYHOLD_STRIDE", "53"))
 # The story under one fault.
 
 
-async def tell(story: Story, playing: Player, faults: Faults) -> None:
+async def tell(story: CrashScenario, playing: Restarter, faults: Faults) -> None:
     """After each chapter the world is as it must be; before the last, a further manager writes nothing."""
     await playing.begin()
     try:
@@ -47,14 +47,14 @@ async def tell(story: Story, playing: Player, faults: Faults) -> None:
     await asyncio.to_thread(story.put_back)
 
 
-async def sweep(stories: list[Story], at: Wiring, choose: Choose, match: Match, first: int) -> int:
+async def sweep(stories: list[CrashScenario], at: FaultServer, choose: Choose, match: Match, first: int) -> int:
     """Tell the story with the fault at one request after the other; answers how often it struck.
 
     There are as many lanes as stories.
     """
     numbers = count(first, STRIDE)
 
-    async def lane(story: Story, token: str, renderer: Renderer) -> int:
+    async def lane(story: CrashScenario, token: str, renderer: Renderer) -> int:
         stage = story.stage
         how = options(stage.account, patience=0.0)
         async with player(at.entry(token), stage.mark, how, renderer, story.within) as playing:
@@ -71,20 +71,20 @@ async def sweep(stories: list[Story], at: Wiring, choose: Choose, match: Match, 
 
 
 @pytest.fixture(scope="module")
-def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Wiring]:
+def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[FaultServer]:
     """One server for all faults of this module."""
     with wiring(tmp_path_factory.mktemp("embedded")) as running:
         yield running
 
 
 @pytest.fixture
-def stories(server: Wiring, request: pytest.FixtureRequest) -> Iterator[list[Story]]:
+def stories(server: FaultServer, request: pytest.FixtureRequest) -> Iterator[list[CrashScenario]]:
     """Places in which the story is told side by side."""
     with ExitStack() as stack:
-        api = stack.enter_context(Calm(server))
+        api = stack.enter_context(RestartSafeApi(server))
         made = []
         for _ in range(1 if RESTARTED in request.node.callspec.id else LANES):
-            story = Story(Stage(api, server.access))
+            story = CrashScenario(Stage(api, server.access))
             stack.callback(story.close)
             made.append(story)
         yield made
@@ -93,7 +93,7 @@ def stories(server: Wiring, request: pytest.FixtureRequest) -> Iterator[list[Sto
 @pytest.mark.soak
 @pytest.mark.parametrize(("choose", "match"), FAULTS)
 def test_whatever_the_server_does_to_one_request_the_world_ends_up_the_same(
-    server: Wiring, stories: list[Story], choose: Choose, match: Match, request: pytest.FixtureRequest
+    server: FaultServer, stories: list[CrashScenario], choose: Choose, match: Match, request: pytest.FixtureRequest
 ) -> None:
     """All promises at once: nothing leaks, nothing foreign is touched, and a further run is silent."""
     position = [param.id for param in FAULTS].index(request.node.callspec.id)

@@ -11,14 +11,14 @@ import pytest
 
 from apis.meta import Manifest
 from manager.embedded.apiserver.tls import Authority, new_authority, server_context
-from manager.embedded.auth.rbac import Authorizer
+from manager.embedded.auth.rbac import RbacAuthorizer
 from manager.embedded.meta.attributes import MASTERS, User
 from manager.embedded.meta.status import StatusError
 from manager.embedded.policies import AdmissionRequest
-from manager.embedded.policies.request import Kind, Operation, Resource
-from manager.embedded.storage.store import Key, Store
+from manager.embedded.policies.request import Operation, VersionedKind, VersionedResource
+from manager.embedded.storage.store import Store, StoreKey
 from manager.embedded.webhooks import Unanswered, Webhooks, answered, ask
-from manager.embedded.webhooks.review import Call, Outcome
+from manager.embedded.webhooks.review import CallResult, WebhookCall
 from manager.embedded.webhooks.webhooks import CONFIGURATIONS
 from tests.manager.embedded.auth.stored import named
 
@@ -45,16 +45,16 @@ def judges(*hooks: Manifest) -> Webhooks:
     """The webhooks of one configuration."""
     store = Store()
     configuration = named("ValidatingWebhookConfiguration", "c", "", "admissionregistration.k8s.io/v1", webhooks=list(hooks))
-    store.put(Key(CONFIGURATIONS, "", "c"), configuration)
-    return Webhooks(store, Authorizer(store))
+    store.put(StoreKey(CONFIGURATIONS, "", "c"), configuration)
+    return Webhooks(store, RbacAuthorizer(store))
 
 
 def request(**more: Any) -> AdmissionRequest:
     """The creation of a ConfigMap."""
     fields = {
         "operation": Operation.CREATE,
-        "kind": Kind("", "v1", "ConfigMap"),
-        "resource": Resource("", "v1", "configmaps"),
+        "kind": VersionedKind("", "v1", "ConfigMap"),
+        "resource": VersionedResource("", "v1", "configmaps"),
         "user": ADMIN,
         "object": named("ConfigMap", "x", "blue"),
         "old": None,
@@ -70,12 +70,12 @@ class Asked:
 
     response: Manifest = field(default_factory=lambda: ALLOWED)
     failure: str = ""
-    calls: list[Call] = field(default_factory=list)
+    calls: list[WebhookCall] = field(default_factory=list)
 
-    async def __call__(self, call: Call) -> Outcome:
+    async def __call__(self, call: WebhookCall) -> CallResult:
         """Answer a call."""
         self.calls.append(call)
-        return Outcome(self.response, self.failure)
+        return CallResult(self.response, self.failure)
 
 
 async def admit(webhooks: Webhooks, asked: Asked, what: AdmissionRequest | None = None) -> list[str]:
@@ -100,14 +100,16 @@ def test_nothing_is_asked_where_nobody_can_ask() -> None:
     [
         pytest.param({}, {}, 1, id="what its rules name"),
         pytest.param({}, {"operation": Operation.UPDATE}, 0, id="another operation"),
-        pytest.param({}, {"resource": Resource("", "v1", "secrets")}, 0, id="another resource"),
+        pytest.param({}, {"resource": VersionedResource("", "v1", "secrets")}, 0, id="another resource"),
         pytest.param({"rules": []}, {}, 0, id="no rules"),
         pytest.param({"objectSelector": {"matchLabels": {"a": "b"}}}, {}, 0, id="another label"),
         pytest.param({"matchConditions": [{"name": "n", "expression": "object.metadata.name == 'y'"}]}, {}, 0, id="a condition"),
         pytest.param(
             {"matchConditions": [{"name": "n", "expression": "request.name == 'x'"}]}, {}, 1, id="a condition that holds"
         ),
-        pytest.param({}, {"kind": Kind("admissionregistration.k8s.io", "v1", "ValidatingWebhookConfiguration")}, 0, id="itself"),
+        pytest.param(
+            {}, {"kind": VersionedKind("admissionregistration.k8s.io", "v1", "ValidatingWebhookConfiguration")}, 0, id="itself"
+        ),
     ],
 )
 async def test_a_webhook_sees_what_it_wants(wanted: Manifest, what: Manifest, calls: int) -> None:

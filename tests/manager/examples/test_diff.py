@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from apis.meta import Manifest
-from manager.examples.diff import difference, field, managers, matches, projected
+from manager.examples.diff import difference, field, managers, matches, project
 
 VALUES = st.recursive(
     st.none() | st.booleans() | st.integers(-3, 3) | st.text("ab", max_size=2),
@@ -42,7 +42,7 @@ def test_an_expectation_is_a_part(expected: Manifest, found: Manifest, fits: boo
 @given(VALUES, VALUES)
 def test_what_does_not_match_differs_where_it_was_asked_about(expected: Any, found: Any) -> None:
     """A failure never comes with an empty diff, and a success always would."""
-    same = projected(expected, found) == expected and _types(projected(expected, found)) == _types(expected)
+    same = project(expected, found) == expected and _types(project(expected, found)) == _types(expected)
     if not _has_null(expected):
         assert matches(expected, found) is same
 

@@ -11,16 +11,16 @@ from apis.problems import Invalid
 from manager.examples.example import example, script, setup
 from manager.examples.script import (
     Approve,
-    Ask,
     ConditionIs,
     Expect,
     Impersonate,
+    ObjectRef,
     Owners,
+    Permission,
     PhaseIs,
-    Place,
-    Right,
     Script,
-    Step,
+    ScriptStep,
+    TransitionRequest,
     Value,
 )
 from tests.support.instances import single
@@ -160,7 +160,21 @@ def test_what_a_folder_lacks_is_named_with_the_remedy(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    "model", [Script, Step, Expect, Place, Impersonate, ConditionIs, Owners, Value, Ask, Approve, PhaseIs, Right]
+    "model",
+    [
+        Script,
+        ScriptStep,
+        Expect,
+        ObjectRef,
+        Impersonate,
+        ConditionIs,
+        Owners,
+        Value,
+        TransitionRequest,
+        Approve,
+        PhaseIs,
+        Permission,
+    ],
 )
 def test_every_field_of_the_format_is_documented(model: type[Model]) -> None:
     """In docs/examples.md, under its name in YAML."""

@@ -3,7 +3,7 @@
 from xml.etree import ElementTree
 
 from manager.examples.junit import junit
-from manager.examples.runner import Result, StepResult
+from manager.examples.runner import ExampleResult, StepResult
 
 
 def test_an_example_is_a_suite_and_a_step_a_case() -> None:
@@ -13,7 +13,7 @@ def test_an_example_is_a_suite_and_a_step_a_case() -> None:
         StepResult("it is <there>", 0.25, "ConfigMap a/x is not as expected:\n- a & b\n+ \x1b[31mc"),
         StepResult("later", skipped=True),
     )
-    root = ElementTree.fromstring(junit([Result("quota", "A quota", steps)]))
+    root = ElementTree.fromstring(junit([ExampleResult("quota", "A quota", steps)]))
     (suite,) = root
     assert root.tag == "testsuites"
     assert suite.attrib == {"name": "quota", "tests": "3", "failures": "1", "skipped": "1", "time": "1.750"}

@@ -15,7 +15,7 @@ from click.testing import CliRunner, Result
 from manager.cli.commands import main
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.tether import tethered
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 CLUSTER = """
 apiVersion: v1
@@ -163,7 +163,7 @@ def test_what_does_not_go_is_named(run: Play, folder: Folder, name: str, api: Ap
     held["metadata"]["finalizers"] = ["example.com/held"]
     place = folder(EXPECTED)
     (place / "cluster" / "more.yaml").write_text(json.dumps(held))
-    result = run(place, "--timeout", patient(2))
+    result = run(place, "--timeout", scaled(2))
     try:
         assert result.exit_code == 1, result.output
         assert f"still there: Namespace {name}: look at their status and finalizers" in result.stdout
@@ -191,7 +191,7 @@ def test_an_interrupted_example_is_cleared_up(kubeconfig: str, folder: Folder, n
         assert process.stdout is not None
         assert any("set up" in line for line in process.stdout)
         process.send_signal(signal.SIGINT)
-        said, _ = process.communicate(timeout=patient(150))
+        said, _ = process.communicate(timeout=scaled(150))
         assert process.returncode == 1, said
     assert api.get(ref("v1", "Namespace", name)).status == 404
     assert api.get(ref("copyhold.dev/v1alpha1", "GlobalTenantResource", name)).status == 404
@@ -256,7 +256,7 @@ def test_an_example_with_permits_leaves_nothing_behind(run: Play, permits: Folde
 - as: {{user: bob, groups: [system:masters]}}
   expire: {{namespace: {name}, name: mine}}
 - expect:
-    within: {patient(5)}s
+    within: {scaled(5)}s
     phases:
     - {{namespace: {name}, name: mine, phase: Expired, reason: ExpiredBySystem}}
     - {{namespace: {name}, name: mine, phase: Denied}}

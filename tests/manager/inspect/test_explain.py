@@ -13,7 +13,7 @@ from apis.meta import Key, Manifest
 from apis.problems import Gone
 from apis.record import Record
 from manager.cli.commands import main
-from manager.inspect.plan import Memories
+from manager.inspect.plan import Inventories
 from tests.support.api import ref
 from tests.support.instances import single, spread, template
 from tests.support.stage import Stage, config_map, group
@@ -268,14 +268,14 @@ def test_a_parent_that_went_since_it_was_listed_is_left_out(
     ]
     for each in parents:
         stage.ready(each)
-    read = Memories.of
+    read = Inventories.of
 
-    async def of(self: Memories, parent: Parent) -> Mapping[Key, Record]:
+    async def of(self: Inventories, parent: Parent) -> Mapping[Key, Record]:
         if parent.name == parents[1]["metadata"]["name"]:
             raise Gone(f"{parent} is not there any more")
         return await read(self, parent)
 
-    monkeypatch.setattr(Memories, "of", of)
+    monkeypatch.setattr(Inventories, "of", of)
     result = call("--kubeconfig", kubeconfig, "-o", "json", "ConfigMap/stays", "-n", stage.home)
     assert result.exit_code == 0, result.output
     mine = [one["parent"] for one in holding(json.loads(result.stdout))]

@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from apis.intent import Family
-from manager.inspect.influence import altered, others
+from manager.inspect.influence import others, with_parameter
 from policy.kube.goscalars import is_bool, is_float
 from tests.support.instances import template
 
@@ -57,7 +57,7 @@ def test_yes_stays_yes_or_no(word: str) -> None:
 def test_a_template_takes_whatever_it_is_given() -> None:
     """What it demands of a value is left out; its other parameters and its sources stay."""
     asking = [{"name": "CPU", "value": "1", "validation": "^1$", "required": True}, {"name": "OTHER", "value": "x"}]
-    found = altered(template(parameters=asking), Family.V1, "CPU", "2")
+    found = with_parameter(template(parameters=asking), Family.V1, "CPU", "2")
     assert found["parameters"] == [{"name": "CPU", "value": "2"}, {"name": "OTHER", "value": "x"}]
     assert found["resources"] == template()["resources"]
 
@@ -66,6 +66,6 @@ def test_a_template_takes_whatever_it_is_given() -> None:
 def test_a_template_of_v2_takes_lists_and_maps(value: Any, type_: str) -> None:
     """As text of that type."""
     spec = {"parameters": [{"name": "a", "disableOverride": True, "type": "string"}], "gotemplate": "x"}
-    found = altered({"spec": spec}, Family.V2, "a", value)
+    found = with_parameter({"spec": spec}, Family.V2, "a", value)
     assert found["spec"]["parameters"] == [{"name": "a", "type": type_, "value": json.dumps(value)}]
     assert found["spec"]["gotemplate"] == "x"

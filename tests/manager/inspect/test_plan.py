@@ -17,10 +17,10 @@ from apis.reasons import Reason
 from manager.cli.commands import main
 from manager.cli.plan_output import document, lines
 from manager.dryrun.folder import Folder, Found, openapi
-from manager.dryrun.preview import Change, OnPaper, Preview
-from manager.inspect.plan import Planner, chosen, plan
-from manager.inspect.plan_report import COUNTS, Sheet, Standing, Target, exit_code, summary
-from manager.reconcile.plan_context import Trouble
+from manager.dryrun.preview import FieldChange, OfflinePreview, Preview
+from manager.inspect.plan import Planner, plan, select_parents
+from manager.inspect.plan_report import COUNTS, PlannedTarget, PlanReport, PlanState, exit_code, summary
+from manager.reconcile.plan_context import UnitProblem
 from manager.render.coercion import Schemas
 from manager.render.pool import Renderer
 from policy.account import Accounts
@@ -51,19 +51,21 @@ SOLAR = {"apiVersion": API, "kind": "Tenant", "metadata": {"name": "solar"}}
 CLUSTER = (SOLAR, space("solar-dev"))
 
 
-async def planned(renderer: Renderer, *manifests: Manifest, names: tuple[str, ...] = (), **accounts: Any) -> tuple[Sheet, ...]:
+async def planned(
+    renderer: Renderer, *manifests: Manifest, names: tuple[str, ...] = (), **accounts: Any
+) -> tuple[PlanReport, ...]:
     """The plan over these objects, without a server."""
     folder = Folder(Found(deepcopy(manifest), f"file line {number}") for number, manifest in enumerate(manifests, 1))
-    planner = Planner(folder, renderer, Schemas(openapi(folder)), Accounts(**accounts), OnPaper(folder), NOW)
+    planner = Planner(folder, renderer, Schemas(openapi(folder)), Accounts(**accounts), OfflinePreview(folder), NOW)
     return await plan(planner, names)
 
 
-def verbs(sheets: tuple[Sheet, ...]) -> list[tuple[str, str, str]]:
+def verbs(sheets: tuple[PlanReport, ...]) -> list[tuple[str, str, str]]:
     """Verb, reason and target, in order."""
     return [(str(one.verb), str(one.reason), str(one.decision.key)) for sheet in sheets for one in sheet.targets]
 
 
-def text(sheets: tuple[Sheet, ...]) -> str:
+def text(sheets: tuple[PlanReport, ...]) -> str:
     """What people read."""
     return "\n".join(line.text for line in lines(sheets))
 
@@ -146,7 +148,7 @@ async def test_a_secret_shows_paths_only(renderer: Renderer) -> None:
     secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "pull"}, "stringData": {"key": "tobesecret"}}
     live = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "pull", "namespace": "solar-dev"}, "data": {"key": "b2xk"}}
     sheets = await planned(renderer, *CLUSTER, live, gtr({"policy": {"creation": "Merge"}, "targets": [secret]}))
-    assert sheets[0].targets[0].preview.changes == (Change(".data.key"),)
+    assert sheets[0].targets[0].preview.changes == (FieldChange(".data.key"),)
     whole = text(sheets) + json.dumps(document(sheets))
     assert ".data.key" in whole
     assert not any(word in whole for word in ("b2xk", "tobesecret", "dG9iZXNlY3JldA"))
@@ -159,7 +161,7 @@ async def test_a_parent_that_reads_secrets_shows_no_values(renderer: Renderer) -
     leak = {**CONFIG, "data": {"a": "{{ context.s[0].data.key }}"}}
     group = {"policy": {"creation": "Merge"}, "context": context, "targets": [leak]}
     sheets = await planned(renderer, *CLUSTER, secret, THEIRS, gtr(group))
-    assert sheets[0].targets[0].preview.changes == (Change(".data.a"),)
+    assert sheets[0].targets[0].preview.changes == (FieldChange(".data.a"),)
     assert "b2xk" not in text(sheets) + json.dumps(document(sheets))
 
 
@@ -189,7 +191,7 @@ async def test_a_parent_that_is_being_deleted_takes_everything_back(renderer: Re
     exported = gtr({"template": "{{ broken"}) | {"status": recorded(ME, "settings")}
     exported["metadata"] = {"name": "baseline", "uid": ME, "deletionTimestamp": "2026-01-01T00:00:00Z"}
     sheets = await planned(renderer, *CLUSTER, held("settings"), exported)
-    assert sheets[0].standing == Standing.DELETING
+    assert sheets[0].standing == PlanState.DELETING
     assert verbs(sheets) == [("Remove", "NotWanted", "ConfigMap solar-dev/settings")]
 
 
@@ -230,7 +232,7 @@ async def test_a_parent_that_is_held_is_an_error(renderer: Renderer, manifest: M
     sheets = await planned(renderer, *CLUSTER, manifest, gtr(name="other"))
     by_name = {sheet.parent.name: sheet for sheet in sheets}
     broken = by_name[manifest["metadata"]["name"]]
-    assert (broken.standing, broken.problem and broken.problem.reason) == (Standing.HELD, reason)
+    assert (broken.standing, broken.problem and broken.problem.reason) == (PlanState.HELD, reason)
     assert by_name["other"].targets
     assert exit_code(sheets) == 1
 
@@ -238,7 +240,7 @@ async def test_a_parent_that_is_held_is_an_error(renderer: Renderer, manifest: M
 async def test_a_spec_that_is_no_map_is_an_error_of_its_parent(renderer: Renderer) -> None:
     """Files hold anything; a server would not have taken it."""
     (sheet,) = await planned(renderer, *CLUSTER, {**gtr(), "spec": "text"})
-    assert (sheet.standing, sheet.problem and sheet.problem.reason) == (Standing.HELD, Reason.INVALID)
+    assert (sheet.standing, sheet.problem and sheet.problem.reason) == (PlanState.HELD, Reason.INVALID)
 
 
 async def test_a_dependency_that_is_not_ready_yet_is_a_note(renderer: Renderer) -> None:
@@ -251,7 +253,7 @@ async def test_a_dependency_that_is_not_ready_yet_is_a_note(renderer: Renderer) 
 async def test_a_cordoned_parent_does_nothing(renderer: Renderer) -> None:
     """And that is no error."""
     sheets = await planned(renderer, *CLUSTER, gtr(cordoned=True))
-    assert sheets[0].standing == Standing.CORDONED
+    assert sheets[0].standing == PlanState.CORDONED
     assert exit_code(sheets) == 0
 
 
@@ -294,28 +296,28 @@ def test_parents_are_chosen_by_kind_and_name(names: tuple[str, ...], found: list
         parent("a", kind="TenantResource", namespace="x", uid="2"),
         parent("b", uid="3"),
     ]
-    assert [str(one) for one in chosen(everyone, names)] == found
+    assert [str(one) for one in select_parents(everyone, names)] == found
 
 
 @pytest.mark.parametrize("name", ["gtr/absent", "configmap/b", "b"])
 def test_a_name_that_fits_nothing_is_refused(name: str) -> None:
     """An empty plan would look like nothing to do."""
     with pytest.raises(Invalid, match="no such parent: say KIND/NAME, as in GlobalTenantResource/b"):
-        chosen([parent("b")], [name])
+        select_parents([parent("b")], [name])
 
 
 # Exit codes: one row per outcome.
 
 
-def sheet(*targets: Target, problem: Problem | None = None, troubles: tuple[Trouble, ...] = ()) -> Sheet:
+def sheet(*targets: PlannedTarget, problem: Problem | None = None, problems: tuple[UnitProblem, ...] = ()) -> PlanReport:
     """The sheet of a parent with these targets."""
-    return Sheet(parent(), Standing.PLANNED, OWNER.account, problem, (), troubles, targets)
+    return PlanReport(parent(), PlanState.PLANNED, OWNER.account, problem, (), problems, targets)
 
 
-def target(verb: Verb, reason: Reason, preview: Preview | None = None, **changes: Any) -> Target:
+def target(verb: Verb, reason: Reason, preview: Preview | None = None, **changes: Any) -> PlannedTarget:
     """A target with this decision; `force` is its policy."""
     desired = None if verb in (Verb.REMOVE, Verb.RELEASE, Verb.ORPHAN) else want(force=changes.pop("force", False))
-    return Target(Decision(item(desired, live(), record()), verb, reason, **changes), preview or Preview())
+    return PlannedTarget(Decision(item(desired, live(), record()), verb, reason, **changes), preview or Preview())
 
 
 OUTCOMES = [
@@ -342,7 +344,7 @@ OUTCOMES = [
     pytest.param(sheet(target(Verb.SKIP, Reason.PRUNE_BLOCKED)), "failed", 1, id="held by the delete budget"),
     pytest.param(sheet(problem=Blocked(Reason.NO_TENANT, "none")), "", 1, id="a parent that is held"),
     pytest.param(
-        sheet(target(Verb.CREATE, Reason.MISSING), troubles=(Trouble("u", Invalid(Reason.INVALID, "bad"), "resources[0]"),)),
+        sheet(target(Verb.CREATE, Reason.MISSING), problems=(UnitProblem("u", Invalid(Reason.INVALID, "bad"), "resources[0]"),)),
         "create",
         1,
         id="changes and an error",
@@ -351,7 +353,7 @@ OUTCOMES = [
 
 
 @pytest.mark.parametrize(("outcome", "word", "code"), OUTCOMES)
-def test_case_109_the_exit_code_follows_from_the_outcome_alone(outcome: Sheet, word: str, code: int) -> None:
+def test_case_109_the_exit_code_follows_from_the_outcome_alone(outcome: PlanReport, word: str, code: int) -> None:
     """And the document says the same."""
     assert exit_code([outcome]) == code
     assert document([outcome])["exitCode"] == code
@@ -375,13 +377,15 @@ def test_every_verb_has_a_word_in_the_summary() -> None:
 def test_the_text_says_what_somebody_has_to_know() -> None:
     """One line per target, its fields below, and a summary."""
     shown = sheet(
-        target(Verb.APPLY, Reason.CHANGED, Preview((Change(".data.a", "1", None),), taken={".data.a": "kubectl"}), force=True),
+        target(
+            Verb.APPLY, Reason.CHANGED, Preview((FieldChange(".data.a", "1", None),), taken={".data.a": "kubectl"}), force=True
+        ),
         target(Verb.APPLY, Reason.CHANGED, Preview(marks=True)),
         target(Verb.APPLY, Reason.CHANGED, Preview(taken={".data.a": "helm"})),
         target(Verb.CREATE, Reason.MISSING, Preview(problem=Forbidden("ConfigMap x: not allowed"))),
         target(Verb.RELEASE, Reason.NOT_WANTED, Preview(falls=(".data.b",))),
         target(Verb.SKIP, Reason.UNCHANGED),
-        troubles=(Trouble("solar-dev", Invalid(Reason.INVALID, "bad"), "resources[0]"),),
+        problems=(UnitProblem("solar-dev", Invalid(Reason.INVALID, "bad"), "resources[0]"),),
     )
     key = "ConfigMap solar-dev/settings"
     assert text((shown,)).splitlines() == [
@@ -408,7 +412,7 @@ def test_nothing_to_do_is_said() -> None:
 
 def test_the_document_holds_everything_under_stable_names() -> None:
     """Empty fields are left out; values that were withheld too."""
-    preview = Preview((Change(".data.a", "1", "2"), Change(".data.b")), marks=True)
+    preview = Preview((FieldChange(".data.a", "1", "2"), FieldChange(".data.b")), marks=True)
     (shown,) = document([sheet(target(Verb.APPLY, Reason.CHANGED, preview))])["parents"]
     assert shown == {
         "kind": "GlobalTenantResource",

@@ -12,7 +12,7 @@ from manager.app.connect import endpoint
 from manager.embedded.cluster import Embedded
 from manager.install.installer import CRD, Installed, install, remove
 from manager.kube.client import ApiCluster
-from manager.kube.dynamic import Editor
+from manager.kube.dynamic import DynamicClient
 from manager.transport.client import Client
 
 TENANT = {"apiVersion": "copyhold.dev/v1alpha1", "kind": "Tenant", "metadata": {"name": "solar"}}
@@ -34,9 +34,9 @@ async def test_what_is_there_stays_and_what_was_brought_goes(cluster: ApiCluster
     assert first == Installed(tuple(kind.crd_name for kind in kinds()), True)
     second = await install(cluster, namespace="copyhold-system")
     assert second == Installed()
-    await Editor(cluster).apply(TENANT)
+    await DynamicClient(cluster).apply(TENANT)
     await remove(cluster, second)
-    assert await Editor(cluster).read(Ref.of(TENANT)) is not None
+    assert await DynamicClient(cluster).read(Ref.of(TENANT)) is not None
     await remove(cluster, first)
     assert (await cluster.list(CRD)).items == []
 
@@ -49,7 +49,7 @@ async def test_families_are_brought_when_they_are_asked_for(cluster: ApiCluster)
     assert second.definitions == tuple(kind.crd_name for kind in kinds(frozenset({Family.V2})))
     template = {"gotemplate": "{}"}
     manifest = {"apiVersion": "templates.v2.stakater.com/v2alpha1", "kind": "Template", "spec": template}
-    await Editor(cluster).apply(manifest | {"metadata": {"name": "x", "namespace": "default"}})
+    await DynamicClient(cluster).apply(manifest | {"metadata": {"name": "x", "namespace": "default"}})
     await remove(cluster, second)
     left = {item["metadata"]["name"] for item in (await cluster.list(CRD)).items}
     assert left == {kind.crd_name for kind in kinds(NATIVE)}
@@ -61,7 +61,7 @@ async def test_an_older_definition_is_brought_up_to_date_only_when_asked(cluster
     edit = {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition"}
     names = {"names": {"plural": "tenants", "kind": "Tenant", "singular": "tenant", "shortNames": ["older"]}}
     name = "tenants.copyhold.dev"
-    await Editor(cluster).edit(edit | {"metadata": {"name": name}, "spec": names})
+    await DynamicClient(cluster).edit(edit | {"metadata": {"name": name}, "spec": names})
     for update, expected in ((False, ["older"]), (True, None)):
         await install(cluster, namespace="copyhold-system", update=update)
         live = await cluster.get(CRD, "", name)
@@ -73,7 +73,7 @@ async def test_an_older_definition_is_brought_up_to_date_only_when_asked(cluster
 async def test_hands_are_somebodys(cluster: ApiCluster) -> None:
     """Another person is impersonated, with his groups; a namespaced object has to say where it is."""
     manifest = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "x", "namespace": "default"}, "data": {"a": "1"}}
-    editor = Editor(cluster)
+    editor = DynamicClient(cluster)
     with pytest.raises(Forbidden, match="alice"):
         await editor.of("alice").apply(manifest)
     stored = await editor.of("alice", ["system:masters"]).apply(manifest, manager="hers")

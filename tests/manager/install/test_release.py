@@ -10,9 +10,9 @@ from apis.kind import EVERY, parents
 from apis.meta import ACCOUNT_PREFIX, MANAGED, PARENT_PREFIX, PROTECTED, TARGET_PREFIX, Manifest
 from apis.problems import Forbidden, Invalid
 from manager.cli.commands import main
-from manager.install.release import Administrator, free, judged, marked, whoami
+from manager.install.release import Administrator, check_parents, free, parents_of, whoami
 from manager.kube.interfaces import Resource
-from manager.kube.restmapper import kind_named
+from manager.kube.restmapper import resolve_kind
 from tests.manager.admission.actors import Bench, field_manager
 from tests.realserver.access import Access
 from tests.support.api import Api
@@ -34,7 +34,7 @@ def test_marks_and_entries_name_the_parents() -> None:
         labels={MANAGED: "true", f"{PARENT_PREFIX}u1": "created", f"{PARENT_PREFIX}u2": "created"},
         annotations={f"{ACCOUNT_PREFIX}u3": "system:serviceaccount:a:b", "note": "x"},
     )
-    assert marked(live) == {
+    assert parents_of(live) == {
         "u1": "copyhold.dev/globaltenantresource/u1",
         "u2": "copyhold.dev/unknown/u2",
         "u3": "copyhold.dev/unknown/u3",
@@ -44,7 +44,7 @@ def test_marks_and_entries_name_the_parents() -> None:
 def test_the_dead_are_told_from_the_living() -> None:
     """And who holds the object by proof."""
     live = stored(applied("u1"), labels={f"{PARENT_PREFIX}u1": "created", f"{PARENT_PREFIX}u2": "created"})
-    held = judged(live, {"u1": "GlobalTenantResource baseline", "u9": "TenantResource a/b"})
+    held = check_parents(live, {"u1": "GlobalTenantResource baseline", "u9": "TenantResource a/b"})
     assert (held.living, held.dead, held.proven) == ({"u1": "GlobalTenantResource baseline"}, ("u2",), frozenset({"u1"}))
 
 
@@ -210,7 +210,7 @@ async def test_a_secret_is_freed_without_being_read(bench: Bench, server: Access
         administrator = await whoami(cluster)
         assert administrator.user == "admin"
         assert "system:masters" in administrator.groups
-        resource = await kind_named(cluster, "secrets")
+        resource = await resolve_kind(cluster, "secrets")
         name = held["metadata"]["name"]
         assert await free(cluster, administrator, resource, bench.namespace, name, ["dead-1"], lambda _: False)
         assert not await free(cluster, administrator, resource, bench.namespace, name, ["dead-1"], lambda _: False)
@@ -234,4 +234,4 @@ async def test_what_protection_forbids_names_the_rights(bench: Bench, server: Ac
 
 def test_the_field_manager_of_the_bench_is_one_of_ours() -> None:
     """What these tests stand on."""
-    assert marked(stored(entry(field_manager(fresh()), {}))) != {}
+    assert parents_of(stored(entry(field_manager(fresh()), {}))) != {}

@@ -18,7 +18,7 @@ from manager.admission.sync import keep as keep_policies
 from manager.cli.commands import main
 from manager.install import uninstall
 from manager.install.release import whoami
-from manager.install.uninstall import Failure, Only, alive, farewell
+from manager.install.uninstall import Only, UninstallFailure, alive, farewell
 from manager.kube.client import ApiCluster
 from tests.realserver.access import Access
 from tests.support.api import Api, eventually, ref
@@ -26,7 +26,7 @@ from tests.support.embedded import beside
 from tests.support.ownership import holders, marks
 from tests.support.real import connect
 from tests.support.stage import Stage, config_map, group
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 T = TypeVar("T")
 NOW = datetime(2026, 1, 1, 12, 0, 0, tzinfo=UTC)
@@ -161,10 +161,10 @@ def within(server: Access, work: Callable[[ApiCluster], Coroutine[Any, Any, T]])
     return asyncio.run(all_of_it())
 
 
-def keep(server: Access, stage: Stage, tell: Callable[[str], None] = lambda _text: None) -> list[Failure]:
+def keep(server: Access, stage: Stage, tell: Callable[[str], None] = lambda _text: None) -> list[UninstallFailure]:
     """Drain the parents of this stage and keep their targets."""
 
-    async def work(cluster: ApiCluster) -> list[Failure]:
+    async def work(cluster: ApiCluster) -> list[UninstallFailure]:
         return await uninstall.keep(cluster, await whoami(cluster), of(stage), tell)
 
     return within(server, work)
@@ -228,7 +228,7 @@ def test_what_others_hold_stays_theirs(server: Access, stage: Stage) -> None:
     """The marks that a parent shares with a living one go with the last of them."""
     one, two = distributed(stage, "one", "two")
 
-    async def work(cluster: ApiCluster) -> list[Failure]:
+    async def work(cluster: ApiCluster) -> list[UninstallFailure]:
         return await uninstall.keep(cluster, await whoami(cluster), lambda parent: parent.uid == one["metadata"]["uid"], print)
 
     assert within(server, work) == []
@@ -263,10 +263,10 @@ def test_remove_waits_until_the_manager_has_taken_everything_back(server: Access
 
 def test_remove_without_a_manager_says_so_and_gives_up(server: Access, stage: Stage, monkeypatch: pytest.MonkeyPatch) -> None:
     """After a while without progress, and at the end of its time."""
-    monkeypatch.setattr(uninstall, "PATIENCE", 0.5)
+    monkeypatch.setattr(uninstall, "STALL_TIMEOUT", 0.5)
     distributed(stage, "one")
     warned: list[str] = []
-    left = within(server, lambda cluster: uninstall.remove(cluster, of(stage), lambda _text: None, warned.append, patient(2.5)))
+    left = within(server, lambda cluster: uninstall.remove(cluster, of(stage), lambda _text: None, warned.append, scaled(2.5)))
     assert [failure.problem.reason for failure in left] == [Reason.UNAVAILABLE]
     assert "see that the manager runs" in str(left[0].problem)
     assert len(warned) == 1

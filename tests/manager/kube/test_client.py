@@ -16,12 +16,12 @@ from apis.problems import Blocked, Conflict, Expired, Forbidden, Gone, Invalid, 
 from apis.reasons import Reason
 from manager.kube.client import RESTARTS, ApiCluster
 from manager.kube.interfaces import Actor, Event, Listing, Resource
-from manager.kube.watch import Replace, State, follow
+from manager.kube.watch import Replace, WatchState, follow
 from manager.transport.client import Client
 from manager.transport.endpoint import Bearer, Endpoint, Response
 from tests.realserver.access import Access
 from tests.support.api import Api, ref
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 CONFIG_MAP = Resource("", "v1", "ConfigMap", "configmaps", namespaced=True)
 SECRET = Resource("", "v1", "Secret", "secrets", namespaced=True)
@@ -491,7 +491,7 @@ async def test_the_real_server_is_followed(server: Access, namespace: str) -> No
                 metadata=True,
             )
         )
-        async with asyncio.timeout(patient(20)):
+        async with asyncio.timeout(scaled(20)):
             first = await got.get()
             assert isinstance(first, Replace)
             assert [item["metadata"]["name"] for item in first.listing.items] == ["a"]
@@ -539,7 +539,7 @@ async def test_case_073_following_a_real_server_survives_an_expired_version(
             follow(cluster, resource, got.put_nowait, lambda state, problem: None, namespace=namespace, metadata=True)
         )
         seen: set[tuple[str, str]] = set()
-        async with asyncio.timeout(patient(20)):
+        async with asyncio.timeout(scaled(20)):
             assert isinstance(await got.get(), Replace)
             while not {("DELETED", "goes"), ("ADDED", "comes")} <= seen:
                 event = await got.get()
@@ -629,7 +629,7 @@ async def test_case_071_a_watch_that_went_silent_is_replaced(server: Access, nam
     """A proxy forgets the connection: what happens meanwhile arrives all the same, once, over a new one."""
     direct = endpoint(server)
     got: asyncio.Queue[Any] = asyncio.Queue()
-    states: list[State] = []
+    states: list[WatchState] = []
     async with (
         Proxy(direct.host, direct.port) as proxy,
         connected(server) as cluster,
@@ -646,7 +646,7 @@ async def test_case_071_a_watch_that_went_silent_is_replaced(server: Access, nam
                 jitter=lambda: 0.0,
             )
         )
-        async with asyncio.timeout(patient(20)):
+        async with asyncio.timeout(scaled(20)):
             assert isinstance(await got.get(), Replace)
             await cluster.create(resource, namespace, config_map(namespace, "before"))
             while (event := await got.get()).object["metadata"]["name"] != "before":
@@ -656,7 +656,7 @@ async def test_case_071_a_watch_that_went_silent_is_replaced(server: Access, nam
             while (event := await got.get()).object["metadata"]["name"] != "meanwhile":
                 pass
             assert event.type == "ADDED"
-        assert states[:2] == [State.SYNCED, State.UNAVAILABLE]
+        assert states[:2] == [WatchState.SYNCED, WatchState.UNAVAILABLE]
         following.cancel()
         with contextlib.suppress(asyncio.CancelledError):
             await following
@@ -682,7 +682,7 @@ async def test_case_025_the_real_server_gets_a_kind_while_we_run(
         with pytest.raises(Blocked):
             await cluster.resource(f"{group}/v1", plural.capitalize())
         temporary(crd)
-        async with asyncio.timeout(patient(20)):
+        async with asyncio.timeout(scaled(20)):
             while True:
                 time += 10
                 try:

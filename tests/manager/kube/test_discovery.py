@@ -9,7 +9,7 @@ import pytest
 
 from apis.problems import Blocked, Forbidden, Gone, Problem, Unavailable
 from apis.reasons import Reason
-from manager.kube.discovery import PAUSE, Discovery, catalogue
+from manager.kube.discovery import REFRESH_INTERVAL, Discovery, catalogue
 from manager.kube.interfaces import Resource
 
 SERVICES = "/apis/apiregistration.k8s.io/v1/apiservices"
@@ -124,7 +124,7 @@ async def test_case_025_a_kind_that_is_created_later_is_found() -> None:
             await server.discovery.resource("shop.example.org/v1", "Cart")
     assert server.readings == 1
     server.serve(SHOP)
-    server.time += PAUSE - 0.1
+    server.time += REFRESH_INTERVAL - 0.1
     with pytest.raises(Blocked):
         await server.discovery.resource("shop.example.org/v1", "Cart")
     server.time += 0.2
@@ -200,7 +200,7 @@ async def test_a_path_that_was_not_served_is_looked_up_again() -> None:
     server = Server(SHOP)
     await server.discovery.resource("shop.example.org/v1", "Cart")
     server.serve(group("shop.example.org", v1beta1=[entry("carts", "Cart")]))
-    server.time += PAUSE
+    server.time += REFRESH_INTERVAL
     for _ in range(10):
         server.discovery.doubt()
         assert (await server.discovery.any_version("shop.example.org", "Cart")).version == "v1beta1"
@@ -246,7 +246,7 @@ async def test_gone_is_never_concluded_from_old_knowledge() -> None:
     server = Server()
     await server.discovery.resource("v1", "ConfigMap")
     server.serve(SHOP)
-    server.time += PAUSE
+    server.time += REFRESH_INTERVAL
     assert not await server.discovery.gone("shop.example.org", "Cart")
 
 

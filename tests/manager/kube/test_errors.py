@@ -9,11 +9,11 @@ from hypothesis import strategies as st
 
 from apis.problems import Blocked, Conflict, Expired, Forbidden, Gone, Invalid, Problem, Stale, Unavailable
 from apis.reasons import Reason
-from manager.kube.errors import ANEW, LIMIT, Request, event_problem, problem
+from manager.kube.errors import ANEW, LIMIT, RequestInfo, event_problem, problem
 
-APPLY = Request("PATCH", "ConfigMap team/limits", "configmaps", apply=True)
-READ = Request("GET", "ConfigMap team/limits", "configmaps")
-SECRET = Request("PATCH", "Secret team/login", "secrets", sensitive=True, apply=True)
+APPLY = RequestInfo("PATCH", "ConfigMap team/limits", "configmaps", apply=True)
+READ = RequestInfo("GET", "ConfigMap team/limits", "configmaps")
+SECRET = RequestInfo("PATCH", "Secret team/login", "secrets", sensitive=True, apply=True)
 
 
 def status(message: str, **details: Any) -> bytes:
@@ -149,7 +149,7 @@ def test_a_manifest_that_does_not_fit_its_schema_names_the_field(message: str, w
         (READ, status('configmaps "limits" not found', name="limits", kind="configmaps"), "object"),
         (APPLY, status('namespaces "team" not found', name="team", kind="namespaces"), "namespace"),
         (
-            Request("GET", "Namespace team", "namespaces"),
+            RequestInfo("GET", "Namespace team", "namespaces"),
             status('namespaces "team" not found', name="team", kind="namespaces"),
             "object",
         ),
@@ -157,7 +157,7 @@ def test_a_manifest_that_does_not_fit_its_schema_names_the_field(message: str, w
         (READ, status("the server could not find the requested resource"), "kind"),
     ],
 )
-def test_gone_says_what_is_gone(request_: Request, body: bytes, what: str) -> None:
+def test_gone_says_what_is_gone(request_: RequestInfo, body: bytes, what: str) -> None:
     """The object, its namespace and its kind are three different things to lose."""
     found = problem(request_, 404, body)
     assert isinstance(found, Gone)
@@ -215,7 +215,7 @@ def test_a_throttle_says_how_long_to_wait(header: str | None, details: dict[str,
         (APPLY, 500, 'Internal error occurred: failed calling webhook "a": connection refused', False),
     ],
 )
-def test_a_write_that_may_have_been_carried_out_says_so(request_: Request, code: int, message: str, maybe: bool) -> None:
+def test_a_write_that_may_have_been_carried_out_says_so(request_: RequestInfo, code: int, message: str, maybe: bool) -> None:
     """After a 5xx the storage may have the write; a throttle and a webhook that was not reached stand before the storage."""
     found = problem(request_, code, status(message))
     assert isinstance(found, Unavailable)

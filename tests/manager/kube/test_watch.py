@@ -12,8 +12,8 @@ from apis.meta import Manifest
 from apis.problems import Blocked, Expired, Forbidden, Gone, Problem, Unavailable
 from apis.reasons import Reason
 from manager.kube.interfaces import Event, Listing, Resource
-from manager.kube.watch import FIRST, LAST, Replace, State, follow
-from tests.support.timeouts import patient
+from manager.kube.watch import FIRST, LAST, Replace, WatchState, follow
+from tests.support.timeouts import scaled
 
 CONFIG_MAP = Resource("", "v1", "ConfigMap", "configmaps", namespaced=True)
 
@@ -47,7 +47,7 @@ class Script:
     slept: list[float] = field(default_factory=list)
     since: list[str] = field(default_factory=list)
     got: list[Any] = field(default_factory=list)
-    states: list[tuple[State, Problem | None]] = field(default_factory=list)
+    states: list[tuple[WatchState, Problem | None]] = field(default_factory=list)
     done: asyncio.Event = field(default_factory=asyncio.Event)
     asked: list[dict[str, Any]] = field(default_factory=list)
 
@@ -101,7 +101,7 @@ class Script:
             )
         )
         ended = asyncio.ensure_future(self.done.wait())
-        await asyncio.wait({following, ended}, return_when=asyncio.FIRST_COMPLETED, timeout=patient(5))
+        await asyncio.wait({following, ended}, return_when=asyncio.FIRST_COMPLETED, timeout=scaled(5))
         ended.cancel()
         following.cancel()
         with contextlib.suppress(asyncio.CancelledError):
@@ -122,7 +122,7 @@ async def test_everything_comes_first_and_then_each_change() -> None:
     assert script.got[0] == Replace(first)
     assert script.events == [("ADDED", "c"), ("MODIFIED", "a"), ("DELETED", "b")]
     assert script.since[0] == "5"
-    assert [state for state, _ in script.states] == [State.SYNCED]
+    assert [state for state, _ in script.states] == [WatchState.SYNCED]
 
 
 async def test_the_selection_is_passed_on() -> None:
@@ -166,7 +166,7 @@ async def test_case_073_after_an_expired_version_the_differences_are_delivered(g
     ]
     assert script.slept == []
     assert script.since[-1] == "50"
-    assert [state for state, _ in script.states] == [State.SYNCED]
+    assert [state for state, _ in script.states] == [WatchState.SYNCED]
 
 
 async def test_what_vanished_in_a_gap_is_named_with_its_last_identity() -> None:
@@ -208,13 +208,13 @@ async def test_a_cut_watch_goes_on_after_a_pause_without_a_list() -> None:
     await script.run()
     assert script.since == ["5", "6", "6", "6"]
     assert [state for state, _ in script.states] == [
-        State.SYNCED,
-        State.UNAVAILABLE,
-        State.SYNCED,
-        State.UNAVAILABLE,
-        State.SYNCED,
+        WatchState.SYNCED,
+        WatchState.UNAVAILABLE,
+        WatchState.SYNCED,
+        WatchState.UNAVAILABLE,
+        WatchState.SYNCED,
     ]
-    assert script.states[1] == (State.UNAVAILABLE, cut)
+    assert script.states[1] == (WatchState.UNAVAILABLE, cut)
 
 
 @pytest.mark.parametrize("jitter", [0.0, 1.0])
@@ -247,7 +247,7 @@ async def test_missing_rights_are_reported_and_tried_again_more_and_more_slowly(
     script = Script([*[refused] * 7, listing(5)], [])
     await script.run(jitter=lambda: 0.0)
     assert script.slept == [1.0, 2.0, 4.0, 8.0, 16.0, 30.0, 30.0]
-    assert script.states == [(State.FORBIDDEN, refused), (State.SYNCED, None)]
+    assert script.states == [(WatchState.FORBIDDEN, refused), (WatchState.SYNCED, None)]
 
 
 async def test_a_kind_that_is_gone_waits_to_be_told() -> None:
@@ -258,7 +258,7 @@ async def test_a_kind_that_is_gone_waits_to_be_told() -> None:
     running = asyncio.ensure_future(script.run(again=again))
     for _ in range(20):
         await asyncio.sleep(0)
-    assert script.states[-1] == (State.GONE, gone)
+    assert script.states[-1] == (WatchState.GONE, gone)
     assert script.slept == []
     assert script.events == []
     again.set()
@@ -282,7 +282,7 @@ async def test_being_told_cuts_any_pause_short() -> None:
         await asyncio.sleep(0)
     again.set()
     await running
-    assert script.states[-1] == (State.SYNCED, None)
+    assert script.states[-1] == (WatchState.SYNCED, None)
 
 
 async def test_any_other_problem_is_tried_again() -> None:
@@ -290,7 +290,7 @@ async def test_any_other_problem_is_tried_again() -> None:
     blocked = Blocked(Reason.KIND_UNKNOWN, "no such kind")
     script = Script([blocked, listing(5)], [])
     await script.run()
-    assert script.states == [(State.UNAVAILABLE, blocked), (State.SYNCED, None)]
+    assert script.states == [(WatchState.UNAVAILABLE, blocked), (WatchState.SYNCED, None)]
 
 
 async def test_a_handler_that_fails_ends_the_following() -> None:

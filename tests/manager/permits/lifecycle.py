@@ -9,12 +9,12 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from apis.meta import Manifest
 from manager.permits.signing import ed25519
-from manager.permits.signing.verify import Part, check
+from manager.permits.signing.verify import FindingPart, check
 from policy.permits import manager_steps
-from policy.permits.lifecycle import asked
+from policy.permits.lifecycle import apply_request
 from policy.permits.snapshot import Snapshot
 from policy.permits.trail import append, seal_text
-from policy.permits.transition import Step
+from policy.permits.transition import Transition
 
 START = datetime(2026, 3, 1, 12, 0, 0, tzinfo=UTC)
 UID = "0b3c5a1e-0000-4000-8000-000000000001"
@@ -69,7 +69,7 @@ class Life:
         self.key = Ed25519PrivateKey.generate()
         self.public[ed25519.key_id(ed25519.raw(self.key))] = ed25519.raw(self.key)
 
-    def take(self, changed: tuple[Manifest, Step | None]) -> "Life":
+    def take(self, changed: tuple[Manifest, Transition | None]) -> "Life":
         """Take a step."""
         status, step = changed
         assert step is not None
@@ -86,16 +86,16 @@ class Life:
 
     def ask(self, phase: str, actor: Manifest, **wanted: Any) -> "Life":
         """Ask for a transition, as a user does."""
-        change = asked(self.permit, self.status | {"phase": phase} | wanted, actor, self.now)
+        change = apply_request(self.permit, self.status | {"phase": phase} | wanted, actor, self.now)
         return self.take((change.status, change.step))
 
     def created(self) -> "Life":
         """The first step."""
-        return self.take(manager_steps.created(self.permit, self.now))
+        return self.take(manager_steps.create(self.permit, self.now))
 
     def requested(self, **kind: Any) -> "Life":
         """Ready for review."""
-        return self.created().take(manager_steps.prepared(self.status, snapshot(**kind), self.now))
+        return self.created().take(manager_steps.await_review(self.status, snapshot(**kind), self.now))
 
     def approved(self, **kind: Any) -> "Life":
         """Approved by two."""
@@ -103,20 +103,20 @@ class Life:
 
     def begun(self, **kind: Any) -> "Life":
         """Before the first write."""
-        return self.approved(**kind).take(manager_steps.begun(self.status, self.now))
+        return self.approved(**kind).take(manager_steps.begin(self.status, self.now))
 
     def active(self, **kind: Any) -> "Life":
         """With access."""
-        return self.begun(**kind).take(manager_steps.activated(self.status, self.now))
+        return self.begun(**kind).take(manager_steps.activate(self.status, self.now))
 
     def failed(self) -> "Life":
         """Not activated, and all taken back."""
-        return self.begun().take(manager_steps.failed(self.status, "ResourceApplyFailed", "Role solar/reader: no", self.now))
+        return self.begun().take(manager_steps.fail(self.status, "ResourceApplyFailed", "Role solar/reader: no", self.now))
 
     def auto(self) -> "Life":
         """Approved by the template."""
-        return self.created().take(manager_steps.auto_approved(self.status, snapshot(auto=True, required=1), self.now))
+        return self.created().take(manager_steps.auto_approve(self.status, snapshot(auto=True, required=1), self.now))
 
-    def found(self, **known: str) -> list[tuple[Part, int | None]]:
+    def found(self, **known: str) -> list[tuple[FindingPart, int | None]]:
         """What speaks against it: which part, and the transition."""
         return [(finding.part, finding.index) for finding in check(self.permit, self.public, **known)]

@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 from apis.meta import MANAGED, PARENT_PREFIX, Key
 from apis.stakater.marks import OUTPUT_FINALIZER
-from manager.reconcile.index import Index
+from manager.reconcile.index import TargetIndex
 from policy.ssa.ownership import Holding, Live, observe
 from tests.support.build import FIELDS, ME, OTHER, applied, hold, live, stored
 
@@ -35,9 +35,9 @@ LIVES = st.builds(
 )
 
 
-def indexed(*lives: Live, key: Key = KEY) -> Index:
+def indexed(*lives: Live, key: Key = KEY) -> TargetIndex:
     """An index that has seen these states of one object, in this order."""
-    index = Index()
+    index = TargetIndex()
     for one in lives:
         index.note(key, one)
     return index
@@ -46,7 +46,7 @@ def indexed(*lives: Live, key: Key = KEY) -> Index:
 @given(st.lists(LIVES, max_size=5))
 def test_what_goes_in_comes_out(lives: list[Live]) -> None:
     """Every part of what was observed survives, for every object, whatever was packed before it."""
-    index = Index()
+    index = TargetIndex()
     for at, one in enumerate(lives):
         index.note(KEY._replace(name=f"n{at}"), one)
     assert [index.live(KEY._replace(name=f"n{at}")) for at in range(len(lives))] == lives
@@ -55,14 +55,14 @@ def test_what_goes_in_comes_out(lives: list[Live]) -> None:
 def test_a_manifest_is_observed_on_its_way_in() -> None:
     """The same as the answer to a write."""
     manifest = stored(applied(), labels={MANAGED: "true", f"{PARENT_PREFIX}{ME}": "created"})
-    index = Index()
+    index = TargetIndex()
     assert index.put("", "ConfigMap", manifest) == (None, observe(manifest))
     assert index.live(KEY) == observe(manifest)
 
 
 def test_a_cluster_scoped_object_has_no_namespace() -> None:
     """Its key says so."""
-    index = Index()
+    index = TargetIndex()
     manifest = stored()
     del manifest["metadata"]["namespace"]
     index.put("", "Namespace", manifest)
@@ -128,14 +128,14 @@ def test_a_removal_means_one_very_object() -> None:
 def test_only_a_later_list_without_an_object_proves_it_gone(listed: str, known: bool, gone: bool) -> None:
     """An answer with version 5 may come after a list of any age."""
     answer = live(version="5")
-    index = indexed(answer) if known else Index()
+    index = indexed(answer) if known else TargetIndex()
     index.mark_listed(KEY.group, KEY.kind, listed)
     assert index.gone_since(KEY, answer) is gone
 
 
 def test_the_objects_of_a_kind_are_listed() -> None:
     """Over all namespaces, and no other kind's."""
-    index = Index()
+    index = TargetIndex()
     keys = [
         KEY,
         KEY._replace(name="b"),
@@ -151,7 +151,7 @@ def test_the_objects_of_a_kind_are_listed() -> None:
 
 def test_a_kind_is_synced_while_its_watch_runs() -> None:
     """Before the first complete list and after the watch was lost, absence means nothing."""
-    index = Index()
+    index = TargetIndex()
     assert not index.synced("", "ConfigMap")
     index.mark_synced("", "ConfigMap")
     assert index.synced("", "ConfigMap")
@@ -160,8 +160,8 @@ def test_a_kind_is_synced_while_its_watch_runs() -> None:
     assert not index.synced("", "ConfigMap")
 
 
-def _filled(keys: Iterable[Key]) -> Index:
-    index = Index()
+def _filled(keys: Iterable[Key]) -> TargetIndex:
+    index = TargetIndex()
     for at, key in enumerate(keys):
         index.note(key, live(hold(str(UUID(int=at % 20)), fields=FIELDS), uid=str(UUID(int=at)), version=str(1_000_000 + at)))
     return index

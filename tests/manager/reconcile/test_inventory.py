@@ -12,7 +12,7 @@ from apis.reasons import Reason
 from apis.record import Record
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
-from manager.reconcile.inventory import Memory, merge_patch, sweep
+from manager.reconcile.inventory import Inventory, merge_patch, sweep
 from tests.realserver.access import Access
 from tests.support.objects import Fault, Objects, no_fault
 from tests.support.real import connect
@@ -51,10 +51,10 @@ def parent(objects: Objects) -> Parent:
     return Parent(KIND, objects.objects(PARENTS)[0])
 
 
-async def written(records: dict[Key, Record], **status) -> tuple[Objects, Memory]:
+async def written(records: dict[Key, Record], **status) -> tuple[Objects, Inventory]:
     """A store whose parent remembers `records`, and the memory that wrote them; the log is empty again."""
     objects = store()
-    memory = await Memory.load(objects, parent(objects))
+    memory = await Inventory.load(objects, parent(objects))
     await memory.write(records, status)
     objects.log.clear()
     return objects, memory
@@ -62,7 +62,7 @@ async def written(records: dict[Key, Record], **status) -> tuple[Objects, Memory
 
 async def loaded(objects: Objects) -> dict[Key, Record]:
     """What a manager that starts now remembers."""
-    return (await Memory.load(objects, parent(objects))).records
+    return (await Inventory.load(objects, parent(objects))).records
 
 
 @pytest.mark.parametrize("count", [0, 1, 200, 201, 1_500])
@@ -110,7 +110,7 @@ async def test_nothing_is_written_when_nothing_differs(count):
     status = {"observedGeneration": 1, "conditions": [{"type": "Ready"}], "serviceAccount": {"name": "x"}}
     objects, memory = await written(many(count), **status)
     assert not await memory.write(many(count), status)
-    again = await Memory.load(objects, parent(objects))
+    again = await Inventory.load(objects, parent(objects))
     assert not await again.write(many(count), status)
     assert objects.log == []
 
@@ -163,7 +163,7 @@ async def test_a_parent_read_before_its_layout_changed_is_read_again():
     objects, memory = await written(many(300))
     lagging = parent(objects)
     await memory.write(many(1_500), {})
-    assert (await Memory.load(objects, lagging)).records == many(1_500)
+    assert (await Inventory.load(objects, lagging)).records == many(1_500)
 
 
 async def test_a_shard_that_somebody_removed_is_made_again_by_who_knows_it():
@@ -207,7 +207,7 @@ async def test_a_newer_state_with_a_foreign_status_is_still_stale():
 async def test_another_writer_of_the_status_is_stale():
     """Another replica wrote: what we know is old, and nothing of it may be written over."""
     objects, memory = await written(many(1))
-    other = await Memory.load(objects, parent(objects))
+    other = await Inventory.load(objects, parent(objects))
     await other.write(many(2), {})
     with pytest.raises(Stale, match="written by somebody else"):
         await memory.write(many(3), {})
@@ -217,7 +217,7 @@ async def test_another_writer_of_the_status_is_stale():
 async def test_another_writer_of_a_shard_is_stale():
     """A shard that is not what we read is not replaced."""
     objects, memory = await written(many(300))
-    other = await Memory.load(objects, parent(objects))
+    other = await Inventory.load(objects, parent(objects))
     await other.write(touched(many(300), "team-1"), {})
     with pytest.raises(Stale):
         await memory.write(touched(many(300), "team-2"), {})
@@ -279,7 +279,7 @@ async def test_no_failed_write_loses_a_record(before, after, what):
     pytest.fail("more requests than expected")
 
 
-async def _fails(memory: Memory, records: dict[Key, Record]) -> bool:
+async def _fails(memory: Inventory, records: dict[Key, Record]) -> bool:
     try:
         await memory.write(records, {})
     except Unavailable:
@@ -324,12 +324,12 @@ async def test_a_family_whose_status_shows_no_records_has_them_in_shards_from_th
     """Its status is that of its documents, and counts them."""
     objects, of = Objects(RECORDS, INSTANCES), an_instance()
     objects.put(INSTANCES, of.object)
-    memory = await Memory.load(objects, of)
+    memory = await Inventory.load(objects, of)
     await memory.write(many(1), {"status": "Deployed"})
     [stored] = objects.objects(INSTANCES)
     assert "processedItems" not in stored["status"]
     assert len(objects.objects(RECORDS)) == 1
-    assert (await Memory.load(objects, Parent(of.kind, stored))).records == many(1)
+    assert (await Inventory.load(objects, Parent(of.kind, stored))).records == many(1)
 
 
 @pytest.mark.parametrize("served", [True, False])
@@ -337,7 +337,7 @@ async def test_a_sweep_drops_the_shards_of_a_family_whose_definitions_are_gone(s
     """With them went all parents; as long as they are served, the parent is looked for."""
     objects, of = Objects(RECORDS, INSTANCES), an_instance()
     objects.put(INSTANCES, of.object)
-    memory = await Memory.load(objects, of)
+    memory = await Inventory.load(objects, of)
     await memory.write(many(1), {})
     left = objects if served else Objects(RECORDS)
     left.stored = objects.stored
@@ -404,7 +404,7 @@ async def test_a_real_server_keeps_memory_as_it_was_written(
             "spec": {"scope": "None", "resources": [{"template": "x"}]},
         }
     )
-    memory = await Memory.load(cluster, Parent(KIND, manifest))
+    memory = await Inventory.load(cluster, Parent(KIND, manifest))
     failed = {
         key: replace(each, ok=False, reason=Reason.REFUSED, message="no", seen="s", pending=True)
         for key, each in many(60).items()
@@ -412,7 +412,7 @@ async def test_a_real_server_keeps_memory_as_it_was_written(
     for records in (many(3, account="a/b", gone="2026-01-01T00:00:00Z"), many(2_500) | failed, many(300), {}):
         assert await memory.write(records, {"observedGeneration": 1})
         fresh = await cluster.get(PARENTS, "", manifest["metadata"]["name"])
-        again = await Memory.load(cluster, Parent(KIND, fresh))
+        again = await Inventory.load(cluster, Parent(KIND, fresh))
         assert again.records == records
         assert not await again.write(records, {"observedGeneration": 1})
     await memory.forget()

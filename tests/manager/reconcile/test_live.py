@@ -10,9 +10,9 @@ from apis.intent import Identity
 from apis.meta import Key, Manifest
 from apis.problems import Blocked, Forbidden, Gone, Problem, Unavailable
 from apis.reasons import Reason
-from manager.kube.interfaces import NAMESPACES, Actor, Resource, World
-from manager.reconcile.index import Index
-from manager.reconcile.live import Sight, resource_of
+from manager.kube.interfaces import NAMESPACES, Actor, ClusterReader, Resource
+from manager.reconcile.index import TargetIndex
+from manager.reconcile.live import LiveReader, resource_of
 from policy.ssa.ownership import observe
 from policy.tenancy import Tenancy
 from tests.support.build import MANAGER, ME, OTHER, hold, live, record, stored, want
@@ -56,9 +56,9 @@ def _raised(answer: Answer) -> Manifest | None:
     return answer
 
 
-def sight(reads: Reads, *seen: Manifest, optimistic: bool = True, **rest: Any) -> Sight:
+def sight(reads: Reads, *seen: Manifest, optimistic: bool = True, **rest: Any) -> LiveReader:
     """A sight on a world that has two namespaces; the watch has shown these objects."""
-    index = Index()
+    index = TargetIndex()
     index.mark_synced("", "ConfigMap")
     for manifest in seen:
         index.put("", "ConfigMap", manifest)
@@ -68,7 +68,7 @@ def sight(reads: Reads, *seen: Manifest, optimistic: bool = True, **rest: Any) -
 
     about: dict[str, Any] = {"exists": lambda uid: uid != "uid-dead", "records_say": records_say, **rest}
     kin = frozenset({"copyhold.dev/globaltenantresource", "copyhold.dev/tenantresource"})
-    return Sight(cast(World, reads), ACTOR, Tenancy({}, SPACES), index, kin=kin, optimistic=optimistic, **about)
+    return LiveReader(cast(ClusterReader, reads), ACTOR, Tenancy({}, SPACES), index, kin=kin, optimistic=optimistic, **about)
 
 
 # Metadata.
@@ -107,7 +107,7 @@ async def test_a_plan_looks_even_where_nobody_knows() -> None:
 def test_a_glance_says_whether_it_can_tell(shown: bool, remembered: bool, fresh: bool, told: bool, reason: str) -> None:
     """Without a request; what it cannot tell is read."""
     there = sight(Reads(), *([stored()] if shown else []))
-    found = there.glance(RESOURCE, WANT.key, record() if remembered else None, fresh=fresh)
+    found = there.cached(RESOURCE, WANT.key, record() if remembered else None, fresh=fresh)
     assert found == (told, observe(stored()) if shown and not fresh else None), reason
 
 
@@ -279,4 +279,4 @@ def test_of_a_kind_that_nobody_watches_our_own_last_answer_is_not_what_is_there(
     """What was noted of our own writes is trusted only while a watch keeps it true."""
     there = sight(Reads(), stored())
     there.index.mark_synced("", "ConfigMap", synced=False)
-    assert there.glance(RESOURCE, WANT.key, record()) == (False, None)
+    assert there.cached(RESOURCE, WANT.key, record()) == (False, None)

@@ -5,13 +5,13 @@ from typing import Any, cast
 import orjson
 import pytest
 
-from apis.intent import Manner
+from apis.intent import WriteOptions
 from apis.meta import Manifest
 from apis.problems import Stale
 from apis.reasons import Reason
 from apis.stakater.marks import OUTPUT_FINALIZER
 from manager.kube.interfaces import Actor, Applied, Cluster, Resource
-from manager.reconcile.ssa import let_loose, prepare, rehearse, send
+from manager.reconcile.ssa import dry_run, let_loose, prepare, send
 from policy.plan.decide import Decision, Verb
 from policy.ssa.ownership import observe
 from policy.ssa.payload import Desired
@@ -77,9 +77,13 @@ async def test_a_plain_apply_reads_nothing() -> None:
 async def test_what_clears_the_way_goes_first_and_the_apply_holds_for_what_it_left() -> None:
     """The resourceVersion is that of the patch's answer."""
     found = stored(ownerReferences=[LEGACY])
-    manner = Manner(retain=True, owner=OWNED, yields=("old/v1", "Instance", "one"))
+    write_options = WriteOptions(retain=True, owner=OWNED, yields=("old/v1", "Instance", "one"))
     server = Server(found)
-    await send(as_cluster(server), INSTANCE, await prepare(as_cluster(server), INSTANCE, decision(want(manner=manner), found)))
+    await send(
+        as_cluster(server),
+        INSTANCE,
+        await prepare(as_cluster(server), INSTANCE, decision(want(write_options=write_options), found)),
+    )
     assert server.asked == [
         "body as distributor",
         "patch ['/metadata/ownerReferences/0/controller']",
@@ -91,9 +95,9 @@ async def test_what_clears_the_way_goes_first_and_the_apply_holds_for_what_it_le
 async def test_a_rehearsal_writes_nothing() -> None:
     """The same body, and nothing before it."""
     found = stored(ownerReferences=[LEGACY])
-    manner = Manner(retain=True, owner=OWNED, yields=("old/v1", "Instance", "one"))
+    write_options = WriteOptions(retain=True, owner=OWNED, yields=("old/v1", "Instance", "one"))
     server = Server(found)
-    await rehearse(as_cluster(server), INSTANCE, decision(want(manner=manner), found))
+    await dry_run(as_cluster(server), INSTANCE, decision(want(write_options=write_options), found))
     assert server.asked == ["body as distributor", "rehearse by template-operator"]
 
 
@@ -101,7 +105,7 @@ async def test_a_rehearsal_writes_nothing() -> None:
 async def test_an_object_that_was_replaced_is_decided_on_again(found: Manifest | None) -> None:
     """What is retained would be somebody else's."""
     with pytest.raises(Stale, match="is not what it was"):
-        await prepare(as_cluster(Server(found)), INSTANCE, decision(want(manner=Manner(retain=True)), stored()))
+        await prepare(as_cluster(Server(found)), INSTANCE, decision(want(write_options=WriteOptions(retain=True)), stored()))
 
 
 @pytest.mark.parametrize(

@@ -11,8 +11,8 @@ from apis.meta import Manifest
 from apis.problems import Blocked, Forbidden, Invalid, Problem, Unavailable
 from apis.reasons import AUTHOR, Reason
 from apis.record import Record
-from manager.reconcile.plan_context import Trouble
-from manager.reconcile.status import Standing, report
+from manager.reconcile.plan_context import UnitProblem
+from manager.reconcile.status import StatusInput, report
 from policy.kube.conditions import LONGEST
 from policy.plan.prune_budget import Pruned
 from tests.support.build import parent, record, want
@@ -25,11 +25,11 @@ UNREADABLE = Forbidden("may not get secrets")
 
 def standing(
     *records: Record, before: Manifest | None = None, kind: str = "GlobalTenantResource", generation: int = 2, **rest: Any
-) -> Standing:
+) -> StatusInput:
     """How a parent with these records stands."""
     namespace = "solar-dev" if kind == "TenantResource" else ""
     of = parent(kind=kind, namespace=namespace, generation=generation, status=before)
-    return Standing(parent=of, records={one.key: one for one in records}, now=NOW, **rest)
+    return StatusInput(parent=of, records={one.key: one for one in records}, now=NOW, **rest)
 
 
 def conditions(status: Manifest) -> dict[str, Manifest]:
@@ -37,12 +37,12 @@ def conditions(status: Manifest) -> dict[str, Manifest]:
     return {condition["type"]: condition for condition in status["conditions"]}
 
 
-def told(of: Standing) -> dict[str, tuple[str, str]]:
+def told(of: StatusInput) -> dict[str, tuple[str, str]]:
     """Status and reason by type."""
     return {name: (condition["status"], condition["reason"]) for name, condition in conditions(report(of)).items()}
 
 
-def ready(of: Standing) -> str:
+def ready(of: StatusInput) -> str:
     """The message of Ready."""
     return str(conditions(report(of))["Ready"]["message"])
 
@@ -102,7 +102,7 @@ CASES = [
         id="held by nobody",
     ),
     pytest.param(
-        standing(well(), troubles=(Trouble("solar-dev", UNREADABLE),)),
+        standing(well(), problems=(UnitProblem("solar-dev", UNREADABLE),)),
         _row(FAILED),
         "InProgress",
         "a source could not be read",
@@ -110,7 +110,8 @@ CASES = [
     ),
     pytest.param(
         standing(
-            well(), troubles=(Trouble("a", UNREADABLE), Trouble("b", Invalid(Reason.RENDER_FAILED, "line 1"), "resources[0]"))
+            well(),
+            problems=(UnitProblem("a", UNREADABLE), UnitProblem("b", Invalid(Reason.RENDER_FAILED, "line 1"), "resources[0]")),
         ),
         _row(FAILED, stalled=Reason.RENDER_FAILED),
         "Failed",
@@ -148,7 +149,7 @@ def _kstatus(generation: int, status: Manifest) -> str:
 
 
 @pytest.mark.parametrize(("of", "expected", "kstatus", "reason"), CASES)
-def test_the_conditions(of: Standing, expected: dict[str, Any], kstatus: str, reason: str) -> None:
+def test_the_conditions(of: StatusInput, expected: dict[str, Any], kstatus: str, reason: str) -> None:
     """Ready, Reconciling, Stalled and Cordoned, and what tools that wait read from them."""
     assert told(of) == expected, reason
     assert _kstatus(2, report(of)) == kstatus, reason
@@ -232,13 +233,13 @@ def test_every_condition_speaks_of_the_present_generation() -> None:
 
 
 STANDINGS = st.builds(
-    lambda records, trouble, **rest: standing(*records, troubles=trouble, **rest),
+    lambda records, trouble, **rest: standing(*records, problems=trouble, **rest),
     st.lists(
         st.builds(ill, st.text("ab", min_size=1, max_size=3), st.sampled_from(Reason), st.text(max_size=3))
         | st.builds(well, st.text("cd", min_size=1, max_size=3)),
         max_size=5,
     ),
-    st.lists(st.builds(Trouble, st.just("u"), st.sampled_from([MISTAKE, REFUSED, UNREADABLE])), max_size=3).map(tuple),
+    st.lists(st.builds(UnitProblem, st.just("u"), st.sampled_from([MISTAKE, REFUSED, UNREADABLE])), max_size=3).map(tuple),
     hold=st.sampled_from([None, None, MISTAKE, REFUSED]),
     cordoned=st.booleans(),
     working=st.booleans(),
@@ -246,10 +247,10 @@ STANDINGS = st.builds(
 
 
 @given(STANDINGS, STANDINGS)
-def test_conditions_are_well_formed_and_keep_their_times(first: Standing, second: Standing) -> None:
+def test_conditions_are_well_formed_and_keep_their_times(first: StatusInput, second: StatusInput) -> None:
     """For any two passes in a row: each type once, known words, and a new time exactly where the status changed."""
     before = _aged(report(first))
-    changed = Standing(**{**_fields(second), "parent": parent(generation=2, status=before)})
+    changed = StatusInput(**{**_fields(second), "parent": parent(generation=2, status=before)})
     after = report(changed)
     assert [condition["type"] for condition in after["conditions"]] == ["Ready", "Reconciling", "Stalled", "Cordoned"]
     for name, condition in conditions(after).items():
@@ -259,8 +260,8 @@ def test_conditions_are_well_formed_and_keep_their_times(first: Standing, second
         assert condition["lastTransitionTime"] == (EARLIER if same else NOW)
 
 
-def _fields(of: Standing) -> dict[str, Any]:
-    return {name: getattr(of, name) for name in Standing.__dataclass_fields__}
+def _fields(of: StatusInput) -> dict[str, Any]:
+    return {name: getattr(of, name) for name in StatusInput.__dataclass_fields__}
 
 
 # Messages.
@@ -279,7 +280,7 @@ def test_failures_are_told_apart_by_what_was_tried() -> None:
         well(),
         *leaving,
         *failed,
-        troubles=(Trouble("solar-dev", UNREADABLE),),
+        problems=(UnitProblem("solar-dev", UNREADABLE),),
         leaving=frozenset(one.key for one in leaving),
     )
     assert ready(of).split("; ") == [
@@ -294,7 +295,7 @@ def test_failures_are_told_apart_by_what_was_tried() -> None:
 
 def test_a_problem_is_told_once() -> None:
     """A source that failed and the target that is shown for it say the same: it is spelled out as the source's."""
-    of = standing(ill(message=str(UNREADABLE)), troubles=(Trouble("solar-dev", UNREADABLE),))
+    of = standing(ill(message=str(UNREADABLE)), problems=(UnitProblem("solar-dev", UNREADABLE),))
     assert ready(of) == "1 sources failed: may not get secrets"
 
 
@@ -312,13 +313,14 @@ def test_a_warning_is_a_condition_of_its_own() -> None:
         pytest.param(standing(hold=Blocked(Reason.REFUSED, "x" * 50_000)), id="what holds it"),
         pytest.param(standing(*(ill(f"t{n}", message="x" * 1024) for n in range(5000))), id="case 065: many long failures"),
         pytest.param(
-            standing(troubles=tuple(Trouble(f"u{n}", Unavailable(f"{n} " + "x" * 5000)) for n in range(2000))), id="many sources"
+            standing(problems=tuple(UnitProblem(f"u{n}", Unavailable(f"{n} " + "x" * 5000)) for n in range(2000))),
+            id="many sources",
         ),
         pytest.param(standing(hold=Invalid(Reason.INVALID, "x" * 50_000)), id="a long mistake"),
         pytest.param(standing(warnings=((Reason.PRUNE_BLOCKED, "x" * 50_000),)), id="a long warning"),
     ],
 )
-def test_messages_are_bounded(of: Standing) -> None:
+def test_messages_are_bounded(of: StatusInput) -> None:
     """No condition is longer than a status can bear, and a cut shows."""
     texts = [condition["message"] for condition in report(of)["conditions"]]
     assert max(map(len, texts)) <= LONGEST

@@ -8,7 +8,7 @@ import pytest
 
 from apis.meta import Ref
 from apis.problems import Gone, Problem, Unavailable
-from manager.render.coercion import INDEX_AGE, PUBLISHING, Schemas, boil, boiled, is_string, with_text
+from manager.render.coercion import INDEX_AGE, PUBLISHING, Schemas, boil, is_string, reduce_in_child, with_text
 from tests.support.api import Api
 
 INT_OR_STRING = {"x-kubernetes-int-or-string": True}
@@ -211,7 +211,7 @@ async def test_a_document_that_cannot_be_read_is_a_problem_and_the_next_try_read
 async def test_what_is_no_document_is_unavailable() -> None:
     """The child process fails, and we say so."""
     with pytest.raises(Unavailable, match="schemas of api/v1"):
-        await boiled(b"not JSON", "api/v1")
+        await reduce_in_child(b"not JSON", "api/v1")
 
 
 REAL = [

@@ -16,7 +16,7 @@ from manager.render.documents import Document, GoJob
 from manager.render.pool import Renderer
 
 NOW = datetime(2026, 1, 31, 8, tzinfo=UTC)
-LIMITS = wire.Limits(wall=60.0)  # the engine ends a template long before
+LIMITS = wire.WorkerLimits(wall=60.0)  # the engine ends a template long before
 GOOD = GoJob("good", "{{ .name | upper }}", {"name": "solar"})
 DEEP = '{{ define "again" }}{{ template "again" . }}{{ end }}{{ template "again" . }}'
 

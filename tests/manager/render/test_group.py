@@ -8,9 +8,9 @@ import pytest
 from apis.problems import Invalid
 from apis.reasons import Reason
 from manager.render import wire
-from manager.render.group import Inputs, check_group, compile_group, render_job
+from manager.render.group import BatchVariables, check_group, compile_group, render_job
 
-LIMITS = wire.Limits()
+LIMITS = wire.WorkerLimits()
 NOW = "2026-01-01T00:00:00Z"
 
 
@@ -20,7 +20,9 @@ def group(**parts: Any) -> dict[str, Any]:
     return {**empty, "path": "spec.resources[0]", "queries": [], "condition": None, **parts}
 
 
-def render(made: dict[str, Any], copies: list[Any] | None = None, limits: wire.Limits = LIMITS, **variables: Any) -> list[Any]:
+def render(
+    made: dict[str, Any], copies: list[Any] | None = None, limits: wire.WorkerLimits = LIMITS, **variables: Any
+) -> list[Any]:
     """(manifest, source, scalars) of each document."""
     objects: list[Any] = []
     wanted: dict[str, Any] = {}
@@ -32,7 +34,7 @@ def render(made: dict[str, Any], copies: list[Any] | None = None, limits: wire.L
             wanted[name] = len(objects)
             objects.append(value)
     job = {"variables": wanted, "copies": copies or []}
-    answers = render_job(compile_group(made), job, Inputs(objects, NOW), limits)
+    answers = render_job(compile_group(made), job, BatchVariables(objects, NOW), limits)
     return [(item["manifest"], item["source"], item["scalars"]) for item in orjson.loads(orjson.dumps(answers))]
 
 

@@ -8,8 +8,8 @@ from hypothesis import strategies as st
 
 from manager.render import text
 from manager.render.functions import RANDOM
-from manager.render.jinja import GLOBALS, Failed, compiled
-from manager.render.taint import Checked, Tainted, taint, tainted
+from manager.render.jinja import GLOBALS, Failed, compile_template
+from manager.render.taint import CheckedText, Tainted, is_tainted, taint
 
 EVIL = "x\n---\nkind: Evil"
 PARAMS: dict[str, Any] = {
@@ -26,12 +26,12 @@ PARAMS: dict[str, Any] = {
 
 def value(source: str, **variables: Any) -> Any:
     """What a string of a target becomes."""
-    return compiled(source).value({**GLOBALS, **variables})
+    return compile_template(source).value({**GLOBALS, **variables})
 
 
 def written(source: str, **variables: Any) -> str:
     """What a text template becomes; `params` are from others."""
-    result = compiled(source, text=True).value({**GLOBALS, "params": taint(PARAMS), **variables})
+    result = compile_template(source, text=True).value({**GLOBALS, "params": taint(PARAMS), **variables})
     assert isinstance(result, str)
     return result
 
@@ -339,7 +339,7 @@ HOSTILE = [
 @example(PLACES[0], "2020-01-01")
 def test_a_string_from_others_is_refused_or_read_back_as_the_same_string(place: str, foreign: str) -> None:
     """In each place of a document in which a plain scalar can stand."""
-    template = compiled(place, text=True)
+    template = compile_template(place, text=True)
     try:
         rendered = template.value({**GLOBALS, "params": taint({"v": foreign})})
     except Failed:
@@ -351,7 +351,7 @@ def test_a_string_from_others_is_refused_or_read_back_as_the_same_string(place: 
 @pytest.mark.parametrize("hostile", HOSTILE)
 def test_hostile_values_pass_through_tojson_unharmed(hostile: str) -> None:
     """The way that the message of UnsafeValue names."""
-    rendered = compiled("a: {{ params.v | tojson }}", text=True).value({**GLOBALS, "params": taint({"v": hostile})})
+    rendered = compile_template("a: {{ params.v | tojson }}", text=True).value({**GLOBALS, "params": taint({"v": hostile})})
     assert text.document(rendered, 1 << 20) == {"a": hostile}
 
 
@@ -362,8 +362,8 @@ def test_the_operations_of_marked_strings_are_those_of_strings_and_keep_the_mark
     results = [a + right, left + b, a * number, number * a, a[:number], f"{a}", str(a), "".join(iter(a)), Tainted("%s") % right]
     expected = [left + right, left + right, left * number, left * number, left[:number], left, left, left, right]
     assert results == expected
-    assert all(tainted(result) for result in results[:5] + results[6:7])
-    assert type(Checked(left) + right) is Tainted
+    assert all(is_tainted(result) for result in results[:5] + results[6:7])
+    assert type(CheckedText(left) + right) is Tainted
 
 
 def test_random_values_are_different_each_time_and_of_the_asked_form() -> None:

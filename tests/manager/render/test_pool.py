@@ -24,7 +24,7 @@ from manager.render.documents import Copy, Document, Job
 from manager.render.pool import Renderer
 
 NOW = datetime(2026, 1, 1, 12, tzinfo=UTC)
-LIMITS = wire.Limits(wall=60.0)  # good work ends by itself, however busy the machine is
+LIMITS = wire.WorkerLimits(wall=60.0)  # good work ends by itself, however busy the machine is
 SHORT = replace(LIMITS, wall=2.0)
 TENANT = {"apiVersion": "copyhold.dev/v1alpha1", "kind": "Tenant", "metadata": {"name": "solar"}}
 

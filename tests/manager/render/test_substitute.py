@@ -18,7 +18,7 @@ from manager.render.pool import Renderer
 from manager.render.substitute import Substitution, chart, manifests
 from policy.substitution import Values
 
-LIMITS = wire.Limits()
+LIMITS = wire.WorkerLimits()
 GIVEN = {
     "CIDR": "10.0.0.0/8",
     "COUNT": "3",
@@ -220,7 +220,7 @@ def test_documents_that_are_too_large_are_refused() -> None:
     """As everywhere: so many bytes each."""
     source = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "x"}, "data": {"a": "${X}"}}
     with pytest.raises(Invalid, match=r"^manifests\[0\]: more than 1000 bytes"):
-        manifests([source], Values({"X": "x" * 1000}, "build"), wire.Limits(document=1000))
+        manifests([source], Values({"X": "x" * 1000}, "build"), wire.WorkerLimits(document=1000))
 
 
 def test_a_tree_that_is_nested_too_deeply_is_refused() -> None:

@@ -10,8 +10,8 @@ from apis.kind import EVERY, Parent, find
 from apis.meta import Key, Ref
 from apis.record import Record
 from apis.stakater import LEGACY, V1, V2
-from manager.reconcile.inventory import Memory
-from manager.reconcile.state import Tenure
+from manager.reconcile.inventory import Inventory
+from manager.reconcile.state import ParentState
 from manager.stakater.metrics import TemplateMetrics
 from tests.support.build import record
 
@@ -24,14 +24,16 @@ class Written:
         return parent
 
 
-def tenure(group: str, kind: str, *records: Record, ready: str = "True", reason: str = "Succeeded", **status: Any) -> Tenure:
+def parent_state(
+    group: str, kind: str, *records: Record, ready: str = "True", reason: str = "Succeeded", **status: Any
+) -> ParentState:
     """An instance after a pass."""
     found = find(group, kind)
     assert found is not None
     conditions = [{"type": "Ready", "status": ready, "reason": reason, "message": "m"}]
     metadata = {"name": "app", "uid": f"{group}-{kind}", **({"namespace": "team"} if found.namespaced else {})}
     parent = Parent(found, {"metadata": metadata, "status": {"conditions": conditions, **status}})
-    return Tenure(parent, cast(Memory, Written()), {one.key: one for one in records})
+    return ParentState(parent, cast(Inventory, Written()), {one.key: one for one in records})
 
 
 def placed(kind: str, name: str, **known: Any) -> Record:
@@ -52,17 +54,17 @@ def test_an_instance_counts_what_it_has_in_place(group: str, prefix: str) -> Non
     made = [placed("ConfigMap", name) for name in ("a", "b")]
     secret = placed("Secret", "s")
     failed = placed("Secret", "failed", ok=False)
-    metrics.passed(tenure(group, "TemplateInstance", *made, secret, failed), 0.5)
+    metrics.passed(parent_state(group, "TemplateInstance", *made, secret, failed), 0.5)
     of = 'kind="TemplateInstance",name="app",namespace="team"'
     assert lines(registry, prefix) == {
         f"{prefix}resources_deployed_total{{{of}}} 3.0",
         f'{prefix}resources_deployed{{{of},type="ConfigMap"}} 2.0',
         f'{prefix}resources_deployed{{{of},type="Secret"}} 1.0',
     }
-    metrics.passed(tenure(group, "TemplateInstance", secret), 0.5)
+    metrics.passed(parent_state(group, "TemplateInstance", secret), 0.5)
     assert f'{prefix}resources_deployed{{{of},type="Secret"}} 1.0' in lines(registry, prefix)
     assert len(lines(registry, prefix)) == 2
-    metrics.dropped(tenure(group, "TemplateInstance").parent)
+    metrics.dropped(parent_state(group, "TemplateInstance").parent)
     assert lines(registry, prefix) == set()
 
 
@@ -70,14 +72,14 @@ def test_a_failure_is_told_with_state_and_reason_until_it_is_over() -> None:
     """One series at a time."""
     registry = CollectorRegistry()
     metrics = TemplateMetrics(registry, {Family.V1})
-    metrics.passed(tenure(V1, "TemplateInstance", ready="False", reason="TemplateNotFound", status="Failed"), 0.1)
+    metrics.passed(parent_state(V1, "TemplateInstance", ready="False", reason="TemplateNotFound", status="Failed"), 0.1)
     assert lines(registry, "template_operator_reconcile_error{") == {
         'template_operator_reconcile_error{errors="TemplateNotFound",kind="TemplateInstance",name="app",namespace="team",'
         'state="Failed"} 1.0'
     }
-    metrics.passed(tenure(V1, "TemplateInstance", ready="False", reason="ErrorReplaceParameters", status="Failed"), 0.1)
+    metrics.passed(parent_state(V1, "TemplateInstance", ready="False", reason="ErrorReplaceParameters", status="Failed"), 0.1)
     assert len(lines(registry, "template_operator_reconcile_error{")) == 1
-    metrics.passed(tenure(V1, "TemplateInstance"), 0.1)
+    metrics.passed(parent_state(V1, "TemplateInstance"), 0.1)
     assert lines(registry, "template_operator_reconcile_error{") == set()
 
 
@@ -90,15 +92,15 @@ def test_an_instance_for_many_namespaces_counts_its_passes(group: str, kind: str
     registry = CollectorRegistry()
     metrics = TemplateMetrics(registry, EVERY)
     for seconds in (0.5, 0.25):
-        metrics.passed(tenure(group, kind), seconds)
+        metrics.passed(parent_state(group, kind), seconds)
     of = f'{{kind="{kind}",name="app"}}'
     assert lines(registry, f"{prefix}reconcile_") == {
         f"{prefix}reconcile_count{of} 2.0",
         f"{prefix}reconcile_seconds{of} 0.25",
         f"{prefix}reconcile_seconds_total{of} 0.75",
     }
-    metrics.dropped(tenure(group, kind).parent)
-    metrics.dropped(tenure(group, kind).parent)
+    metrics.dropped(parent_state(group, kind).parent)
+    metrics.dropped(parent_state(group, kind).parent)
     assert lines(registry, prefix) == set()
 
 
@@ -117,9 +119,9 @@ def test_v2_counts_what_every_controller_counts() -> None:
     """By controller and result."""
     registry = CollectorRegistry()
     metrics = TemplateMetrics(registry, EVERY)
-    metrics.passed(tenure(V2, "TemplateInstance"), 0.5)
-    metrics.passed(tenure(V2, "TemplateInstance", ready="False", reason="ApplyFailed"), 0.5)
-    metrics.dropped(tenure(V2, "TemplateInstance").parent)
+    metrics.passed(parent_state(V2, "TemplateInstance"), 0.5)
+    metrics.passed(parent_state(V2, "TemplateInstance", ready="False", reason="ApplyFailed"), 0.5)
+    metrics.dropped(parent_state(V2, "TemplateInstance").parent)
     assert one_of_each("templateinstance") <= lines(registry, "controller_runtime_reconcile")
 
 
@@ -137,7 +139,7 @@ def test_families_that_do_not_run_have_no_metrics() -> None:
     """Beside an original that still runs, its series are its own."""
     registry = CollectorRegistry()
     metrics = TemplateMetrics(registry, {Family.NATIVE, Family.V1})
-    metrics.passed(tenure(V2, "TemplateInstance"), 0.5)
+    metrics.passed(parent_state(V2, "TemplateInstance"), 0.5)
     metrics.kept(Key(V2, "Template", "provider", "app"), True, 0.5)
-    metrics.dropped(tenure(V2, "TemplateInstance").parent)
+    metrics.dropped(parent_state(V2, "TemplateInstance").parent)
     assert lines(registry, "controller_runtime", "multi_tenant", "# TYPE multi") == set()

@@ -27,9 +27,9 @@ from manager.telemetry.events import (
     REFILL,
     SERIES_GAP,
     Bucket,
+    EventType,
     Notice,
     Recorder,
-    Type,
 )
 from manager.telemetry.metrics import Metrics
 from manager.transport.client import Client
@@ -39,7 +39,7 @@ from tests.support.api import Api
 
 START = datetime(2026, 3, 1, 12, 0, 0, 5, UTC)
 PARENT = Ref("copyhold.dev", "v1alpha1", "TenantResource", "solar", "web")
-FAILED = Notice(PARENT, "uid-1", Type.WARNING, Reason.FORBIDDEN, "Apply", "ConfigMap solar/a: the account may not patch it")
+FAILED = Notice(PARENT, "uid-1", EventType.WARNING, Reason.FORBIDDEN, "Apply", "ConfigMap solar/a: the account may not patch it")
 SECOND = timedelta(seconds=1)
 
 
@@ -208,7 +208,7 @@ async def test_the_same_after_a_long_silence_is_told_anew(stage: Stage):
         replace(FAILED, uid="uid-2"),
         replace(FAILED, reason=Reason.REFUSED),
         replace(FAILED, note="ConfigMap solar/b: the account may not patch it"),
-        replace(FAILED, type=Type.NORMAL),
+        replace(FAILED, type=EventType.NORMAL),
     ],
 )
 async def test_what_differs_is_told_apart(stage: Stage, other: Notice):
@@ -368,7 +368,7 @@ async def test_a_real_server_takes_events_and_their_counts(server: Access, real:
     parent = replace(PARENT, namespace=namespace)
     notices = [
         replace(FAILED, parent=parent, note="ä" * 2000),
-        replace(FAILED, parent=replace(parent, kind="Tenant", namespace="", name=namespace), type=Type.NORMAL, action=""),
+        replace(FAILED, parent=replace(parent, kind="Tenant", namespace="", name=namespace), type=EventType.NORMAL, action=""),
     ]
     for notice in notices:
         recorder.record(notice)

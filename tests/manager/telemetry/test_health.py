@@ -9,7 +9,7 @@ import pytest
 
 from manager.telemetry.health import CONNECTIONS_BOUND, HEAD_BOUND, Exposition, Health
 from manager.telemetry.metrics import CONTENT_TYPE, Metrics
-from tests.support.timeouts import BRIEF, patient
+from tests.support.timeouts import BRIEF, scaled
 
 HOST = "127.0.0.1"
 
@@ -41,7 +41,7 @@ class Running:
             writer.write(request)
             if end:
                 writer.write_eof()
-            return await asyncio.wait_for(reader.read(), patient(10))
+            return await asyncio.wait_for(reader.read(), scaled(10))
 
     async def ask(self, path: str, method: str = "GET") -> tuple[int, str]:
         """Send a request and return status and body."""
@@ -156,7 +156,7 @@ async def test_stopping_lets_an_answer_under_way_be_taken_and_then_listens_no_mo
 
     def text() -> bytes:
         asked.set()
-        go_on.wait(patient(10))
+        go_on.wait(scaled(10))
         return b"late\n"
 
     it = Running()

@@ -18,7 +18,7 @@ from apis.problems import Invalid, Unavailable
 from manager.transport.client import Client, Stream
 from manager.transport.connections import Connection, Lines
 from manager.transport.endpoint import Bearer, Endpoint, Response
-from tests.support.timeouts import BRIEF, patient
+from tests.support.timeouts import BRIEF, scaled
 
 Handler = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]]
 OK = b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"
@@ -31,7 +31,7 @@ def on_both_loops(test: Callable[..., Awaitable[None]]) -> Callable[..., None]:
     @functools.wraps(test)
     def run(loop: Callable[[], asyncio.AbstractEventLoop], **given: object) -> None:
         async def bounded() -> None:
-            async with asyncio.timeout(patient(20)):
+            async with asyncio.timeout(scaled(20)):
                 await test(**given)
 
         with asyncio.Runner(loop_factory=loop) as runner:
@@ -305,7 +305,7 @@ async def test_the_timeout_covers_the_wait_for_a_connection() -> None:
     server = Server()
     server.script = [server.silent()]
     async with server, client(server, connections=1) as http:
-        first = asyncio.ensure_future(http.request("GET", "/", timeout=patient(5)))
+        first = asyncio.ensure_future(http.request("GET", "/", timeout=scaled(5)))
         await server.heard.wait()
         with pytest.raises(Unavailable, match="stayed busy") as caught:
             await http.request("PATCH", "/", body=b"x", timeout=0.05)
@@ -365,7 +365,7 @@ async def test_those_who_give_up_waiting_pass_on_what_they_got() -> None:
             tasks[1].cancel()
             tasks[2].cancel()
             await asyncio.gather(*tasks, return_exceptions=True)
-        assert (await http.request("GET", "/", timeout=patient(2))).body == b"ok"
+        assert (await http.request("GET", "/", timeout=scaled(2))).body == b"ok"
 
 
 @on_both_loops
@@ -441,7 +441,7 @@ async def test_a_write_ends_before_the_time_that_remains() -> None:
     server.script = [server.silent()]
     async with server, client(server, gate=lambda: BRIEF) as http:
         with pytest.raises(Unavailable, match="no answer in time") as caught:
-            await http.request("PATCH", "/", body=b"x", timeout=patient(60))
+            await http.request("PATCH", "/", body=b"x", timeout=scaled(60))
     assert caught.value.maybe_done
 
 
@@ -717,7 +717,7 @@ async def test_leaving_a_stream_closes_its_connection() -> None:
             async for line in stream:
                 assert line == b"one"
                 break
-        await asyncio.wait_for(closed.wait(), patient(2))
+        await asyncio.wait_for(closed.wait(), scaled(2))
 
 
 # The end.
@@ -897,7 +897,7 @@ async def test_a_request_that_is_cancelled_as_it_connects_gives_its_place_back(m
         cancel_on_connecting(monkeypatch, Connection, first)
         with pytest.raises(asyncio.CancelledError):
             await first
-        assert (await http.request("GET", "/", timeout=patient(2))).body == b"ok"
+        assert (await http.request("GET", "/", timeout=scaled(2))).body == b"ok"
 
 
 @on_both_loops
@@ -919,4 +919,4 @@ async def test_a_stream_that_is_cancelled_as_it_connects_waits_for_no_server(
                 await asyncio.to_thread(silent.do_handshake)
             with pytest.raises(asyncio.CancelledError):
                 await opening
-            await asyncio.wait_for(ended.wait(), patient(2))
+            await asyncio.wait_for(ended.wait(), scaled(2))

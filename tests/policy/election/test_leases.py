@@ -10,22 +10,22 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from policy.election.leases import (
-    Action,
-    Do,
+    ElectionState,
     Lease,
-    Phase,
-    Seen,
-    Tenure,
+    LeaseAction,
+    LeaseTerm,
+    LeaseVerb,
+    ObservedLease,
+    TenurePhase,
     Terms,
-    View,
-    answered,
-    drained,
-    left,
+    is_released,
     member_name,
     members,
     observe,
+    on_drained,
+    on_failure,
+    on_response,
     open_until,
-    refused,
     sent,
     shard_name,
     step,
@@ -48,33 +48,33 @@ def member_lease(identity: str, version: str = "1") -> Lease:
     return Lease(member_name(identity), identity, version, uid="u")
 
 
-def view(*leases: Lease, at: float = 0.0, shards: int = 99, **fields) -> View:
+def view(*leases: Lease, at: float = 0.0, shards: int = 99, **fields) -> ElectionState:
     """What `ME` knows that has just seen these Leases, and has beaten itself."""
-    start = View(ME, shards=shards, beaten=at, **fields)
+    start = ElectionState(ME, shards=shards, beaten=at, **fields)
     return observe(start, [member_lease(ME), *leases], at, at)
 
 
-def decisions(seen: View, now: float, shard: int) -> list[Do]:
+def decisions(seen: ElectionState, now: float, shard: int) -> list[LeaseVerb]:
     """What is decided about one shard."""
     return [action.do for action in step(seen, now)[1] if action.shard == shard]
 
 
-def holding(seen: View, shard: int, *, renewed: float, phase: Phase = Phase.HOLDING) -> View:
+def holding(seen: ElectionState, shard: int, *, renewed: float, phase: TenurePhase = TenurePhase.HOLDING) -> ElectionState:
     """The same view with a tenure in it."""
-    tenure = Tenure(acquired=renewed, renewed=renewed, tried=renewed, phase=phase, drain_by=renewed + 5)
+    tenure = LeaseTerm(acquired=renewed, renewed=renewed, tried=renewed, phase=phase, drain_by=renewed + 5)
     return replace(seen, tenures={shard: tenure})
 
 
 @pytest.mark.parametrize(
     ("leases", "shard", "now", "expected"),
     [
-        pytest.param([], MINE, 0, [Do.ACQUIRE], id="nobody ever had it"),
-        pytest.param([shard_lease(MINE, "")], MINE, 0, [Do.ACQUIRE], id="it was released"),
+        pytest.param([], MINE, 0, [LeaseVerb.ACQUIRE], id="nobody ever had it"),
+        pytest.param([shard_lease(MINE, "")], MINE, 0, [LeaseVerb.ACQUIRE], id="it was released"),
         pytest.param([shard_lease(MINE, OTHER)], MINE, 3.9, [], id="somebody has it"),
-        pytest.param([shard_lease(MINE, OTHER)], MINE, 4.0, [Do.ACQUIRE], id="nobody renewed it for a lease"),
-        pytest.param([shard_lease(MINE, ME)], MINE, 0, [Do.ACQUIRE], id="the answer to our acquisition was lost"),
+        pytest.param([shard_lease(MINE, OTHER)], MINE, 4.0, [LeaseVerb.ACQUIRE], id="nobody renewed it for a lease"),
+        pytest.param([shard_lease(MINE, ME)], MINE, 0, [LeaseVerb.ACQUIRE], id="the answer to our acquisition was lost"),
         pytest.param([member_lease(OTHER), shard_lease(THEIRS, "")], THEIRS, 0, [], id="another member should have it"),
-        pytest.param([member_lease(OTHER), shard_lease(THEIRS, "")], THEIRS, 4.0, [Do.ACQUIRE], id="that member is dead"),
+        pytest.param([member_lease(OTHER), shard_lease(THEIRS, "")], THEIRS, 4.0, [LeaseVerb.ACQUIRE], id="that member is dead"),
     ],
 )
 def test_when_a_shard_is_acquired(leases, shard, now, expected):
@@ -85,13 +85,20 @@ def test_when_a_shard_is_acquired(leases, shard, now, expected):
 @pytest.mark.parametrize(
     ("leases", "shard", "phase", "now", "expected"),
     [
-        pytest.param([], MINE, Phase.HOLDING, 0.9, [], id="not yet due"),
-        pytest.param([], MINE, Phase.HOLDING, 1.0, [Do.RENEW], id="due"),
-        pytest.param([], MINE, Phase.HOLDING, 3.0, [Do.ACQUIRE], id="the fence has closed: a new tenure"),
-        pytest.param([member_lease(OTHER)], THEIRS, Phase.HOLDING, 0.5, [Do.DRAIN], id="another should have it"),
-        pytest.param([member_lease(OTHER)], THEIRS, Phase.HOLDING, 1.0, [Do.DRAIN, Do.RENEW], id="renewed while it drains"),
-        pytest.param([member_lease(OTHER)], THEIRS, Phase.DRAINING, 1.0, [Do.RENEW], id="draining"),
-        pytest.param([member_lease(OTHER)], THEIRS, Phase.DRAINED, 0.5, [Do.RELEASE], id="drained"),
+        pytest.param([], MINE, TenurePhase.HOLDING, 0.9, [], id="not yet due"),
+        pytest.param([], MINE, TenurePhase.HOLDING, 1.0, [LeaseVerb.RENEW], id="due"),
+        pytest.param([], MINE, TenurePhase.HOLDING, 3.0, [LeaseVerb.ACQUIRE], id="the fence has closed: a new tenure"),
+        pytest.param([member_lease(OTHER)], THEIRS, TenurePhase.HOLDING, 0.5, [LeaseVerb.DRAIN], id="another should have it"),
+        pytest.param(
+            [member_lease(OTHER)],
+            THEIRS,
+            TenurePhase.HOLDING,
+            1.0,
+            [LeaseVerb.DRAIN, LeaseVerb.RENEW],
+            id="renewed while it drains",
+        ),
+        pytest.param([member_lease(OTHER)], THEIRS, TenurePhase.DRAINING, 1.0, [LeaseVerb.RENEW], id="draining"),
+        pytest.param([member_lease(OTHER)], THEIRS, TenurePhase.DRAINED, 0.5, [LeaseVerb.RELEASE], id="drained"),
     ],
 )
 def test_what_becomes_of_a_tenure(leases, shard, phase, now, expected):
@@ -110,20 +117,20 @@ def test_a_tenure_that_somebody_else_took_is_over():
 
 def test_draining_has_an_end():
     """Work that does not end in time is cut off by the fence, and the shard is released."""
-    seen = holding(view(shard_lease(THEIRS, ME), member_lease(OTHER)), THEIRS, renewed=4.5, phase=Phase.DRAINING)
+    seen = holding(view(shard_lease(THEIRS, ME), member_lease(OTHER)), THEIRS, renewed=4.5, phase=TenurePhase.DRAINING)
     seen = replace(
         seen, tenures={THEIRS: replace(seen.tenures[THEIRS], drain_by=5.0)}, seen=view(member_lease(OTHER), at=4.5).seen
     )
     after, actions = step(seen, 5.0)
     assert open_until(after, THEIRS) is None
-    assert [action.do for action in actions if action.shard == THEIRS] == [Do.RELEASE]
+    assert [action.do for action in actions if action.shard == THEIRS] == [LeaseVerb.RELEASE]
 
 
 def test_the_fence_counts_from_the_start_of_the_request():
     """The server may have stored the renewal at any moment since it was sent."""
     seen = view(shard_lease(MINE, ""))
-    acquire = Action(Do.ACQUIRE, shard_name(MINE), MINE)
-    after = answered(seen, acquire, shard_lease(MINE, ME, "2"), asked=10.0, now=11.5)
+    acquire = LeaseAction(LeaseVerb.ACQUIRE, shard_name(MINE), MINE)
+    after = on_response(seen, acquire, shard_lease(MINE, ME, "2"), asked=10.0, now=11.5)
     assert open_until(after, MINE) == 13.0
     assert after.tenures[MINE].acquired == 11.5
 
@@ -131,31 +138,31 @@ def test_the_fence_counts_from_the_start_of_the_request():
 def test_a_renewal_that_is_answered_too_late_does_not_reopen_the_fence():
     """Once closed, a fence opens only with a new tenure."""
     seen = holding(view(shard_lease(MINE, ME)), MINE, renewed=0.0)
-    late = answered(seen, Action(Do.RENEW, shard_name(MINE), MINE), shard_lease(MINE, ME, "2"), asked=2.0, now=3.5)
+    late = on_response(seen, LeaseAction(LeaseVerb.RENEW, shard_name(MINE), MINE), shard_lease(MINE, ME, "2"), asked=2.0, now=3.5)
     assert MINE not in step(late, 3.5)[0].tenures
 
 
 def test_a_list_that_was_asked_for_before_our_write_does_not_undo_it():
     """What we wrote after the question is newer than the answer."""
-    acquire = Action(Do.ACQUIRE, shard_name(MINE), MINE)
-    seen = answered(view(shard_lease(MINE, "")), acquire, shard_lease(MINE, ME, "2"), asked=1.0, now=1.2)
+    acquire = LeaseAction(LeaseVerb.ACQUIRE, shard_name(MINE), MINE)
+    seen = on_response(view(shard_lease(MINE, "")), acquire, shard_lease(MINE, ME, "2"), asked=1.0, now=1.2)
     after = observe(seen, [shard_lease(MINE, "")], asked=1.1, now=1.3)
     assert after.seen[shard_name(MINE)].lease.holder == ME
 
 
 def test_after_a_refused_write_a_lease_is_left_alone_until_it_is_seen_again():
     """Nobody hammers a Lease with a version that is known to be old."""
-    seen = refused(view(shard_lease(MINE, "")), Action(Do.ACQUIRE, shard_name(MINE), MINE), stale=True)
+    seen = on_failure(view(shard_lease(MINE, "")), LeaseAction(LeaseVerb.ACQUIRE, shard_name(MINE), MINE), stale=True)
     assert decisions(seen, 0.1, MINE) == []
-    assert decisions(observe(seen, [shard_lease(MINE, "", "2")], 0.2, 0.2), 0.2, MINE) == [Do.ACQUIRE]
+    assert decisions(observe(seen, [shard_lease(MINE, "", "2")], 0.2, 0.2), 0.2, MINE) == [LeaseVerb.ACQUIRE]
 
 
 def test_a_renewal_without_an_answer_is_tried_again_soon():
     """Three tries fit into the time that the fence leaves."""
     seen = holding(view(shard_lease(MINE, ME)), MINE, renewed=0.0)
-    tried = sent(seen, Action(Do.RENEW, shard_name(MINE), MINE), 1.0)
+    tried = sent(seen, LeaseAction(LeaseVerb.RENEW, shard_name(MINE), MINE), 1.0)
     assert decisions(tried, 1.4, MINE) == []
-    assert decisions(tried, 1.5, MINE) == [Do.RENEW]
+    assert decisions(tried, 1.5, MINE) == [LeaseVerb.RENEW]
 
 
 def test_a_lease_that_somebody_deleted_is_not_free_at_once():
@@ -163,12 +170,12 @@ def test_a_lease_that_somebody_deleted_is_not_free_at_once():
     seen = view(shard_lease(MINE, OTHER))
     gone = observe(seen, [member_lease(ME)], 1.0, 1.0)
     assert decisions(gone, 4.9, MINE) == []
-    assert decisions(gone, 5.0, MINE) == [Do.ACQUIRE]
+    assert decisions(gone, 5.0, MINE) == [LeaseVerb.ACQUIRE]
 
 
 def test_nothing_is_done_before_the_first_look():
     """Who knows nothing takes nothing."""
-    assert step(View(ME), 100.0)[1] == ()
+    assert step(ElectionState(ME), 100.0)[1] == ()
 
 
 def test_a_member_that_has_long_been_silent_is_deleted():
@@ -176,7 +183,7 @@ def test_a_member_that_has_long_been_silent_is_deleted():
     seen = view(member_lease(OTHER))
     assert members(seen, 3.9) == [ME, OTHER]
     assert members(seen, 4.0) == [ME]
-    deleted = [action for action in step(seen, 60.0)[1] if action.do is Do.DELETE]
+    deleted = [action for action in step(seen, 60.0)[1] if action.do is LeaseVerb.DELETE]
     assert [action.name for action in deleted] == [member_name(OTHER)]
 
 
@@ -184,21 +191,21 @@ def test_leaving_gives_everything_back():
     """The member goes first, so that the others know whose turn it is; then each shard is drained and released."""
     seen = stopping(holding(view(shard_lease(MINE, ME)), MINE, renewed=0.0))
     seen, actions = step(seen, 0.1)
-    assert [action.do for action in actions] == [Do.DRAIN, Do.DELETE]
-    seen = answered(seen, actions[1], None, 0.1, 0.2)
-    assert not left(seen)
-    seen, actions = step(drained(seen, MINE), 0.2)
-    assert [action.do for action in actions] == [Do.RELEASE]
+    assert [action.do for action in actions] == [LeaseVerb.DRAIN, LeaseVerb.DELETE]
+    seen = on_response(seen, actions[1], None, 0.1, 0.2)
+    assert not is_released(seen)
+    seen, actions = step(on_drained(seen, MINE), 0.2)
+    assert [action.do for action in actions] == [LeaseVerb.RELEASE]
     assert open_until(seen, MINE) is None
-    assert left(answered(seen, actions[0], shard_lease(MINE, "", "3"), 0.2, 0.3))
+    assert is_released(on_response(seen, actions[0], shard_lease(MINE, "", "3"), 0.2, 0.3))
 
 
 def test_what_is_acquired_while_leaving_is_only_released():
     """An acquisition that was under way gives no tenure in which anything is written."""
     seen = stopping(view(shard_lease(MINE, "")))
-    after = answered(seen, Action(Do.ACQUIRE, shard_name(MINE), MINE), shard_lease(MINE, ME, "2"), 0.0, 0.1)
+    after = on_response(seen, LeaseAction(LeaseVerb.ACQUIRE, shard_name(MINE), MINE), shard_lease(MINE, ME, "2"), 0.0, 0.1)
     assert open_until(after, MINE) is None
-    assert decisions(after, 0.1, MINE) == [Do.RELEASE]
+    assert decisions(after, 0.1, MINE) == [LeaseVerb.RELEASE]
 
 
 # Simulation
@@ -213,16 +220,16 @@ class Server:
         self.leases: dict[str, Lease] = {}
         self.version = 0
 
-    def act(self, action: Action, identity: str) -> Lease | bool | None:
+    def act(self, action: LeaseAction, identity: str) -> Lease | bool | None:
         """The stored Lease, None when it was deleted, False when it is not what the action is based on."""
         live = self.leases.get(action.name)
         if (live.version if live else None) != (action.lease.version if action.lease else None):
             return False
-        if action.do is Do.DELETE:
+        if action.do is LeaseVerb.DELETE:
             del self.leases[action.name]
             return None
         self.version += 1
-        holder = "" if action.do is Do.RELEASE else identity
+        holder = "" if action.do is LeaseVerb.RELEASE else identity
         self.leases[action.name] = Lease(action.name, holder, str(self.version), uid="u")
         return self.leases[action.name]
 
@@ -231,7 +238,7 @@ class Server:
 class Process:
     """One replica: its view, and a clock of its own that runs while the process is stopped."""
 
-    view: View
+    view: ElectionState
     rate: float
     offset: float
     stopped_until: float = 0.0
@@ -301,7 +308,7 @@ class World:
         """A new replica, with a clock of its own."""
         rough = self.now < self.calm
         rate = self.random.uniform(0.9, 1.1) if rough else 1.0
-        process = Process(View(identity, SHARDS, self.terms), rate, self.random.uniform(0, 1e6))
+        process = Process(ElectionState(identity, SHARDS, self.terms), rate, self.random.uniform(0, 1e6))
         self.processes.append(process)
         self.look(process)
         self.turn(process)
@@ -366,7 +373,7 @@ class World:
         process.view, actions = step(process.view, process.clock(self.now))
         self.note(process)
         for action in actions:
-            if action.do is Do.DRAIN:
+            if action.do is LeaseVerb.DRAIN:
                 self.drain(process, action.shard)
             else:
                 self.send(process, action)
@@ -381,11 +388,11 @@ class World:
         """End the work of a shard, at once, soon, or too late."""
 
         def done() -> None:
-            process.view = drained(process.view, shard)
+            process.view = on_drained(process.view, shard)
 
         self.at(self.now + self.random.choice(self.drains), process, done)
 
-    def send(self, process: Process, action: Action) -> None:
+    def send(self, process: Process, action: LeaseAction) -> None:
         """Carry out one action."""
         asked = process.clock(self.now)
         process.view = sent(process.view, action, asked)
@@ -398,13 +405,13 @@ class World:
 
         def done(answer: object) -> None:
             if answer is False:
-                process.view = refused(process.view, action, stale=True)
+                process.view = on_failure(process.view, action, stale=True)
             else:
-                process.view = answered(process.view, action, answer, asked, process.clock(self.now))
+                process.view = on_response(process.view, action, answer, asked, process.clock(self.now))
             after()
 
         def failed() -> None:
-            process.view = refused(process.view, action, stale=False)
+            process.view = on_failure(process.view, action, stale=False)
             after()
 
         self.request(process, lambda: self.server.act(action, process.view.me), done, failed)
@@ -478,4 +485,4 @@ def test_the_simulation_is_not_empty():
     """Shards change hands in it, many times."""
     world = simulate(1, Terms())
     assert sum(len(process.spans) for process in world.processes) > 10
-    assert all(isinstance(seen, Seen) for process in world.processes for seen in process.view.seen.values())
+    assert all(isinstance(seen, ObservedLease) for process in world.processes for seen in process.view.seen.values())

@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from policy.kube.quantity import INT64_MAX, LONGEST, Format, NotAQuantity, Quantity, of, parse
+from policy.kube.quantity import INT64_MAX, LONGEST, NotAQuantity, Quantity, QuantityFormat, of, parse
 
 DIGITS = st.text("0123456789", min_size=1, max_size=20)
 SUFFIXES = st.sampled_from(["", "n", "u", "m", "k", "M", "G", "T", "P", "E", "Ki", "Mi", "Gi", "Ti", "Pi", "Ei", "e3", "E-2"])
@@ -196,4 +196,4 @@ def test_a_difference_undoes_a_sum(left: str, right: str) -> None:
 
 def test_a_quantity_of_an_int_has_the_asked_format() -> None:
     """What CEL adds to a quantity is of the exponent format, as in the server."""
-    assert of(5, Format.EXPONENT) == Quantity(5)
+    assert of(5, QuantityFormat.EXPONENT) == Quantity(5)

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from policy.kube.timestamps import LATEST, later, moment, stamp
+from policy.kube.timestamps import LATEST, format_time, later, parse_time
 
 NINE = datetime(2026, 8, 31, 9, tzinfo=UTC)
 
@@ -16,8 +16,8 @@ NINE = datetime(2026, 8, 31, 9, tzinfo=UTC)
 )
 def test_one_moment_has_many_texts(text: str) -> None:
     """All of RFC 3339."""
-    assert moment(text) == NINE
-    assert stamp(moment(text)) == "2026-08-31T09:00:00Z"
+    assert parse_time(text) == NINE
+    assert format_time(parse_time(text)) == "2026-08-31T09:00:00Z"
 
 
 @pytest.mark.parametrize(
@@ -40,13 +40,13 @@ def test_one_moment_has_many_texts(text: str) -> None:
 def test_what_is_no_moment_is_refused_with_an_example(text: str) -> None:
     """Also what other readers of ISO 8601 would take."""
     with pytest.raises(ValueError, match="such as 2026-08-31T10:00:00Z"):
-        moment(text)
+        parse_time(text)
 
 
 def test_a_begun_second_counts_as_its_beginning() -> None:
     """So that nothing lasts longer for being rounded."""
-    assert stamp(NINE.replace(microsecond=999_999)) == stamp(NINE)
-    assert stamp(datetime(2026, 8, 31, 11, tzinfo=timezone(timedelta(hours=2)))) == stamp(NINE)
+    assert format_time(NINE.replace(microsecond=999_999)) == format_time(NINE)
+    assert format_time(datetime(2026, 8, 31, 11, tzinfo=timezone(timedelta(hours=2)))) == format_time(NINE)
 
 
 @given(st.datetimes(datetime(1, 1, 2), datetime(9999, 12, 30)), st.floats(0, 1e10))
@@ -54,4 +54,4 @@ def test_there_is_always_a_moment_later(start: datetime, seconds: float) -> None
     """At most the end of the last year."""
     begin = start.replace(tzinfo=UTC, microsecond=0)
     assert begin <= later(begin, seconds) <= LATEST
-    assert moment(stamp(begin)) == begin
+    assert parse_time(format_time(begin)) == begin

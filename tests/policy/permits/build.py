@@ -73,7 +73,7 @@ def permit(status: Manifest | None = None, **metadata: Any) -> Manifest:
     return made if status is None else made | {"status": status}
 
 
-def ended(stepped: tuple[Manifest, lifecycle.Step]) -> Manifest:
+def ended(stepped: tuple[Manifest, lifecycle.Transition]) -> Manifest:
     """The status of a step, with a transition as it is in a trail, unsigned."""
     status, step = stepped
     transition: Manifest = {"type": str(step.type), "actor": step.actor, "reason": step.reason, "message": step.message}
@@ -84,30 +84,30 @@ def ended(stepped: tuple[Manifest, lifecycle.Step]) -> Manifest:
 
 def created() -> Manifest:
     """The status at first."""
-    return ended(lifecycle.created(permit(), MADE))
+    return ended(lifecycle.create(permit(), MADE))
 
 
 def requested(of: Snapshot | None = None) -> Manifest:
     """The status of a permit that waits for its review."""
-    return ended(lifecycle.prepared(created(), of or snapshot(), MADE))
+    return ended(lifecycle.await_review(created(), of or snapshot(), MADE))
 
 
 def approved(of: Snapshot | None = None, *, when: datetime = NOW) -> Manifest:
     """The status after sue approved."""
-    change = lifecycle.asked(permit(requested(of)), {"phase": "Approved"}, SUE, when)
+    change = lifecycle.apply_request(permit(requested(of)), {"phase": "Approved"}, SUE, when)
     assert change.step is not None
     return ended((change.status, change.step))
 
 
 def begun(of: Snapshot | None = None, *, when: datetime = NOW) -> Manifest:
     """The status right before the first write."""
-    return ended(lifecycle.begun(approved(of, when=when), when))
+    return ended(lifecycle.begin(approved(of, when=when), when))
 
 
 def active(of: Snapshot | None = None, *, when: datetime = NOW) -> Manifest:
     """The status while the access is given; one target is recorded."""
     item = {"kind": "ConfigMap", "name": "a", "namespace": "solar-prod", "version": "v1", "uid": "x"}
-    return ended(lifecycle.activated(begun(of, when=when) | {"processedItems": [item], "size": 1}, when))
+    return ended(lifecycle.activate(begun(of, when=when) | {"processedItems": [item], "size": 1}, when))
 
 
 def in_phase(phase: Phase | None, of: Snapshot | None = None) -> Manifest:
@@ -128,7 +128,7 @@ def in_phase(phase: Phase | None, of: Snapshot | None = None) -> Manifest:
         case Phase.ACTIVE:
             return active(of)
         case Phase.FAILED:
-            return ended(lifecycle.failed(approved(of), "ResourceApplyFailed", "no", NOW))
+            return ended(lifecycle.fail(approved(of), "ResourceApplyFailed", "no", NOW))
         case Phase.RETRYING:
             return _asked(in_phase(Phase.FAILED, of), "Retrying")
         case Phase.EXPIRED:
@@ -136,7 +136,7 @@ def in_phase(phase: Phase | None, of: Snapshot | None = None) -> Manifest:
 
 
 def _asked(status: Manifest, phase: str) -> Manifest:
-    change = lifecycle.asked(permit(status), status | {"phase": phase}, SUE, NOW)
+    change = lifecycle.apply_request(permit(status), status | {"phase": phase}, SUE, NOW)
     assert change.step is not None
     return ended((change.status, change.step))
 
@@ -150,5 +150,5 @@ def wish(status: Manifest, phase: str, **review: Any) -> Manifest:
 def refusal(status: Manifest, wanted: Any, actor: Manifest = SUE, now: datetime = NOW, **metadata: Any) -> Refused:
     """The refusal that this must be."""
     with pytest.raises(Refused) as caught:
-        lifecycle.asked(permit(status, **metadata), wanted, actor, now)
+        lifecycle.apply_request(permit(status, **metadata), wanted, actor, now)
     return caught.value

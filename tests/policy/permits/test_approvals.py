@@ -10,7 +10,7 @@ from apis.problems import Invalid
 from policy.permits.actors import SYSTEM
 from policy.permits.approvals import check_conditions, check_reviewer, demand, met, needs_grants, recheck
 from policy.permits.errors import Refused
-from policy.permits.lifecycle import auto_approved
+from policy.permits.lifecycle import auto_approve
 from tests.policy.permits.build import (
     ALICE,
     BOT,
@@ -239,7 +239,7 @@ def test_the_grants_of_the_present_are_what_the_conditions_see_before_the_activa
 def test_what_is_approved_as_it_must_be_may_be_activated() -> None:
     """By a reviewer, or by the template itself."""
     recheck(permit(approved()))
-    status, _ = auto_approved(created(), snapshot(rules(auto=True, conditions=["size(reviewer.groups) == 0"])), NOW)
+    status, _ = auto_approve(created(), snapshot(rules(auto=True, conditions=["size(reviewer.groups) == 0"])), NOW)
     recheck(permit(status))
     recheck(permit(in_phase(Phase.FAILED)))
 

@@ -41,7 +41,7 @@ def test_case_083_from_the_deadline_on_nobody_approves(minutes: float) -> None:
     refused = refusal(status, wish(status, "Approved"), now=at(minutes))
     assert (refused.code, "approvals.deadline" in refused.message) == (409, True)
     assert due(permit(status), at(minutes)).action == Action.EXPIRE
-    assert lifecycle.asked(permit(status), wish(status, "Approved"), SUE, at(59.9)).status["phase"] == "Approved"
+    assert lifecycle.apply_request(permit(status), wish(status, "Approved"), SUE, at(59.9)).status["phase"] == "Approved"
 
 
 # 85
@@ -66,7 +66,7 @@ def test_case_085_the_same_by_name_or_by_uid_approves_nothing(again: Manifest, r
         refused = refusal(status, wish(status, "Approved"), again)
         assert (refused.code, "asked for this permit" in refused.message) == (403, True)
     else:
-        assert lifecycle.asked(permit(status), wish(status, "Approved"), again, at(5)).status["phase"] == "Approved"
+        assert lifecycle.apply_request(permit(status), wish(status, "Approved"), again, at(5)).status["phase"] == "Approved"
 
 
 # 88
@@ -107,7 +107,7 @@ def test_case_088_what_is_planned_begins_in_time_or_never(status: Manifest, now:
 def test_case_089_dropping_adds_to_what_was_said(phase: Phase) -> None:
     """Whoever ends a permit in whatever phase overwrites no field but the phase, the condition and the time of the record."""
     before = in_phase(phase)
-    change = lifecycle.asked(permit(before), wish(before, "Expired"), TOM, at(10))
+    change = lifecycle.apply_request(permit(before), wish(before, "Expired"), TOM, at(10))
     assert change.step is not None
     assert (change.step.actor, change.step.reason) == (TOM, "ExpiredByUser")
     free = {"phase", "conditions", "observedGeneration", "keepUntil"}
@@ -126,12 +126,12 @@ def test_case_091_who_is_in_both_teams_is_one_reviewer() -> None:
     teams = [{"kind": "Group", "name": "a"}, {"kind": "Group", "name": "b"}]
     status = requested(snapshot(approvals(required=2, approvers=teams)))
     both = {"name": "tom", "type": "User", "groups": ["a", "b"]}
-    once = lifecycle.asked(permit(status), wish(status, "Approved"), both, at(5)).status
+    once = lifecycle.apply_request(permit(status), wish(status, "Approved"), both, at(5)).status
     assert once["phase"] == "Requested"
     for again in (both, both | {"groups": ["b"]}, both | {"uid": "u-tom"}):
         assert "has approved already" in refusal(once, wish(once, "Approved"), again, at(6)).message
     other = {"name": "sue", "type": "User", "groups": ["b"]}
-    assert lifecycle.asked(permit(once), wish(once, "Approved"), other, at(6)).status["phase"] == "Approved"
+    assert lifecycle.apply_request(permit(once), wish(once, "Approved"), other, at(6)).status["phase"] == "Approved"
 
 
 # 95
@@ -162,7 +162,7 @@ def signed(key: str, text: bytes, signature: str) -> bool:
     return (key, signature) == sign(text)
 
 
-Decide = Callable[[Manifest], tuple[Manifest, lifecycle.Step] | None]
+Decide = Callable[[Manifest], tuple[Manifest, lifecycle.Transition] | None]
 """From the status that was read to the one to be written; None when there is nothing to decide."""
 
 
@@ -184,9 +184,9 @@ def party(store: Store, decide: Decide, now: datetime) -> Generator[None, None, 
 def user(phase: str, actor: Manifest, now: datetime) -> Decide:
     """Somebody asks for a phase, and is refused when it does not follow."""
 
-    def decide(status: Manifest) -> tuple[Manifest, lifecycle.Step] | None:
+    def decide(status: Manifest) -> tuple[Manifest, lifecycle.Transition] | None:
         try:
-            change = lifecycle.asked(permit(status), wish(status, phase), actor, now)
+            change = lifecycle.apply_request(permit(status), wish(status, phase), actor, now)
         except Refused:
             return None
         return None if change.step is None else (change.status, change.step)
@@ -197,9 +197,9 @@ def user(phase: str, actor: Manifest, now: datetime) -> Decide:
 def manager(now: datetime) -> Decide:
     """Expires what is due."""
 
-    def decide(status: Manifest) -> tuple[Manifest, lifecycle.Step] | None:
+    def decide(status: Manifest) -> tuple[Manifest, lifecycle.Transition] | None:
         found = due(permit(status), now)
-        return lifecycle.expired(status, found.reason, now) if found.action == Action.EXPIRE else None
+        return lifecycle.expire(status, found.reason, now) if found.action == Action.EXPIRE else None
 
     return decide
 
@@ -207,11 +207,11 @@ def manager(now: datetime) -> Decide:
 def review() -> Manifest:
     """A status that waits for its review until the deadline of one hour, with a trail."""
     of = snapshot(approvals(deadline="1h"))
-    first = append(*_apart(lifecycle.created(permit(), MADE)), MADE, sign)
-    return append(*_apart(lifecycle.prepared(first, of, MADE)), MADE, sign)
+    first = append(*_apart(lifecycle.create(permit(), MADE)), MADE, sign)
+    return append(*_apart(lifecycle.await_review(first, of, MADE)), MADE, sign)
 
 
-def _apart(stepped: tuple[Manifest, lifecycle.Step]) -> tuple[Manifest, str, lifecycle.Step]:
+def _apart(stepped: tuple[Manifest, lifecycle.Transition]) -> tuple[Manifest, str, lifecycle.Transition]:
     return stepped[0], UID, stepped[1]
 
 

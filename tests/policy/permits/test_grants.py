@@ -8,8 +8,8 @@ from hypothesis import strategies as st
 
 from apis.copyhold.permitstatus import Grant
 from apis.meta import Manifest
-from manager.embedded.auth.rule import Rule
-from manager.embedded.meta.attributes import Attributes, User
+from manager.embedded.auth.rule import RbacRule
+from manager.embedded.meta.attributes import RequestAttributes, User
 from policy.cel import Budget, CelError, Environment, Exhausted, prepare
 from policy.cel.environment import vocabulary
 from policy.cel.ext import LIBRARIES
@@ -17,7 +17,7 @@ from policy.cel.optionals import OPTIONAL
 from policy.cel.standard import STANDARD
 from policy.cel.types import DYN
 from policy.permits import grants
-from policy.permits.grants import LARGEST, LIBRARY, MOST, TYPE, allows, amounts_to_all, granted, ordered, unresolved, visible
+from policy.permits.grants import LARGEST, LIBRARY, MOST, TYPE, allows, amounts_to_all, grant_of, sort_grants, unresolved, visible
 
 ALICE = "User/alice"
 
@@ -31,7 +31,7 @@ def rule(verbs: str, resources: str = "", *, groups: str = "core", names: str = 
 
 def row(verbs: str, resources: str = "", **more: str) -> Manifest:
     """The row of such a rule, given to alice."""
-    found = granted(ALICE, rule(verbs, resources, **more), via="RoleBinding solar/x", namespace="solar")
+    found = grant_of(ALICE, rule(verbs, resources, **more), via="RoleBinding solar/x", namespace="solar")
     assert found is not None
     return found
 
@@ -98,15 +98,15 @@ def test_no_rows_allow_nothing() -> None:
 
 def test_urls_are_no_resources() -> None:
     """They are shown, and no question about resources means them."""
-    found = granted(ALICE, rule("get", urls="*"))
+    found = grant_of(ALICE, rule("get", urls="*"))
     assert found == {"subject": ALICE, "verbs": ["get"], "nonResourceURLs": ["*"]}
     assert not allows([found], "get", "*", "*")
 
 
 def test_urls_within_a_namespace_are_not_given() -> None:
     """A RoleBinding to a ClusterRole with URLs gives the rest of it."""
-    assert granted(ALICE, rule("get", urls="/metrics"), namespace="solar") is None
-    assert granted(ALICE, {**rule("get", "pods"), "nonResourceURLs": ["/metrics"]}, namespace="solar") == {
+    assert grant_of(ALICE, rule("get", urls="/metrics"), namespace="solar") is None
+    assert grant_of(ALICE, {**rule("get", "pods"), "nonResourceURLs": ["/metrics"]}, namespace="solar") == {
         "subject": ALICE,
         "namespace": "solar",
         "verbs": ["get"],
@@ -118,7 +118,7 @@ def test_urls_within_a_namespace_are_not_given() -> None:
 @pytest.mark.parametrize("empty", [{}, {"verbs": ["get"]}, {"resources": ["pods"], "apiGroups": [""]}, {"verbs": None}])
 def test_an_empty_rule_is_no_row(empty: Manifest) -> None:
     """It gives nothing."""
-    assert granted(ALICE, empty) is None
+    assert grant_of(ALICE, empty) is None
 
 
 # Rows.
@@ -138,7 +138,7 @@ SUBJECTS = st.sampled_from([ALICE, "Group/sre", "ServiceAccount/solar/robot"])
 def some_rows(draw: st.DrawFn) -> list[Manifest]:
     """Rows of rules that give no power over others."""
     given_rules = draw(st.lists(st.tuples(SUBJECTS, RULES), max_size=5))
-    found = [granted(subject, each, via="RoleBinding solar/x") for subject, each in given_rules]
+    found = [grant_of(subject, each, via="RoleBinding solar/x") for subject, each in given_rules]
     return [each for each in found if each is not None]
 
 
@@ -154,8 +154,8 @@ def test_the_answer_is_that_of_an_authorizer(rows: list[Manifest], question: tup
     """For a right that is asked for by its name, the answer is what RBAC would decide."""
     verb, group, plural = question
     resource, _, sub = plural.partition("/")
-    asked = Attributes(User("alice"), verb, group, "v1", resource, sub, namespace="solar", name="x")
-    expected = any(amounts_to_all(each) or Rule.of(each).concerns(asked) for each in rows)
+    asked = RequestAttributes(User("alice"), verb, group, "v1", resource, sub, namespace="solar", name="x")
+    expected = any(amounts_to_all(each) or RbacRule.of(each).concerns(asked) for each in rows)
     assert allows(rows, *question) is expected
 
 
@@ -170,7 +170,7 @@ def test_the_order_in_which_rows_are_found_does_not_matter(rows: list[Manifest],
     """The digest of a permit stands on their order."""
     shuffled = [*rows, *rows]
     random.shuffle(shuffled)
-    assert ordered(shuffled) == ordered(rows)
+    assert sort_grants(shuffled) == sort_grants(rows)
 
 
 @given(some_rows())
@@ -188,18 +188,18 @@ def test_the_lists_of_a_row_are_sorted() -> None:
 def test_too_many_rows_count_as_everything() -> None:
     """The status holds so many; what is cut off is not known to whoever reads it."""
     many = [row("get", f"widgets{index}") for index in range(MOST + 20)]
-    found = ordered(many)
+    found = sort_grants(many)
     assert len(found) == MOST + 1
     assert found[0]["unresolved"].startswith("more rights are given than a status can hold")
     assert allows(found, "get", "", "secrets")
-    assert len(ordered(many[:MOST])) == MOST
+    assert len(sort_grants(many[:MOST])) == MOST
 
 
 def test_too_large_rows_count_as_everything() -> None:
     """A rule with thousands of names would not fit into the status."""
-    large = granted("User/bob", rule("get", "secrets", names=" ".join(f"name-{index}" for index in range(LARGEST // 6))))
+    large = grant_of("User/bob", rule("get", "secrets", names=" ".join(f"name-{index}" for index in range(LARGEST // 6))))
     assert large is not None
-    found = ordered([row("get", "pods"), large, row("get", "services")])
+    found = sort_grants([row("get", "pods"), large, row("get", "services")])
     assert [each["subject"] for each in found] == ["*", ALICE]
     assert allows(found, "get", "", "nodes")
 

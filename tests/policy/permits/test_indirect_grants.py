@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 
 from apis.meta import Manifest
-from policy.permits.indirect_grants import Lent, lent, needs_live, otherwise
+from policy.permits.indirect_grants import IndirectGrant, indirect_grants, needs_live, otherwise
 from tests.support.api import ref
 
 PLACE = "solar"
@@ -60,13 +60,13 @@ def test_a_workload_lends_the_account_that_it_runs_as(kind: str, pod: Manifest, 
     there = None if live is None else workload(kind, live)
     wanted = workload(kind, pod)
     assert needs_live(wanted) is not bool(pod.get("serviceAccountName"))
-    assert lent(wanted, there) == tuple(Lent(PLACE, name, f"{wanted['kind']} solar/x") for name in names)
+    assert indirect_grants(wanted, there) == tuple(IndirectGrant(PLACE, name, f"{wanted['kind']} solar/x") for name in names)
 
 
 @pytest.mark.parametrize("spec", [None, [], "x", {"template": None}, {"template": {"spec": [1]}}])
 def test_a_malformed_workload_lends_default(spec: Any) -> None:
     """The server will refuse it; until then it is read without a fault."""
-    assert [one.name for one in lent(target("apps/v1", "Deployment", spec=spec), None)] == ["default"]
+    assert [one.name for one in indirect_grants(target("apps/v1", "Deployment", spec=spec), None)] == ["default"]
 
 
 def test_another_kind_lends_every_account_that_it_names() -> None:
@@ -74,7 +74,7 @@ def test_another_kind_lends_every_account_that_it_names() -> None:
     spec = {"stages": [{"pod": ROBOT}, {"serviceAccountName": "builder"}], "serviceAccountName": {"not": "a name"}}
     wanted = target("example.com/v1", "Pipeline", spec=spec)
     assert not needs_live(wanted)
-    assert [one.name for one in lent(wanted, None)] == ["builder", "robot"]
+    assert [one.name for one in indirect_grants(wanted, None)] == ["builder", "robot"]
     assert otherwise(wanted) is None
 
 
@@ -82,13 +82,13 @@ def test_the_token_of_an_account_lends_it() -> None:
     """The annotation says whose it is; another Secret lends nothing."""
     token = target("v1", "Secret", type="kubernetes.io/service-account-token", data=ROBOT)
     token["metadata"]["annotations"] = {"kubernetes.io/service-account.name": "robot"}
-    assert [one.subject for one in lent(token, None)] == ["ServiceAccount/solar/robot"]
-    assert lent(target("v1", "Secret", type="Opaque", data=ROBOT), None) == ()
+    assert [one.subject for one in indirect_grants(token, None)] == ["ServiceAccount/solar/robot"]
+    assert indirect_grants(target("v1", "Secret", type="Opaque", data=ROBOT), None) == ()
 
 
 def test_an_account_is_also_meant_by_its_groups() -> None:
     """Those that every account has; what everybody has is no right that it lends."""
-    assert Lent(PLACE, "robot", "Pod solar/x").names == {
+    assert IndirectGrant(PLACE, "robot", "Pod solar/x").names == {
         "ServiceAccount/solar/robot",
         "Group/system:serviceaccounts",
         "Group/system:serviceaccounts:solar",

@@ -12,7 +12,7 @@ from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from policy.permits.actors import SYSTEM
 from policy.permits.errors import Refused
-from policy.permits.lifecycle import TRANSITIONS, Change, asked
+from policy.permits.lifecycle import TRANSITIONS, Change, apply_request
 from tests.policy.permits.build import (
     ALICE,
     BOT,
@@ -63,7 +63,7 @@ TABLE: dict[tuple[Phase | None, Phase], str] = {
 def outcome(status: Manifest, wanted: Manifest, actor: Manifest) -> tuple[str, Change | None]:
     """The reason of the transition, or the refusal."""
     try:
-        change = asked(permit(status), wanted, actor, NOW)
+        change = apply_request(permit(status), wanted, actor, NOW)
     except Refused as refused:
         return refused.message, None
     return change.step.reason if change.step else "unchanged", change
@@ -90,7 +90,7 @@ def test_every_wish_in_every_phase_has_its_one_answer(phase: Phase | None, to: P
 def test_the_same_status_changes_nothing(phase: Phase | None) -> None:
     """Whoever sends back what they read has not asked for anything."""
     status = in_phase(phase)
-    assert asked(permit(status), copy.deepcopy(status), SUE, NOW) == Change(status)
+    assert apply_request(permit(status), copy.deepcopy(status), SUE, NOW) == Change(status)
 
 
 # Ending, activating, limits.
@@ -98,8 +98,8 @@ def test_the_same_status_changes_nothing(phase: Phase | None) -> None:
 
 def test_whoever_ends_a_permit_leaves_the_review_as_it_is() -> None:
     """The record says who approved, and the transition who ended it; a message of the reviewer is not one of theirs."""
-    status = asked(permit(requested()), {"phase": "Approved", "review": {"message": "LGTM"}}, SUE, NOW).status
-    result = asked(permit(status), wish(status, "Expired"), ALICE, at(7))
+    status = apply_request(permit(requested()), {"phase": "Approved", "review": {"message": "LGTM"}}, SUE, NOW).status
+    result = apply_request(permit(status), wish(status, "Expired"), ALICE, at(7))
     assert result.step is not None
     assert (result.status["review"], result.step.actor, result.step.message) == (status["review"], ALICE, "")
     assert result.status["keepUntil"] == "2026-09-30T10:07:00Z"
@@ -108,25 +108,25 @@ def test_whoever_ends_a_permit_leaves_the_review_as_it_is() -> None:
 def test_an_early_end_keeps_the_retention_that_was_fixed() -> None:
     """Counted from the end that was approved."""
     status = active()
-    result = asked(permit(status), wish(status, "Expired"), ALICE, at(7)).status
+    result = apply_request(permit(status), wish(status, "Expired"), ALICE, at(7)).status
     assert result["keepUntil"] == status["keepUntil"] == "2026-09-30T10:35:00Z"
 
 
 def test_who_asks_for_the_activation_is_told_that_it_comes() -> None:
     """Before its start it is too early to ask, from then on there is nothing to do."""
     status = approved()
-    result = asked(permit(status), wish(status, "Active"), ALICE, NOW)
+    result = apply_request(permit(status), wish(status, "Active"), ALICE, NOW)
     assert (result.status, result.step, "is activated as soon as" in result.warning) == (status, None, True)
     later = approved(snapshot(startTime="2026-08-31T12:00:00Z"))
     assert refusal(later, wish(later, "Active")).code == 409
-    assert asked(permit(later), wish(later, "Active"), ALICE, at(120)).step is None
+    assert apply_request(permit(later), wish(later, "Active"), ALICE, at(120)).step is None
 
 
 def test_after_two_hundred_transitions_a_permit_can_only_be_ended() -> None:
     """So that nobody fills the object up."""
     status = in_phase(Phase.FAILED) | {"transitions": [{}] * TRANSITIONS}
     assert "has 200 entries" in refusal(status, wish(status, "Retrying")).message
-    assert asked(permit(status), wish(status, "Expired"), SUE, NOW).status["phase"] == "Expired"
+    assert apply_request(permit(status), wish(status, "Expired"), SUE, NOW).status["phase"] == "Expired"
 
 
 def test_a_status_that_grows_too_large_can_only_be_ended() -> None:
@@ -135,7 +135,7 @@ def test_a_status_that_grows_too_large_can_only_be_ended() -> None:
     many = SUE | {"groups": ["sre", *(f"group-{number}" for number in range(60_000))]}
     refused = refusal(status, wish(status, "Approved"), many)
     assert (refused.code, "status would have more than 1000000 bytes" in refused.message) == (422, True)
-    assert asked(permit(status), wish(status, "Expired"), many, NOW).status["phase"] == "Expired"
+    assert apply_request(permit(status), wish(status, "Expired"), many, NOW).status["phase"] == "Expired"
 
 
 def test_a_permit_that_is_being_deleted_can_only_be_ended() -> None:
@@ -143,7 +143,7 @@ def test_a_permit_that_is_being_deleted_can_only_be_ended() -> None:
     status = requested()
     assert refusal(status, wish(status, "Approved"), deletionTimestamp="2026-08-31T10:04:00Z").code == 409
     going = permit(status, deletionTimestamp="2026-08-31T10:04:00Z")
-    assert asked(going, wish(status, "Expired"), SUE, NOW).status["phase"] == "Expired"
+    assert apply_request(going, wish(status, "Expired"), SUE, NOW).status["phase"] == "Expired"
 
 
 @pytest.mark.parametrize(
@@ -200,7 +200,7 @@ def test_a_clients_status_never_alters_what_is_not_theirs(
     status = in_phase(phase, snapshot(OPEN))
     before = copy.deepcopy(status)
     try:
-        result = asked(permit(status), status | garbage | {"phase": str(to)}, actor, NOW)
+        result = apply_request(permit(status), status | garbage | {"phase": str(to)}, actor, NOW)
     except Refused:
         assert status == before
         return

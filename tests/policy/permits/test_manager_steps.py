@@ -10,10 +10,10 @@ from hypothesis import strategies as st
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
-from policy.kube.timestamps import LATEST, moment
+from policy.kube.timestamps import LATEST, parse_time
 from policy.permits import lifecycle
 from policy.permits.actors import SYSTEM
-from policy.permits.conditions import SAYS, ready_of
+from policy.permits.conditions import READY_BY_PHASE, ready_of
 from policy.permits.errors import Refused
 from tests.policy.permits.build import (
     ALICE,
@@ -35,31 +35,31 @@ from tests.policy.permits.build import (
 PHASES: tuple[Phase | None, ...] = (None, *Phase)
 CHANGED = snapshot(grants=[SECRETS])
 
-Stepped = tuple[Manifest, lifecycle.Step]
+Stepped = tuple[Manifest, lifecycle.Transition]
 
 STEPS: dict[str, tuple[Callable[[Manifest], Stepped], dict[Phase | None, Phase], str]] = {
-    "created": (lambda s: lifecycle.created(permit(s), NOW), {None: Phase.CREATED}, "CreatedByUser"),
-    "prepared": (lambda s: lifecycle.prepared(s, snapshot(), NOW), {Phase.CREATED: Phase.REQUESTED}, "PendingReview"),
-    "auto_approved": (lambda s: lifecycle.auto_approved(s, snapshot(), NOW), {Phase.CREATED: Phase.APPROVED}, "ApprovedBySystem"),
+    "created": (lambda s: lifecycle.create(permit(s), NOW), {None: Phase.CREATED}, "CreatedByUser"),
+    "prepared": (lambda s: lifecycle.await_review(s, snapshot(), NOW), {Phase.CREATED: Phase.REQUESTED}, "PendingReview"),
+    "auto_approved": (lambda s: lifecycle.auto_approve(s, snapshot(), NOW), {Phase.CREATED: Phase.APPROVED}, "ApprovedBySystem"),
     "failed": (
-        lambda s: lifecycle.failed(s, "ResourceDryRunFailed", "no", NOW, snapshot()),
+        lambda s: lifecycle.fail(s, "ResourceDryRunFailed", "no", NOW, snapshot()),
         {Phase.CREATED: Phase.FAILED, Phase.RETRYING: Phase.FAILED, Phase.APPROVED: Phase.FAILED},
         "ResourceDryRunFailed",
     ),
-    "retried": (lambda s: lifecycle.retried(s, NOW), {Phase.RETRYING: Phase.APPROVED}, "RetrySucceeded"),
-    "begun": (lambda s: lifecycle.begun(s, NOW), {Phase.APPROVED: Phase.APPROVED}, "ActivationBegun"),
+    "retried": (lambda s: lifecycle.retry(s, NOW), {Phase.RETRYING: Phase.APPROVED}, "RetrySucceeded"),
+    "begun": (lambda s: lifecycle.begin(s, NOW), {Phase.APPROVED: Phase.APPROVED}, "ActivationBegun"),
     "activated": (
-        lambda s: lifecycle.activated(s | {"active": {"from": "2026-08-31T10:05:00Z"}}, NOW),
+        lambda s: lifecycle.activate(s | {"active": {"from": "2026-08-31T10:05:00Z"}}, NOW),
         {Phase.APPROVED: Phase.ACTIVE},
         "ActivatedBySystem",
     ),
     "sent_back": (
-        lambda s: lifecycle.sent_back(s, "GrantsChanged", "more", CHANGED, NOW),
+        lambda s: lifecycle.send_back(s, "GrantsChanged", "more", CHANGED, NOW),
         {Phase.APPROVED: Phase.REQUESTED},
         "GrantsChanged",
     ),
     "expired": (
-        lambda s: lifecycle.expired(s, "ExpiredBySystem", NOW),
+        lambda s: lifecycle.expire(s, "ExpiredBySystem", NOW),
         {phase: Phase.EXPIRED for phase in PHASES if phase != Phase.EXPIRED},
         "ExpiredBySystem",
     ),
@@ -85,12 +85,12 @@ def test_every_step_leads_from_its_phases_and_from_no_other(name: str, phase: Ph
 def test_every_phase_begins_with_its_own_word_of_readiness(phase: Phase) -> None:
     """Only what is ready can be approved, so the condition changes with the phase."""
     condition = ready_of(in_phase(phase))
-    assert (condition["status"], condition["reason"], condition["message"]) == SAYS[phase]
+    assert (condition["status"], condition["reason"], condition["message"]) == READY_BY_PHASE[phase]
 
 
 def test_what_cannot_be_prepared_stays_created_and_says_why() -> None:
     """Without a transition: it may be tried for days. When the value of the condition does not change, its time does not."""
-    status = lifecycle.stuck(created(), "TemplateRenderingFailed", "params.user: is undefined", at(9))
+    status = lifecycle.block(created(), "TemplateRenderingFailed", "params.user: is undefined", at(9))
     assert (status["phase"], status["transitions"]) == ("Created", created()["transitions"])
     assert ready_of(status) == {
         "type": "Ready",
@@ -101,20 +101,20 @@ def test_what_cannot_be_prepared_stays_created_and_says_why() -> None:
         "lastTransitionTime": "2026-08-31T10:00:00Z",
     }
     with pytest.raises(ValueError, match="Requested"):
-        lifecycle.stuck(requested(), "TemplateRenderingFailed", "", NOW)
+        lifecycle.block(requested(), "TemplateRenderingFailed", "", NOW)
 
 
 def test_what_others_say_of_a_permit_stays() -> None:
     """Ready is ours to set, and no other condition."""
     other = {"type": "Audited", "status": "True", "reason": "Seen", "message": "", "lastTransitionTime": "2026-08-31T10:00:00Z"}
     status = created()
-    changed, _ = lifecycle.prepared(status | {"conditions": [other, *status["conditions"]]}, snapshot(), NOW)
+    changed, _ = lifecycle.await_review(status | {"conditions": [other, *status["conditions"]]}, snapshot(), NOW)
     assert [each["type"] for each in changed["conditions"]] == ["Ready", "Audited"]
 
 
 def test_a_long_message_is_cut() -> None:
     """A status has bounds."""
-    assert len(ready_of(lifecycle.stuck(created(), "TemplateRenderingFailed", "x" * 9000, NOW))["message"]) == 4096
+    assert len(ready_of(lifecycle.block(created(), "TemplateRenderingFailed", "x" * 9000, NOW))["message"]) == 4096
 
 
 def test_nobody_is_the_requester_of_a_permit_that_did_not_pass_admission() -> None:
@@ -122,7 +122,7 @@ def test_nobody_is_the_requester_of_a_permit_that_did_not_pass_admission() -> No
     bare = permit()
     bare["spec"].pop("requester")
     with pytest.raises(Refused, match=r"spec\.requester"):
-        lifecycle.created(bare, NOW)
+        lifecycle.create(bare, NOW)
 
 
 def test_the_snapshot_is_stored_under_its_digest() -> None:
@@ -135,7 +135,7 @@ def test_the_snapshot_is_stored_under_its_digest() -> None:
 
 def test_an_automatic_approval_is_recorded_like_any_other() -> None:
     """So that it grows old like one, and is for one digest."""
-    status, step = lifecycle.auto_approved(created(), snapshot(rules(auto=True)), NOW)
+    status, step = lifecycle.auto_approve(created(), snapshot(rules(auto=True)), NOW)
     assert step.message == "Auto Approved"
     review = status["review"]
     assert (review["verdict"], review["reviewer"], review["message"]) == ("Approved", SYSTEM, "Auto Approved")
@@ -155,7 +155,7 @@ def test_an_automatic_approval_is_recorded_like_any_other() -> None:
 )
 def test_a_failure_says_where_a_retry_leads(status: Manifest, stage: str, back: str) -> None:
     """And what was begun has not been: no end and no retention are fixed."""
-    changed, step = lifecycle.failed(status, "ResourceApplyFailed", "no", NOW, snapshot())
+    changed, step = lifecycle.fail(status, "ResourceApplyFailed", "no", NOW, snapshot())
     assert changed["failure"] == {"stage": stage, "retryPhase": back, "reason": "ResourceApplyFailed", "message": "no"}
     assert (step.reason, step.message, "active" in changed, "keepUntil" in changed) == ("ResourceApplyFailed", "no", False, False)
     condition = ready_of(changed)
@@ -168,33 +168,33 @@ def test_a_failure_says_where_a_retry_leads(status: Manifest, stage: str, back: 
 def test_an_automatic_approval_that_failed_its_trial_is_retried_to_approved() -> None:
     """Nobody reviews it afterwards either."""
     auto = snapshot(rules(auto=True))
-    failed, _ = lifecycle.failed(created(), "ResourceDryRunFailed", "no", NOW, auto)
+    failed, _ = lifecycle.fail(created(), "ResourceDryRunFailed", "no", NOW, auto)
     assert failed["failure"]["retryPhase"] == "Approved"
-    status, step = lifecycle.retried(failed | {"phase": "Retrying"}, at(9))
+    status, step = lifecycle.retry(failed | {"phase": "Retrying"}, at(9))
     assert (status["phase"], step.type, step.reason) == ("Approved", Phase.APPROVED, "RetrySucceeded")
     assert (status["review"]["reviewer"], "failure" in status) == (SYSTEM, False)
 
 
 def test_a_retry_of_the_trial_leads_to_a_review_of_what_was_tried() -> None:
     """With what was found out anew."""
-    failed, _ = lifecycle.failed(created(), "ResourceDryRunFailed", "no", NOW, snapshot())
-    status, _ = lifecycle.retried(failed | {"phase": "Retrying"}, at(9), CHANGED)
+    failed, _ = lifecycle.fail(created(), "ResourceDryRunFailed", "no", NOW, snapshot())
+    status, _ = lifecycle.retry(failed | {"phase": "Retrying"}, at(9), CHANGED)
     assert (status["phase"], status["grants"], status["request"]["digest"]) == ("Requested", [SECRETS], CHANGED.digest)
-    again, _ = lifecycle.failed(failed | {"phase": "Retrying"}, "ResourceDryRunFailed", "still no", at(9))
+    again, _ = lifecycle.fail(failed | {"phase": "Retrying"}, "ResourceDryRunFailed", "still no", at(9))
     assert (again["failure"]["stage"], again["failure"]["message"]) == ("Preflight", "still no")
 
 
 def test_a_retry_of_the_activation_keeps_the_approvals() -> None:
     """They were for this very snapshot; how old they may be is the clock's."""
     before = in_phase(Phase.RETRYING)
-    status, _ = lifecycle.retried(before, at(9))
+    status, _ = lifecycle.retry(before, at(9))
     assert (status["review"], status["request"]) == (before["review"], before["request"])
 
 
 def test_what_is_sent_back_must_be_approved_anew() -> None:
     """By nobody so far, and under the digest of what would happen now."""
     before = approved()
-    status, step = lifecycle.sent_back(before, "GrantsChanged", "secrets", CHANGED, NOW)
+    status, step = lifecycle.send_back(before, "GrantsChanged", "secrets", CHANGED, NOW)
     assert (status["review"], status["request"]["digest"]) == ({"verdict": "Pending"}, CHANGED.digest)
     assert (step.reason, step.message, before["review"]["verdict"]) == ("GrantsChanged", "secrets", "Approved")
 
@@ -219,20 +219,20 @@ def test_what_is_sent_back_must_be_approved_anew() -> None:
 )
 def test_the_end_is_fixed_before_the_first_write(changes: dict[str, Any], until: str | None, kept: str | None) -> None:
     """From the moment of the activation, not from the start time; the retention with it, and the trail says so."""
-    status, step = lifecycle.begun(approved(snapshot(**changes)), NOW.replace(microsecond=900_000))
+    status, step = lifecycle.begin(approved(snapshot(**changes)), NOW.replace(microsecond=900_000))
     expected = {"from": "2026-08-31T10:05:00Z"} | ({"until": until} if until else {})
     assert (status["active"], status.get("keepUntil"), step.until) == (expected, kept, until or "")
     assert (status["phase"], step.type) == ("Approved", Phase.APPROVED)
-    active_, last = lifecycle.activated(status, at(7))
+    active_, last = lifecycle.activate(status, at(7))
     assert (active_["active"], last.until) == (expected, until or ""), "however long the writes took"
 
 
 def test_a_permit_begins_once_and_is_active_only_after_that() -> None:
     """Whoever is killed in between goes on with the end that was fixed."""
     with pytest.raises(ValueError, match="begun already"):
-        lifecycle.begun(begun(), at(9))
+        lifecycle.begin(begun(), at(9))
     with pytest.raises(ValueError, match="has not begun"):
-        lifecycle.activated(approved(), NOW)
+        lifecycle.activate(approved(), NOW)
 
 
 @pytest.mark.parametrize(
@@ -247,7 +247,7 @@ def test_a_permit_begins_once_and_is_active_only_after_that() -> None:
 )
 def test_the_record_is_kept_from_the_end_that_was_fixed(status: Manifest, kept: str | None) -> None:
     """Ended at eleven."""
-    changed, _ = lifecycle.expired(status, "ExpiredBySystem", at(60))
+    changed, _ = lifecycle.expire(status, "ExpiredBySystem", at(60))
     assert changed.get("keepUntil") == kept
     assert {field: changed.get(field) for field in ("review", "request", "active")} == {
         field: status.get(field) for field in ("review", "request", "active")
@@ -261,8 +261,8 @@ def test_the_record_is_kept_from_the_end_that_was_fixed(status: Manifest, kept: 
 )
 def test_no_access_is_longer_than_the_template_gives(duration: str | None, longest: str, now: datetime) -> None:
     """Whatever was asked for, and to the end of time."""
-    status, step = lifecycle.begun(approved(snapshot(duration=duration, maxDuration=longest)), now)
-    until, most = moment(status["active"]["until"]), {"2s": 2, "8h": 28_800, "1w": 604_800}[longest]
+    status, step = lifecycle.begin(approved(snapshot(duration=duration, maxDuration=longest)), now)
+    until, most = parse_time(status["active"]["until"]), {"2s": 2, "8h": 28_800, "1w": 604_800}[longest]
     assert (until - now).total_seconds() <= most
     assert until <= LATEST
     assert step.until == status["active"]["until"]
@@ -274,11 +274,11 @@ def test_the_snapshot_changes_only_with_a_render(names: list[str]) -> None:
     status = approved()
     snapshot_ = {field: status[field] for field in ("request", "preview", "grants", "roles")}
     takes: dict[str, Callable[[Manifest], Stepped]] = {
-        "begun": lambda s: lifecycle.begun(s, NOW),
-        "activated": lambda s: lifecycle.activated(s, NOW),
-        "failed": lambda s: lifecycle.failed(s, "ResourceApplyFailed", "no", NOW),
-        "expired": lambda s: lifecycle.expired(s, "ExpiredBySystem", NOW),
-        "retried": lambda s: lifecycle.retried(s | {"phase": "Retrying"}, NOW),
+        "begun": lambda s: lifecycle.begin(s, NOW),
+        "activated": lambda s: lifecycle.activate(s, NOW),
+        "failed": lambda s: lifecycle.fail(s, "ResourceApplyFailed", "no", NOW),
+        "expired": lambda s: lifecycle.expire(s, "ExpiredBySystem", NOW),
+        "retried": lambda s: lifecycle.retry(s | {"phase": "Retrying"}, NOW),
     }
     for name in names:
         try:

@@ -7,7 +7,7 @@ import pytest
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from policy.permits.errors import Refused
-from policy.permits.lifecycle import asked
+from policy.permits.lifecycle import apply_request
 from tests.policy.permits.build import ALICE, BOT, NOW, SECRETS, SUE, TOM, at, permit, refusal, requested, rules, snapshot, wish
 
 # A review.
@@ -17,7 +17,7 @@ def test_an_approval_records_the_authenticated_user_and_not_the_one_that_is_sent
     """Name, type, UID and groups come from the API server."""
     status = requested()
     forged = wish(status, "Approved", message="fine", reviewer=TOM, verdict="Approved", approvals=[{"reviewer": TOM}])
-    result = asked(permit(status), forged, SUE, NOW)
+    result = apply_request(permit(status), forged, SUE, NOW)
     digest = status["request"]["digest"]
     assert result.status["review"] == {
         "verdict": "Approved",
@@ -31,8 +31,8 @@ def test_an_approval_records_the_authenticated_user_and_not_the_one_that_is_sent
 
 def test_a_denial_ends_the_review_and_keeps_the_approvals_on_record() -> None:
     """One reviewer who denies is enough, whoever approved before."""
-    first = asked(permit(requested(snapshot(rules(required=2)))), {"phase": "Approved"}, SUE, NOW).status
-    result = asked(permit(first), wish(first, "Denied", message="no"), TOM, NOW)
+    first = apply_request(permit(requested(snapshot(rules(required=2)))), {"phase": "Approved"}, SUE, NOW).status
+    result = apply_request(permit(first), wish(first, "Denied", message="no"), TOM, NOW)
     review = result.status["review"]
     assert (review["verdict"], review["reviewer"], review["message"]) == ("Denied", TOM, "no")
     assert [each["reviewer"] for each in review["approvals"]] == [SUE]
@@ -41,11 +41,11 @@ def test_a_denial_ends_the_review_and_keeps_the_approvals_on_record() -> None:
 def test_a_quorum_needs_so_many_different_reviewers() -> None:
     """Until then the permit stays Requested, and each is told how many are missing."""
     status = requested(snapshot(rules(required=2)))
-    first = asked(permit(status), wish(status, "Approved", message="one"), SUE, NOW)
+    first = apply_request(permit(status), wish(status, "Approved", message="one"), SUE, NOW)
     assert first.step is not None
     assert (first.status["phase"], first.step.type, first.step.reason) == ("Requested", Phase.REQUESTED, "ApprovalRecorded")
     assert (first.warning, first.step.message) == ("1 of 2 approvals", "1 of 2 approvals: one")
-    second = asked(permit(first.status), wish(first.status, "Approved"), TOM, at(6))
+    second = apply_request(permit(first.status), wish(first.status, "Approved"), TOM, at(6))
     assert second.step is not None
     assert (second.status["phase"], second.step.reason, second.warning) == ("Approved", "ApprovedByUser", "")
     assert [each["reviewer"]["name"] for each in second.status["review"]["approvals"]] == ["sue", "tom"]
@@ -59,17 +59,19 @@ def test_a_quorum_needs_so_many_different_reviewers() -> None:
 )
 def test_one_reviewer_counts_once(again: Manifest) -> None:
     """By name and by UID; being in two groups does not make two persons."""
-    status = asked(permit(requested(snapshot(rules(required=2)))), {"phase": "Approved"}, SUE, NOW).status
+    status = apply_request(permit(requested(snapshot(rules(required=2)))), {"phase": "Approved"}, SUE, NOW).status
     refused = refusal(status, {"phase": "Approved"}, again)
     assert (refused.code, "approved already" in refused.message) == (409, True)
 
 
 def test_an_approval_that_has_grown_old_does_not_count_for_the_quorum() -> None:
     """Each of the approvals must be good when the last one comes; the reviewer may give theirs again."""
-    status = asked(permit(requested(snapshot(rules(required=2, validFor="1h")))), {"phase": "Approved"}, SUE, at(0)).status
-    late = asked(permit(status), wish(status, "Approved"), TOM, at(60))
+    status = apply_request(
+        permit(requested(snapshot(rules(required=2, validFor="1h")))), {"phase": "Approved"}, SUE, at(0)
+    ).status
+    late = apply_request(permit(status), wish(status, "Approved"), TOM, at(60))
     assert late.warning.startswith("1 of 2 approvals (earlier approvals were for something else, or are too old")
-    again = asked(permit(late.status), wish(late.status, "Approved"), SUE, at(61))
+    again = apply_request(permit(late.status), wish(late.status, "Approved"), SUE, at(61))
     assert again.status["phase"] == "Approved"
 
 
@@ -88,7 +90,7 @@ def test_an_approval_may_have_to_name_its_digest() -> None:
     """With `requireDigest` an approval without one is refused; also one that only inherits what another reviewer named."""
     status = requested(snapshot(rules(requireDigest=True, required=2)))
     assert refusal(status, wish(status, "Approved")).message.startswith("status.review.digest: Required value")
-    named = asked(permit(status), wish(status, "Approved", digest=status["request"]["digest"]), SUE, NOW).status
+    named = apply_request(permit(status), wish(status, "Approved", digest=status["request"]["digest"]), SUE, NOW).status
     assert refusal(named, wish(named, "Approved"), TOM).message.startswith("status.review.digest: Required value")
 
 
@@ -96,7 +98,7 @@ def test_the_digest_that_is_named_is_that_of_before_the_adjustments() -> None:
     """Nobody can compute the other one; what is recorded is what was approved in the end."""
     status = requested()
     wanted = wish(status, "Approved", digest=status["request"]["digest"]) | {"request": {"duration": "10m"}}
-    result = asked(permit(status), wanted, SUE, NOW).status
+    result = apply_request(permit(status), wanted, SUE, NOW).status
     assert result["request"]["digest"] != status["request"]["digest"]
     assert result["review"]["approvals"][0]["digest"] == result["request"]["digest"] == result["review"]["digest"]
 
@@ -125,7 +127,7 @@ def test_a_snapshot_that_is_not_what_its_digest_says_is_not_approved() -> None:
 def test_who_approves_may_adjust_duration_retention_and_start(field: str, value: str, stored: str) -> None:
     """Nothing else of the snapshot, and the digest follows."""
     status = requested()
-    result = asked(permit(status), {"phase": "Approved", "request": {field: value, "resources": []}}, SUE, NOW).status
+    result = apply_request(permit(status), {"phase": "Approved", "request": {field: value, "resources": []}}, SUE, NOW).status
     expected = status["request"] | {field: stored, "digest": result["request"]["digest"]}
     assert result["request"] == expected
     assert {field: result[field] for field in ("preview", "grants", "roles")} == {
@@ -156,13 +158,13 @@ def test_an_adjustment_that_is_not_allowed_is_refused_by_its_field(field: str, v
 
 def test_an_adjustment_clears_the_approvals_before_it() -> None:
     """They were for something else; also the reviewer's own."""
-    status = asked(permit(requested(snapshot(rules(required=2)))), {"phase": "Approved"}, SUE, NOW).status
-    shorter = asked(permit(status), wish(status, "Approved") | {"request": {"duration": "5m"}}, TOM, NOW)
+    status = apply_request(permit(requested(snapshot(rules(required=2)))), {"phase": "Approved"}, SUE, NOW).status
+    shorter = apply_request(permit(status), wish(status, "Approved") | {"request": {"duration": "5m"}}, TOM, NOW)
     assert [each["reviewer"]["name"] for each in shorter.status["review"]["approvals"]] == ["tom"]
     assert (shorter.status["phase"], shorter.warning.startswith("1 of 2 approvals (earlier")) == ("Requested", True)
-    own = asked(permit(status), wish(status, "Approved") | {"request": {"duration": "5m"}}, SUE, NOW)
+    own = apply_request(permit(status), wish(status, "Approved") | {"request": {"duration": "5m"}}, SUE, NOW)
     assert [each["reviewer"]["name"] for each in own.status["review"]["approvals"]] == ["sue"]
-    last = asked(permit(shorter.status), wish(shorter.status, "Approved"), SUE, NOW)
+    last = apply_request(permit(shorter.status), wish(shorter.status, "Approved"), SUE, NOW)
     assert (last.status["phase"], last.status["request"]["duration"]) == ("Approved", "5m")
 
 
@@ -170,20 +172,26 @@ def test_an_adjustment_that_is_left_out_or_null_keeps_what_is_stored() -> None:
     """A reviewer who sends a status without a duration has not asked for access without end."""
     status = requested()
     for request in ({}, None, {"duration": None, "keepFor": None, "startTime": None}):
-        assert asked(permit(status), {"phase": "Approved", "request": request}, SUE, NOW).status["request"] == status["request"]
+        assert (
+            apply_request(permit(status), {"phase": "Approved", "request": request}, SUE, NOW).status["request"]
+            == status["request"]
+        )
 
 
 def test_a_start_that_has_passed_meanwhile_does_not_stand_against_an_approval() -> None:
     """A merge patch sends along what is stored: only what differs is an adjustment."""
     status = requested(snapshot(startTime="2026-08-31T10:01:00Z"))
-    assert asked(permit(status), wish(status, "Approved"), SUE, NOW).status["request"] == status["request"]
+    assert apply_request(permit(status), wish(status, "Approved"), SUE, NOW).status["request"] == status["request"]
 
 
 @pytest.mark.parametrize("to", ["Denied", "Expired"])
 def test_only_an_approval_adjusts(to: str) -> None:
     """Whoever denies or ends a permit changes nothing of the record."""
     status = requested()
-    assert asked(permit(status), {"phase": to, "request": {"duration": "1m"}}, SUE, NOW).status["request"] == status["request"]
+    assert (
+        apply_request(permit(status), {"phase": to, "request": {"duration": "1m"}}, SUE, NOW).status["request"]
+        == status["request"]
+    )
 
 
 # What stands against an approval.
@@ -196,7 +204,7 @@ def test_nobody_approves_what_they_asked_for() -> None:
         refused = refusal(status, wish(status, "Approved"), oneself)
         assert (refused.code, "asked for this permit and cannot approve it" in refused.message) == (403, True)
     allowed = requested(snapshot(rules(selfApproval="Allow")))
-    assert asked(permit(allowed), wish(allowed, "Approved"), ALICE, NOW).status["phase"] == "Approved"
+    assert apply_request(permit(allowed), wish(allowed, "Approved"), ALICE, NOW).status["phase"] == "Approved"
 
 
 def test_a_service_account_of_ones_own_approves_nothing() -> None:
@@ -211,7 +219,7 @@ def test_a_late_approval_does_not_revive_a_request() -> None:
     status = requested(snapshot(rules(deadline="1h")))
     refused = refusal(status, wish(status, "Approved"), now=at(60))
     assert (refused.code, "its approvals.deadline was 2026-08-31T11:00:00Z" in refused.message) == (409, True)
-    assert asked(permit(status), wish(status, "Approved"), SUE, at(59.9)).status["phase"] == "Approved"
+    assert apply_request(permit(status), wish(status, "Approved"), SUE, at(59.9)).status["phase"] == "Approved"
 
 
 def test_what_is_not_ready_is_not_approved() -> None:
@@ -230,7 +238,7 @@ def test_conditions_see_the_reviewer_the_grants_and_what_was_adjusted() -> None:
     ]
     status = requested(snapshot(rules(conditions=conditions)))
     shorter = {"phase": "Approved", "request": {"duration": "5m"}}
-    assert asked(permit(status), shorter, SUE, NOW).status["phase"] == "Approved"
+    assert apply_request(permit(status), shorter, SUE, NOW).status["phase"] == "Approved"
     none = "approval conditions not satisfied for template pod-reader: none of the approval conditions were met"
     assert (refusal(status, wish(status, "Approved")).code, refusal(status, wish(status, "Approved")).message) == (403, none)
     secrets = requested(snapshot(rules(conditions=conditions), grants=[SECRETS]))
@@ -243,4 +251,4 @@ def test_a_permit_without_a_requester_is_not_approved() -> None:
     bare = permit(status)
     bare["spec"].pop("requester")
     with pytest.raises(Refused, match=r"spec\.requester is missing"):
-        asked(bare, wish(status, "Approved"), SUE, NOW)
+        apply_request(bare, wish(status, "Approved"), SUE, NOW)

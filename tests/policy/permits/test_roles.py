@@ -8,9 +8,9 @@ from hypothesis import strategies as st
 
 from apis.copyhold.permitstatus import RoleSeen
 from apis.meta import Manifest
-from policy.permits.bindings import Bound, Snapshot, bound, rows
-from policy.permits.indirect_grants import Lent
-from policy.permits.roles import Binding, Role, RoleKey, laid_over, rules_of, seen, subject, takers
+from policy.permits.bindings import BoundRole, RbacObjects, resolve_bindings, rows
+from policy.permits.indirect_grants import IndirectGrant
+from policy.permits.roles import Binding, Role, RoleKey, laid_over, role_status, rules_of, subject, takers
 from tests.support.api import ref
 
 API = "rbac.authorization.k8s.io/v1"
@@ -144,15 +144,15 @@ def test_only_cluster_roles_are_aggregated() -> None:
 def test_the_digest_of_a_role_is_that_of_its_rules(rules: list[Manifest]) -> None:
     """Neither their order nor that of their words matters."""
     role = cluster_role("x", *rules)
-    row = seen(role.key, book(role))
-    assert row == seen(role.key, book(cluster_role("x", PODS, SECRETS)))
-    assert row != seen(role.key, book(cluster_role("x", PODS)))
+    row = role_status(role.key, book(role))
+    assert row == role_status(role.key, book(cluster_role("x", PODS, SECRETS)))
+    assert row != role_status(role.key, book(cluster_role("x", PODS)))
     assert RoleSeen.model_validate(row).model_dump(mode="json", by_alias=True, exclude_defaults=True) == row
 
 
 def test_a_role_that_nothing_is_known_of_has_no_digest() -> None:
     """Nor a UID."""
-    assert seen(RoleKey("Role", "solar", "x"), {}) == {"kind": "Role", "namespace": "solar", "name": "x"}
+    assert role_status(RoleKey("Role", "solar", "x"), {}) == {"kind": "Role", "namespace": "solar", "name": "x"}
 
 
 # Who gets what.
@@ -166,9 +166,9 @@ def test_the_own_bindings_of_a_snapshot_count_once() -> None:
         bind("x", "Role", "reader", "User/bob", namespace="solar"),
         bind("y", "Role", "reader", "User/carol", namespace="solar"),
     ]
-    assert bound(Snapshot((role,), (own,)), there, book(role)) == [
-        Bound("User/alice", "solar", role.key, "RoleBinding solar/x"),
-        Bound("User/carol", "solar", role.key, "Role solar/reader through RoleBinding solar/y"),
+    assert resolve_bindings(RbacObjects((role,), (own,)), there, book(role)) == [
+        BoundRole("User/alice", "solar", role.key, "RoleBinding solar/x"),
+        BoundRole("User/carol", "solar", role.key, "Role solar/reader through RoleBinding solar/y"),
     ]
 
 
@@ -181,7 +181,7 @@ def test_a_lent_account_brings_its_bindings_of_all_namespaces() -> None:
         bind("d", "Role", "reader", "ServiceAccount/wind/robot", namespace="wind"),
         bind("e", "ClusterRole", "view", "Group/system:authenticated"),
     ]
-    found = bound(Snapshot(lent=(Lent("solar", "robot", "Pod solar/x"),)), there, {})
+    found = resolve_bindings(RbacObjects(lent=(IndirectGrant("solar", "robot", "Pod solar/x"),)), there, {})
     assert [(one.subject, one.namespace, one.via) for one in found] == [
         ("ServiceAccount/solar/robot", "", "Pod solar/x through ClusterRoleBinding a"),
         ("ServiceAccount/solar/robot", "solar", "Pod solar/x through RoleBinding solar/c"),
@@ -192,14 +192,14 @@ def test_a_lent_account_brings_its_bindings_of_all_namespaces() -> None:
 @pytest.mark.parametrize(
     ("snapshot", "everywhere", "places"),
     [
-        (Snapshot(), False, ()),
-        (Snapshot(bindings=(bind("x", "ClusterRole", "view"),)), False, ()),
-        (Snapshot(roles=(Role(RoleKey("Role", "solar", "x")), Role(RoleKey("Role", "solar", "y")))), False, ("solar",)),
-        (Snapshot(roles=(Role(RoleKey("Role", "solar", "x")), cluster_role("y"))), True, ()),
-        (Snapshot(lent=(Lent("solar", "robot", "Pod solar/x"),)), True, ()),
+        (RbacObjects(), False, ()),
+        (RbacObjects(bindings=(bind("x", "ClusterRole", "view"),)), False, ()),
+        (RbacObjects(roles=(Role(RoleKey("Role", "solar", "x")), Role(RoleKey("Role", "solar", "y")))), False, ("solar",)),
+        (RbacObjects(roles=(Role(RoleKey("Role", "solar", "x")), cluster_role("y"))), True, ()),
+        (RbacObjects(lent=(IndirectGrant("solar", "robot", "Pod solar/x"),)), True, ()),
     ],
 )
-def test_no_more_bindings_are_asked_for_than_matter(snapshot: Snapshot, everywhere: bool, places: tuple[str, ...]) -> None:
+def test_no_more_bindings_are_asked_for_than_matter(snapshot: RbacObjects, everywhere: bool, places: tuple[str, ...]) -> None:
     """A large cluster has many."""
     assert (snapshot.everywhere, snapshot.places) == (everywhere, places)
 
@@ -208,7 +208,7 @@ def test_a_role_that_is_not_known_is_a_row_that_says_why() -> None:
     """Each subject has one."""
     known = cluster_role("view", PODS, SECRETS)
     ghost = RoleKey("ClusterRole", "", "ghost")
-    given_rights = [Bound("User/alice", "solar", known.key, "x"), Bound("User/bob", "", ghost, "y")]
+    given_rights = [BoundRole("User/alice", "solar", known.key, "x"), BoundRole("User/bob", "", ghost, "y")]
     assert [row.get("unresolved", row.get("resources")) for row in rows(given_rights, book(known), {ghost: "gone"})] == [
         ["pods"],
         ["secrets"],

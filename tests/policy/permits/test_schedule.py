@@ -9,8 +9,8 @@ from hypothesis import strategies as st
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
-from policy.kube.timestamps import LATEST, moment, stamp
-from policy.permits.lifecycle import expired
+from policy.kube.timestamps import LATEST, format_time, parse_time
+from policy.permits.lifecycle import expire
 from policy.permits.schedule import Action, Due, due, ending
 from policy.permits.snapshot import Snapshot
 from tests.policy.permits.build import MADE, NOW, TOM, active, approved, at, begun, in_phase, permit, requested, rules, snapshot
@@ -31,14 +31,14 @@ def gone(status: Manifest) -> Manifest:
 
 def ended(of: Snapshot | None = None) -> Manifest:
     """An expired permit, with something to take back."""
-    return expired(active(of), "ExpiredBySystem", at(35))[0]
+    return expire(active(of), "ExpiredBySystem", at(35))[0]
 
 
 def twice() -> Manifest:
     """Approved by two, an hour apart."""
     status = approved(snapshot(BRIEF), when=at(50))
     first = status["review"]["approvals"][0]
-    second = first | {"reviewer": TOM, "time": stamp(at(100))}
+    second = first | {"reviewer": TOM, "time": format_time(at(100))}
     return status | {"review": {"verdict": "Approved", "approvals": [first, second]}}
 
 
@@ -138,10 +138,10 @@ def test_nothing_is_given_or_kept_at_or_after_its_end(phase: Phase, until: datet
         now = until + timedelta(seconds=seconds)
     except OverflowError:
         now = LATEST
-    status = in_phase(phase) | {"active": {"from": stamp(MADE), "until": stamp(until)}}
+    status = in_phase(phase) | {"active": {"from": format_time(MADE), "until": format_time(until)}}
     found = due(permit(status), now)
     if found.action in (Action.KEEP, Action.ACTIVATE):
-        assert now < moment(stamp(until)) == found.at
+        assert now < parse_time(format_time(until)) == found.at
 
 
 @given(status=st.sampled_from([each.values[0] for each in ROWS]), minutes=st.floats(0, 1e5), more=st.floats(0, 1e5))

@@ -16,7 +16,7 @@ from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from policy.kube.canonical import canonical
 from policy.permits.trail import Flaw, append, hash_of, head, seal_text, seal_texts, verify
-from policy.permits.transition import Step
+from policy.permits.transition import Transition
 
 UID = "0b3c5a1e-0000-4000-8000-000000000001"
 NOW = datetime(2026, 3, 1, 12, 0, 0, 999_999, UTC)
@@ -35,12 +35,12 @@ def right(key: str, data: bytes, signature: str) -> bool | None:
     return signer(key)(data)[1] == signature if key in KEYS else None
 
 
-def step(phase: Phase, **more: Any) -> Step:
+def step(phase: Phase, **more: Any) -> Transition:
     """A step by Alice."""
-    return Step(phase, more.pop("actor", ALICE), more.pop("reason", f"{phase}ByUser"), **more)
+    return Transition(phase, more.pop("actor", ALICE), more.pop("reason", f"{phase}ByUser"), **more)
 
 
-def trail(*steps: Step, status: Manifest = STATUS, key: str = "k1") -> Manifest:
+def trail(*steps: Transition, status: Manifest = STATUS, key: str = "k1") -> Manifest:
     """A status with these steps, all signed by one key."""
     for each in steps:
         status = append(status, UID, each, NOW, signer(key))
@@ -180,7 +180,7 @@ def test_a_tail_that_was_cut_shows_against_a_hash_that_is_known(cut: int):
 
 texts = st.text(max_size=20)
 steps = st.builds(
-    Step,
+    Transition,
     type=st.sampled_from(Phase),
     actor=st.fixed_dictionaries({"name": texts, "type": st.just("User"), "groups": st.lists(texts, max_size=2)}),
     reason=texts,
@@ -191,7 +191,7 @@ values = st.recursive(st.none() | st.booleans() | st.integers() | texts, lambda 
 
 
 @given(life=st.lists(steps, min_size=1, max_size=5), data=st.data())
-def test_any_change_of_any_field_of_any_transition_is_found(life: list[Step], data: st.DataObject):
+def test_any_change_of_any_field_of_any_transition_is_found(life: list[Transition], data: st.DataObject):
     """At that transition, and not earlier."""
     transitions = trail(*life)["transitions"]
     index = data.draw(st.integers(0, len(life) - 1), "transition")
@@ -208,7 +208,7 @@ def test_any_change_of_any_field_of_any_transition_is_found(life: list[Step], da
 
 
 @given(life=st.lists(steps, max_size=4), data=st.data())
-def test_any_part_of_a_change_deep_inside_is_found(life: list[Step], data: st.DataObject):
+def test_any_part_of_a_change_deep_inside_is_found(life: list[Transition], data: st.DataObject):
     """The name of an actor, one of the groups."""
     transitions = trail(LIFE[0], *life)["transitions"]
     index = data.draw(st.integers(0, len(life)), "transition")

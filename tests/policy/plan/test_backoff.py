@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from apis.problems import Blocked, Conflict, Expired, Forbidden, Gone, Invalid, Problem, Stale, Unavailable
 from apis.reasons import Reason
-from policy.plan.backoff import FIGHT_CAP, FIGHT_LIMIT, FIGHT_WINDOW, FOLLOW_BURST, FOLLOW_EVERY, backoff, follow, truce
+from policy.plan.backoff import FIGHT_CAP, FIGHT_LIMIT, FIGHT_WINDOW, FOLLOW_BURST, FOLLOW_EVERY, backoff, follow, repair_delay
 
 INVALID = Invalid(Reason.INVALID, "m")
 BLOCKED = Blocked(Reason.NO_TENANT, "m")
@@ -80,7 +80,7 @@ def test_jitter_spreads_those_that_failed_together() -> None:
 )
 def test_a_fight_is_slowed_down(repairs: list[float], now: float, wait: float, reason: str) -> None:
     """Seconds to leave the target alone."""
-    assert truce(repairs, now) == pytest.approx(wait), reason
+    assert repair_delay(repairs, now) == pytest.approx(wait), reason
 
 
 MOST = 12
@@ -95,8 +95,8 @@ def test_a_target_is_repaired_a_bounded_number_of_times_a_minute(pauses: list[fl
     while now < 1200:
         now += pauses[turn % len(pauses)]
         turn += 1
-        now += truce(repairs, now)
-        assert truce(repairs, now) == pytest.approx(0.0, abs=1e-6)
+        now += repair_delay(repairs, now)
+        assert repair_delay(repairs, now) == pytest.approx(0.0, abs=1e-6)
         repairs.append(now)
         assert sum(at > now - FIGHT_WINDOW for at in repairs) <= MOST
     gaps = [after - before for before, after in pairwise(repairs)]
@@ -108,14 +108,14 @@ def test_a_truce_is_never_negative_and_never_long(times: list[float], later: flo
     """Whatever is remembered of a target."""
     repairs = sorted(times)
     now = (repairs[-1] if repairs else 0.0) + later
-    assert 0.0 <= truce(repairs, now) <= FIGHT_CAP
+    assert 0.0 <= repair_delay(repairs, now) <= FIGHT_CAP
 
 
 def test_a_few_repairs_a_minute_are_never_slowed() -> None:
     """Five edits by hand within a minute are repaired at once."""
     repairs: list[float] = []
     for turn in range(FIGHT_LIMIT):
-        assert truce(repairs, turn * 10.0) == 0.0
+        assert repair_delay(repairs, turn * 10.0) == 0.0
         repairs.append(turn * 10.0)
 
 

@@ -8,14 +8,14 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.intent import Creation, Deletion, Manner
+from apis.intent import Creation, Deletion, WriteOptions
 from apis.problems import Blocked, Problem, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
 from apis.stakater.marks import OUTPUT_FINALIZER
 from manager.reconcile.executor import ACTIONS
 from policy.plan import decide as table
-from policy.plan.decide import PRUNES, WRITES, Decision, Item, Owner, Verb, decide, seen
+from policy.plan.decide import PRUNES, WRITES, Decision, Item, Owner, Verb, conflict_basis, decide
 from policy.plan.records import settle
 from policy.ssa.ownership import Live
 from policy.ssa.payload import Desired
@@ -28,8 +28,8 @@ THEIRS = live()
 UNREADABLE = Unavailable("the server is gone")
 
 # What instances of version 2 share a field manager for.
-TAKE = Manner(take=True)
-INSTANCE_WANT = want(manner=TAKE, creation="Merge", force=True, protect=False)
+TAKE = WriteOptions(take=True)
+INSTANCE_WANT = want(write_options=TAKE, creation="Merge", force=True, protect=False)
 INSTANCE_HOLD = hold(house=SHARED_MANAGER)
 ANOTHER_HOLD = hold(OTHER, house=SHARED_MANAGER)
 LINGERING = live(INSTANCE_HOLD, terminating=True, finalizers=(OUTPUT_FINALIZER,))
@@ -170,7 +170,9 @@ ROWS = [
     ),
     row(
         FOREIGN,
-        item(want(creation="Merge"), THEIRS, record(want(), uid="", reason=Reason.FIELD_TAKEN, seen=seen(want(), THEIRS))),
+        item(
+            want(creation="Merge"), THEIRS, record(want(), uid="", reason=Reason.FIELD_TAKEN, seen=conflict_basis(want(), THEIRS))
+        ),
         Verb.CONFLICT,
         Reason.FIELD_TAKEN,
         "adopting met a field of another manager: it waits for the object, the payload or force",
@@ -258,7 +260,7 @@ ROWS = [
     ),
     row(
         OURS,
-        item(WANT, MINE, record(WANT, fields="x", reason=Reason.FIELD_TAKEN, seen=seen(WANT, MINE), message="m")),
+        item(WANT, MINE, record(WANT, fields="x", reason=Reason.FIELD_TAKEN, seen=conflict_basis(WANT, MINE), message="m")),
         Verb.CONFLICT,
         Reason.FIELD_TAKEN,
         "nothing has changed since another manager refused the field: no hot loop",
@@ -266,7 +268,9 @@ ROWS = [
     ),
     row(
         OURS,
-        item(WANT, live(hold(), version="11"), record(WANT, fields="x", reason=Reason.FIELD_TAKEN, seen=seen(WANT, MINE))),
+        item(
+            WANT, live(hold(), version="11"), record(WANT, fields="x", reason=Reason.FIELD_TAKEN, seen=conflict_basis(WANT, MINE))
+        ),
         Verb.APPLY,
         Reason.DRIFTED,
         "the object changed: perhaps the field is free",
@@ -275,7 +279,7 @@ ROWS = [
     ),
     row(
         OURS,
-        item(want(force=True), MINE, record(WANT, fields="x", reason=Reason.FIELD_TAKEN, seen=seen(WANT, MINE))),
+        item(want(force=True), MINE, record(WANT, fields="x", reason=Reason.FIELD_TAKEN, seen=conflict_basis(WANT, MINE))),
         Verb.APPLY,
         Reason.DRIFTED,
         "force was switched on",
@@ -284,7 +288,7 @@ ROWS = [
     ),
     row(
         OURS,
-        item(want(body={"data": {"b": "2"}}), MINE, record(WANT, reason=Reason.FIELD_TAKEN, seen=seen(WANT, MINE))),
+        item(want(body={"data": {"b": "2"}}), MINE, record(WANT, reason=Reason.FIELD_TAKEN, seen=conflict_basis(WANT, MINE))),
         Verb.APPLY,
         Reason.CHANGED,
         "the author gave the field up",
@@ -481,7 +485,7 @@ ROWS = [
     ),
     row(
         OURS,
-        item(want(manner=Manner(repair=False)), MINE, record(WANT, fields="x")),
+        item(want(write_options=WriteOptions(repair=False)), MINE, record(WANT, fields="x")),
         Verb.SKIP,
         Reason.UNCHANGED,
         "its author asked to leave edits alone",
@@ -489,7 +493,7 @@ ROWS = [
     ),
     row(
         OURS,
-        item(want(manner=Manner(repair=False)), THEIRS, record(WANT)),
+        item(want(write_options=WriteOptions(repair=False)), THEIRS, record(WANT)),
         Verb.SKIP,
         Reason.UNCHANGED,
         "all of our fields were taken, which is an edit too",
@@ -497,7 +501,7 @@ ROWS = [
     ),
     row(
         OURS,
-        item(want(manner=Manner(repair=False)), MINE, record(WANT, payload="old")),
+        item(want(write_options=WriteOptions(repair=False)), MINE, record(WANT, payload="old")),
         Verb.APPLY,
         Reason.CHANGED,
         "another payload is no drift",
@@ -505,7 +509,7 @@ ROWS = [
     ),
     row(
         ABSENT,
-        item(want(manner=Manner(repair=False)), None, record(WANT)),
+        item(want(write_options=WriteOptions(repair=False)), None, record(WANT)),
         Verb.CREATE,
         Reason.MISSING,
         "only edits are left alone",
@@ -513,7 +517,7 @@ ROWS = [
     ),
     row(
         OURS,
-        item(want(), MINE, record(fields="x", reason=Reason.CONTROLLER_TAKEN, seen=seen(want(), MINE))),
+        item(want(), MINE, record(fields="x", reason=Reason.CONTROLLER_TAKEN, seen=conflict_basis(want(), MINE))),
         Verb.CONFLICT,
         Reason.CONTROLLER_TAKEN,
         "nothing has changed since the other controller was found",
@@ -521,7 +525,7 @@ ROWS = [
     ),
     row(
         OURS,
-        item(want(), MINE, record(fields="x", reason=Reason.CONTROLLER_TAKEN, seen=seen(want(), live(version="9")))),
+        item(want(), MINE, record(fields="x", reason=Reason.CONTROLLER_TAKEN, seen=conflict_basis(want(), live(version="9")))),
         Verb.APPLY,
         Reason.DRIFTED,
         "the object has changed: perhaps the other controller let go of it",
@@ -657,7 +661,9 @@ def test_a_refusal_says_what_to_do() -> None:
 
 def test_a_waiting_conflict_keeps_its_message() -> None:
     """The field and the manager that were named once are named until something changes."""
-    taken = record(WANT, fields="x", reason=Reason.FIELD_TAKEN, seen=seen(WANT, MINE), message=".data.a is held by 'kubectl'")
+    taken = record(
+        WANT, fields="x", reason=Reason.FIELD_TAKEN, seen=conflict_basis(WANT, MINE), message=".data.a is held by 'kubectl'"
+    )
     assert decide(item(WANT, MINE, taken), OWNER).message == ".data.a is held by 'kubectl'"
 
 
@@ -690,7 +696,7 @@ RECORDS = st.builds(
     fields=st.sampled_from([FIELDS, "x"]),
     ok=st.booleans(),
     reason=st.sampled_from([Reason.SUCCEEDED, Reason.FIELD_TAKEN, Reason.FOREIGN, Reason.TERMINATING, Reason.UNAVAILABLE]),
-    seen=st.sampled_from(["", *(seen(want(force=force), live()) for force in (False, True))]),
+    seen=st.sampled_from(["", *(conflict_basis(want(force=force), live()) for force in (False, True))]),
 )
 
 

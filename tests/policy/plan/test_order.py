@@ -8,11 +8,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.intent import Manner
+from apis.intent import WriteOptions
 from apis.meta import Key, Manifest
 from apis.reasons import Reason
 from policy.plan.decide import PRUNES, Decision, Verb, decide
-from policy.plan.order import LAST, RANKS, Plan, distinct, held_back, ordered, rank, steps
+from policy.plan.order import LAST, RANKS, Plan, distinct, held_back, in_apply_order, rank, steps
 from policy.ssa.payload import PLAIN, Desired
 from tests.support.build import OWNER, hold, item, live, record, want
 
@@ -52,7 +52,7 @@ def _told(decisions: tuple[Decision, ...]) -> list[str]:
 
 def test_what_others_stand_on_comes_first() -> None:
     """Namespaces, definitions, accounts, roles, bindings, configuration, the rest; equal ranks by group and kind."""
-    decisions = ordered(made(kind) for kind in reversed(KINDS))
+    decisions = in_apply_order(made(kind) for kind in reversed(KINDS))
     assert [decision.key.kind for decision in decisions] == [
         "Namespace",
         "CustomResourceDefinition",
@@ -70,14 +70,14 @@ def test_what_others_stand_on_comes_first() -> None:
 
 def test_case_049_removal_goes_the_other_way() -> None:
     """A custom resource goes before its definition, a binding before its role, and the namespace last."""
-    ranks = [rank(decision.key) for decision in ordered(taken(kind) for kind in KINDS)]
+    ranks = [rank(decision.key) for decision in in_apply_order(taken(kind) for kind in KINDS)]
     assert ranks == sorted(ranks, reverse=True)
     assert ranks[-1] == rank(Key("", "Namespace", "", "a"))
 
 
 def test_everything_is_written_before_anything_is_taken_back() -> None:
     """A replacement stands before the former target goes."""
-    decisions = ordered([taken("ConfigMap"), made("Gateway"), taken("Namespace"), made("Namespace")])
+    decisions = in_apply_order([taken("ConfigMap"), made("Gateway"), taken("Namespace"), made("Namespace")])
     assert _told(decisions) == ["Create Namespace", "Create Gateway", "Remove ConfigMap", "Remove Namespace"]
 
 
@@ -89,7 +89,7 @@ def test_a_rank_belongs_to_a_group_and_a_kind() -> None:
 
 def test_steps_are_the_order_in_groups_that_may_run_side_by_side() -> None:
     """One group per rank and direction; the executor relies on nothing else."""
-    decisions = ordered([taken("Role"), made("Role"), made("ClusterRole"), made("RoleBinding"), made("Namespace")])
+    decisions = in_apply_order([taken("Role"), made("Role"), made("ClusterRole"), made("RoleBinding"), made("Namespace")])
     assert [_told(tuple(step)) for step in steps(decisions)] == [
         ["Create Namespace"],
         ["Create ClusterRole", "Create Role"],
@@ -114,8 +114,8 @@ DECISIONS = st.lists(
 def test_the_order_does_not_depend_on_the_order(decisions: list[Decision], random: Random) -> None:
     """Two runs do the same thing in the same order, and nothing is lost on the way into steps."""
     shuffled = random.sample(decisions, len(decisions))
-    plan = ordered(decisions)
-    assert ordered(shuffled) == plan
+    plan = in_apply_order(decisions)
+    assert in_apply_order(shuffled) == plan
     assert tuple(decision for step in steps(plan) for decision in step) == plan
 
 
@@ -219,11 +219,11 @@ def test_renderings_that_disagree_are_an_error_that_names_both(first: Desired, s
 @pytest.mark.parametrize("first", [True, False])
 def test_what_one_rendering_has_of_a_secret_makes_the_whole_secret(first: bool) -> None:
     """Two renderings that agree are merged whichever of them read a Secret, and the more careful one is taken at its word."""
-    quiet, open_ = Manner(secret=True), Manner()
+    quiet, open_ = WriteOptions(secret=True), WriteOptions()
     manners = (quiet, open_) if first else (open_, quiet)
-    chosen, clashes = distinct(replace(want("a"), manner=manner) for manner in manners)
+    chosen, clashes = distinct(replace(want("a"), write_options=write_options) for write_options in manners)
     assert not clashes
-    assert [target.manner for target in chosen.values()] == [quiet]
+    assert [target.write_options for target in chosen.values()] == [quiet]
 
 
 def test_one_source_that_disagrees_with_itself_names_the_units() -> None:
@@ -247,8 +247,8 @@ def test_a_third_rendering_that_agrees_does_not_mend_a_clash() -> None:
     assert (chosen, len(clashes)) == ({}, 1)
 
 
-def _nulled(body: Manifest, *paths: tuple[str, ...], manner: Manner = PLAIN) -> Desired:
-    return replace(want(body=body, manner=manner), nulls=paths)
+def _nulled(body: Manifest, *paths: tuple[str, ...], write_options: WriteOptions = PLAIN) -> Desired:
+    return replace(want(body=body, write_options=write_options), nulls=paths)
 
 
 def test_what_one_rendering_removes_and_another_does_not_name_is_removed() -> None:
@@ -269,5 +269,5 @@ def test_what_one_rendering_removes_and_another_sets_is_a_clash(order: int) -> N
 
 def test_two_renderings_that_are_written_differently_are_a_clash() -> None:
     """Nobody can tell whether drift of it is to be repaired."""
-    _, clashes = distinct([_nulled({}, manner=Manner(repair=False)), _nulled({})])
+    _, clashes = distinct([_nulled({}, write_options=WriteOptions(repair=False)), _nulled({})])
     assert "which disagree in how it is written" in str(next(iter(clashes.values())))

@@ -7,22 +7,22 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.intent import Manner, Policy, ScopeKind
+from apis.intent import Policy, ScopeKind, WriteOptions
 from apis.meta import Manifest, Ref
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
-from policy.plan.placement import NEEDED_VERBS, Place, Served, check_document, place
+from policy.plan.placement import NEEDED_VERBS, KindInfo, Place, check_document, place
 from policy.ssa.payload import Desired
 from policy.tenancy import Unit
 
 SOURCE = "resources[0] (quota) targets[1]"
-CONFIG_MAPS = Served("configmaps", True, NEEDED_VERBS | {"list", "watch"})
-ROLES = Served("clusterroles", False, NEEDED_VERBS)
+CONFIG_MAPS = KindInfo("configmaps", True, NEEDED_VERBS | {"list", "watch"})
+ROLES = KindInfo("clusterroles", False, NEEDED_VERBS)
 NO_STRING = "is missing or not a string: every target needs one"
 UNIT = Unit("solar-dev", "solar", "solar-dev")
 
 
-def placed(manifest: Manifest, served: Served, spot: Place) -> Desired:
+def placed(manifest: Manifest, served: KindInfo, spot: Place) -> Desired:
     """A document on its way: what it states is checked, then it is put in its place."""
     return place(check_document(manifest, spot.source), manifest, served, spot)
 
@@ -45,7 +45,7 @@ def test_what_is_no_string_in_string_data_is_the_authors_mistake(value: Any) -> 
     """A server refuses it, so we do not make a text of it; neither key nor value is told."""
     secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "settings"}, "stringData": {"key": value, "none": None}}
     with pytest.raises(Invalid, match=r"stringData has a value that is not a string: quote it$"):
-        placed(secret, Served("secrets", True, NEEDED_VERBS), where())
+        placed(secret, KindInfo("secrets", True, NEEDED_VERBS), where())
 
 
 @pytest.mark.parametrize(
@@ -74,7 +74,7 @@ def test_what_is_no_string_in_string_data_is_the_authors_mistake(value: Any) -> 
         pytest.param(document("ClusterRole", namespace="x"), ROLES, where(), "", id="a namespace means nothing to it"),
     ],
 )
-def test_a_document_is_placed(manifest: Manifest, served: Served, spot: Place, namespace: str) -> None:
+def test_a_document_is_placed(manifest: Manifest, served: KindInfo, spot: Place, namespace: str) -> None:
     """Reference and payload agree about the namespace."""
     desired = placed(manifest, served, spot)
     assert desired.ref.namespace == namespace
@@ -146,7 +146,7 @@ def test_what_a_placed_document_knows() -> None:
         ),
         pytest.param(
             document(),
-            Served("tokenreviews", True, frozenset({"create"})),
+            KindInfo("tokenreviews", True, frozenset({"create"})),
             where(),
             Reason.INVALID,
             "v1/ConfigMap settings: the kind does not serve delete, get, patch, so it cannot be managed",
@@ -155,7 +155,7 @@ def test_what_a_placed_document_knows() -> None:
     ],
 )
 def test_a_document_in_the_wrong_place_is_the_authors_mistake(
-    manifest: Manifest, served: Served, spot: Place, reason: Reason, message: str
+    manifest: Manifest, served: KindInfo, spot: Place, reason: Reason, message: str
 ) -> None:
     """Invalid, with source, object and remedy."""
     with pytest.raises(Invalid) as mistake:
@@ -165,7 +165,7 @@ def test_a_document_in_the_wrong_place_is_the_authors_mistake(
 
 def test_a_kind_whose_definition_is_being_deleted_is_no_mistake() -> None:
     """Discovery shows it without the verbs that write; who waits for the kind is woken by its definition."""
-    going = Served("widgets", True, frozenset({"delete", "deletecollection", "get", "list", "watch"}))
+    going = KindInfo("widgets", True, frozenset({"delete", "deletecollection", "get", "list", "watch"}))
     with pytest.raises(Blocked) as found:
         placed(document(), going, where())
     assert found.value.reason == Reason.KIND_UNKNOWN
@@ -265,14 +265,14 @@ def _digest(**changes: Any) -> str:
         pytest.param({"policy": Policy(protect=False)}, False, "protection is a mark on the target", id="protection"),
         pytest.param({"account": "platform/other"}, False, "the next apply by a new account rewrites the mark", id="account"),
         pytest.param({"unit": Unit("solar-prod", "solar", "solar-prod")}, False, "another namespace", id="namespace"),
-        pytest.param({"manner": Manner(repair=False, take=True)}, True, "how drift is met changes no payload", id="repair"),
-        pytest.param({"manner": Manner(retain=True)}, True, "without nulls it is the same manifest", id="retain"),
+        pytest.param({"manner": WriteOptions(repair=False, take=True)}, True, "how drift is met changes no payload", id="repair"),
+        pytest.param({"manner": WriteOptions(retain=True)}, True, "without nulls it is the same manifest", id="retain"),
         pytest.param(
-            {"manner": Manner(retain=True), "data": {"a": "1", "b": None}}, False, "a null removes", id="a null that counts"
+            {"manner": WriteOptions(retain=True), "data": {"a": "1", "b": None}}, False, "a null removes", id="a null that counts"
         ),
-        pytest.param({"manner": Manner(salt="2/1")}, False, "the Template was edited", id="salt"),
-        pytest.param({"manner": Manner(owner={"uid": "x"})}, False, "another owner", id="owner"),
-        pytest.param({"manner": Manner(ignore=("spec.replicas",))}, False, "what is ignored changed", id="ignore"),
+        pytest.param({"manner": WriteOptions(salt="2/1")}, False, "the Template was edited", id="salt"),
+        pytest.param({"manner": WriteOptions(owner={"uid": "x"})}, False, "another owner", id="owner"),
+        pytest.param({"manner": WriteOptions(ignore=("spec.replicas",))}, False, "what is ignored changed", id="ignore"),
     ],
 )
 def test_the_digest_changes_with_what_is_sent(changes: dict[str, Any], same: bool, reason: str) -> None:

@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from policy.plan.decide import Decision, Verb, decide
-from policy.plan.prune_budget import FLOOR, SHARE, WINDOW, Pruned, Verdict, budget
+from policy.plan.prune_budget import FLOOR, SHARE, WINDOW, BudgetVerdict, Pruned, budget
 from tests.support.build import OWNER, hold, item, live, record, want
 
 NOW = 1_700_000_000.0
@@ -22,7 +22,7 @@ def removals(count: int, *, uid: str = "u") -> list[Decision]:
 
 def judge(
     planned: Sequence[Decision], *, total: int, recent: Sequence[Pruned] = (), confirmed: str = "", now: float = NOW
-) -> Verdict:
+) -> BudgetVerdict:
     """The verdict about these removals."""
     return budget(planned, total=total, recent=recent, confirmed=confirmed, now=now)
 

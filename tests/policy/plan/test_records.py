@@ -11,9 +11,9 @@ from apis.intent import Creation, Deletion
 from apis.problems import Blocked, Conflict, Forbidden, Gone, Invalid, Problem, Stale, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
-from policy.plan.decide import Decision, Item, Verb, decide, seen
+from policy.plan.decide import Decision, Item, Verb, conflict_basis, decide
 from policy.plan.order import held_back
-from policy.plan.records import MESSAGE_LIMIT, announce, first_record, joined, settle
+from policy.plan.records import MESSAGE_LIMIT, announce, first_record, joined_record, settle
 from tests.support.build import OWNER, hold, item, live, policy, record, want
 
 WANT = want()
@@ -88,7 +88,7 @@ KEPT = [
     ),
     pytest.param(
         item(WANT, THEIRS),
-        {"uid": "", "created": False, "ok": False, "reason": Reason.FOREIGN, "seen": seen(WANT, THEIRS)},
+        {"uid": "", "created": False, "ok": False, "reason": Reason.FOREIGN, "seen": conflict_basis(WANT, THEIRS)},
         "it is shown, and nothing of it is ours",
         id="foreign, never ours",
     ),
@@ -257,7 +257,7 @@ def test_a_conflict_names_field_and_manager_and_waits() -> None:
         ".data.a is held by 'kubectl'; .spec.replicas is held by 'hpa': "
         "give the field up in the template, or set policy.force: true to take it"
     )
-    assert (after.reason, after.seen) == (Reason.FIELD_TAKEN, seen(WANT, MINE))
+    assert (after.reason, after.seen) == (Reason.FIELD_TAKEN, conflict_basis(WANT, MINE))
 
 
 @pytest.mark.parametrize(
@@ -281,9 +281,11 @@ def test_who_joins_kin_holds_the_target_also_while_its_fields_are_taken() -> Non
     before, after = live(hold("uid-kin")), live(hold("uid-kin"), hold(), version="11")
     decision = decide(item(WANT, before, kin=True), OWNER)
     assert decision.joins
-    remembered = joined(decision, OWNER, Conflict("taken", {".data.a": "copyhold.dev/globaltenantresource/uid-kin"}), after)
+    remembered = joined_record(
+        decision, OWNER, Conflict("taken", {".data.a": "copyhold.dev/globaltenantresource/uid-kin"}), after
+    )
     assert (remembered.uid, remembered.created, remembered.pending, remembered.ok) == (after.uid, True, False, False)
-    assert (remembered.reason, remembered.seen) == (Reason.FIELD_TAKEN, seen(WANT, after))
+    assert (remembered.reason, remembered.seen) == (Reason.FIELD_TAKEN, conflict_basis(WANT, after))
     assert decide(item(WANT, after, remembered), OWNER).verb is Verb.CONFLICT
     assert decide(item(WANT, live(hold(), version="12"), remembered), OWNER).verb is Verb.APPLY
 

@@ -7,33 +7,33 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.intent import Manner
+from apis.intent import WriteOptions
 from apis.meta import MANAGED, PARENT_PREFIX, Manifest
 from apis.problems import Blocked
 from apis.reasons import Reason
 from policy.plan.decide import Decision, Verb
-from policy.plan.write_options import Writing, looks, retained, written
+from policy.plan.write_options import PreparedApply, looks, prepare_apply, retain_fields
 from policy.ssa.ownership import observe
 from policy.ssa.payload import Desired, normalise, nulls
 from tests.support.build import INSTANCE, ME, OWNER, applied, entry, item, live, stored, want
 
 OWNED: Manifest = {"apiVersion": "g/v1", "kind": "Instance", "name": "one", "uid": "uid-owner", "controller": True}
 LEGACY: Manifest = {"apiVersion": "old/v1", "kind": "Instance", "name": "one", "uid": "uid-old", "controller": True}
-RETAIN = Manner(retain=True)
+RETAIN = WriteOptions(retain=True)
 
 
-def desired(body: Manifest, manner: Manner = RETAIN, kind: str = "ConfigMap") -> Desired:
+def desired(body: Manifest, write_options: WriteOptions = RETAIN, kind: str = "ConfigMap") -> Desired:
     """A target with these top-level fields, nulls and all."""
-    of = want(body=body, manner=manner, kind=kind, protect=False)
+    of = want(body=body, write_options=write_options, kind=kind, protect=False)
     return replace(of, manifest=normalise(of.manifest), nulls=tuple(nulls(of.manifest)))
 
 
-def sent(of: Desired, found: Manifest, verb: Verb = Verb.APPLY, *, created: bool = True, owner: Any = OWNER) -> Writing:
+def sent(of: Desired, found: Manifest, verb: Verb = Verb.APPLY, *, created: bool = True, owner: Any = OWNER) -> PreparedApply:
     """What is sent for this decision about the object as it was found."""
-    return written(Decision(item(of, observe(found)), verb, Reason.CHANGED, created=created), owner, found)
+    return prepare_apply(Decision(item(of, observe(found)), verb, Reason.CHANGED, created=created), owner, found)
 
 
-def content(writing: Writing) -> Manifest:
+def content(writing: PreparedApply) -> Manifest:
     """The body without identity and metadata."""
     return {key: value for key, value in writing.body.items() if key not in ("apiVersion", "kind", "metadata")}
 
@@ -125,7 +125,7 @@ def merge_patch(target: Any, patch: Any) -> Any:
 def test_retaining_is_a_merge_patch_over_what_we_own(owned: Manifest, patch: Manifest) -> None:
     """RFC 7386, for whatever we own and whatever is rendered."""
     rendered = {"kind": "X", "metadata": {}, "spec": patch}
-    result = retained({"spec": owned}, normalise(rendered), tuple(nulls(rendered)))
+    result = retain_fields({"spec": owned}, normalise(rendered), tuple(nulls(rendered)))
     assert result["spec"] == merge_patch(owned, patch)
 
 
@@ -200,21 +200,21 @@ def test_a_null_in_the_text_of_a_secret_is_one_in_its_data() -> None:
 def test_what_we_created_gets_its_owner() -> None:
     """Beside the owners that the manifest names."""
     found = stored(applied(ME), ownerReferences=[OWNED])
-    of = desired({"data": {}}, Manner(retain=True, owner=OWNED))
+    of = desired({"data": {}}, WriteOptions(retain=True, owner=OWNED))
     writing = sent(of, found)
     assert (writing.body["metadata"]["ownerReferences"], writing.before) == ([OWNED], ())
 
 
 def test_what_was_there_before_gets_none() -> None:
     """Otherwise garbage collection would take what nobody gave."""
-    of = desired({"data": {}}, Manner(retain=True, owner=OWNED))
+    of = desired({"data": {}}, WriteOptions(retain=True, owner=OWNED))
     assert "ownerReferences" not in sent(of, stored(), Verb.ADOPT, created=False).body["metadata"]
 
 
 def test_what_our_owner_controls_already_counts_as_created() -> None:
     """The operator that was here before made it for the same instance."""
     found = stored(entry("manager", {}, operation="Update"), ownerReferences=[OWNED])
-    writing = sent(desired({"data": {}}, Manner(retain=True, owner=OWNED)), found, Verb.ADOPT, created=False)
+    writing = sent(desired({"data": {}}, WriteOptions(retain=True, owner=OWNED)), found, Verb.ADOPT, created=False)
     assert writing.decision.created
     assert writing.body["metadata"]["labels"][f"{PARENT_PREFIX}{ME}"] == "created"
 
@@ -223,7 +223,7 @@ def test_a_second_controller_is_named() -> None:
     """Nothing is sent: the server would refuse it."""
     found = stored(applied(ME), ownerReferences=[{**LEGACY, "kind": "Deployment", "name": "web"}])
     with pytest.raises(Blocked, match=r"ownerReferences: Deployment web controls it already: render it under another") as caught:
-        sent(desired({"data": {}}, Manner(retain=True, owner=OWNED)), found)
+        sent(desired({"data": {}}, WriteOptions(retain=True, owner=OWNED)), found)
     assert caught.value.reason is Reason.CONTROLLER_TAKEN
 
 
@@ -232,8 +232,8 @@ def test_the_legacy_controller_gives_way(verb: Verb, created: bool) -> None:
     """It becomes a plain owner in one patch, and the object counts as created from then on."""
     plain = {**LEGACY, "uid": "uid-plain", "controller": False}
     found = stored(ownerReferences=[plain, LEGACY])
-    manner = Manner(retain=True, owner=OWNED, yields=("old/v1", "Instance", "one"))
-    writing = sent(desired({"data": {}}, manner), found, verb, created=created)
+    write_options = WriteOptions(retain=True, owner=OWNED, yields=("old/v1", "Instance", "one"))
+    writing = sent(desired({"data": {}}, write_options), found, verb, created=created)
     assert writing.before == (
         {"op": "test", "path": "/metadata/resourceVersion", "value": "10"},
         {"op": "replace", "path": "/metadata/ownerReferences/1/controller", "value": False},
@@ -246,9 +246,9 @@ def test_the_legacy_controller_gives_way(verb: Verb, created: bool) -> None:
 def test_only_the_counterpart_gives_way(field: str) -> None:
     """Same API, same kind, same name."""
     found = stored(ownerReferences=[{**LEGACY, field: "other"}])
-    manner = Manner(retain=True, owner=OWNED, yields=("old/v1", "Instance", "one"))
+    write_options = WriteOptions(retain=True, owner=OWNED, yields=("old/v1", "Instance", "one"))
     with pytest.raises(Blocked):
-        sent(desired({"data": {}}, manner), found)
+        sent(desired({"data": {}}, write_options), found)
 
 
 # Ignore.
@@ -256,7 +256,7 @@ def test_only_the_counterpart_gives_way(field: str) -> None:
 
 def test_an_ignored_path_is_left_to_others_after_the_first_apply() -> None:
     """An autoscaler has set it, and our entry does not own it any more."""
-    of = desired({"spec": {"replicas": 2, "paused": True}}, Manner(take=True, ignore=("spec.replicas",)))
+    of = desired({"spec": {"replicas": 2, "paused": True}}, WriteOptions(take=True, ignore=("spec.replicas",)))
     fields = {"f:metadata": {"f:labels": {f"f:{PARENT_PREFIX}{ME}": {}}}, "f:spec": {"f:paused": {}}}
     found = stored(
         entry("template-operator", fields),
@@ -269,7 +269,7 @@ def test_an_ignored_path_is_left_to_others_after_the_first_apply() -> None:
 
 def test_marks_are_ours_although_their_place_is_ignored() -> None:
     """What a mark says is written anew; a mark that is no longer asked for goes."""
-    of = desired({"data": {}}, Manner(take=True, ignore=("metadata.labels",)))
+    of = desired({"data": {}}, WriteOptions(take=True, ignore=("metadata.labels",)))
     marks = {MANAGED: "true", f"{PARENT_PREFIX}{ME}": "created", "copyhold.dev/protected": "true"}
     fields = {"f:metadata": {"f:labels": {f"f:{mark}": {} for mark in marks}}}
     of = replace(of, manifest={**of.manifest, "metadata": {"name": "settings", "labels": {"a": "1"}}})
@@ -283,18 +283,20 @@ def test_marks_are_ours_although_their_place_is_ignored() -> None:
 @pytest.mark.parametrize(
     ("manner", "verb", "there", "needed"),
     [
-        pytest.param(Manner(), Verb.APPLY, True, False, id="plain"),
+        pytest.param(WriteOptions(), Verb.APPLY, True, False, id="plain"),
         pytest.param(RETAIN, Verb.CREATE, False, False, id="nothing is there"),
         pytest.param(RETAIN, Verb.APPLY, True, True, id="retain"),
         pytest.param(RETAIN, Verb.ADOPT, True, True, id="retain, adopted: nulls"),
-        pytest.param(Manner(take=True), Verb.APPLY, True, False, id="version 2"),
-        pytest.param(Manner(take=True, ignore=("a",)), Verb.APPLY, True, True, id="ignore"),
-        pytest.param(Manner(take=True, ignore=("a",)), Verb.ADOPT, True, False, id="ignore, at the first apply"),
+        pytest.param(WriteOptions(take=True), Verb.APPLY, True, False, id="version 2"),
+        pytest.param(WriteOptions(take=True, ignore=("a",)), Verb.APPLY, True, True, id="ignore"),
+        pytest.param(WriteOptions(take=True, ignore=("a",)), Verb.ADOPT, True, False, id="ignore, at the first apply"),
     ],
 )
-def test_an_object_is_read_only_where_its_manner_needs_it(manner: Manner, verb: Verb, there: bool, needed: bool) -> None:
+def test_an_object_is_read_only_where_its_manner_needs_it(
+    write_options: WriteOptions, verb: Verb, there: bool, needed: bool
+) -> None:
     """Most applies send what was rendered, and read nothing."""
-    of = item(want(manner=manner), live() if there else None)
+    of = item(want(write_options=write_options), live() if there else None)
     assert looks(Decision(of, verb, Reason.CHANGED)) is needed
 
 

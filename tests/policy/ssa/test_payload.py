@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from apis.meta import GROUP, Manifest
-from policy.ssa.payload import SERVER_SET, digest_of, identity_only, is_mark, itself, marks, merged, normalise, payload
+from policy.ssa.payload import SERVER_SET, digest_of, identity_only, is_mark, itself, marks, merge, normalise, payload
 from tests.support.build import ME, ref, want
 
 ACCOUNT = "platform/distributor"
@@ -262,7 +262,7 @@ def test_giving_back_sends_nothing_but_the_identity(namespace: str, expected: di
 )
 def test_renderings_are_merged_or_the_clash_is_named(first: Any, second: Any, expected: Any, clash: str) -> None:
     """What agrees becomes one; what does not is named by its path."""
-    result, path = merged(first, second)
+    result, path = merge(first, second)
     assert path == clash
     if not clash:
         assert digest_of(result) == digest_of(expected)
@@ -272,8 +272,8 @@ def test_renderings_are_merged_or_the_clash_is_named(first: Any, second: Any, ex
 def test_merging_goes_both_ways(first: Manifest, second: Manifest) -> None:
     """The order of two sources decides neither the result nor whether they clash, and changes no input."""
     before = deepcopy((first, second))
-    there, clash = merged(first, second)
-    back, again = merged(second, first)
+    there, clash = merge(first, second)
+    back, again = merge(second, first)
     assert bool(clash) == bool(again)
     assert clash or digest_of(there) == digest_of(back)
     assert (first, second) == before

@@ -6,22 +6,24 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.intent import Creation, Manner
+from apis.intent import Creation, WriteOptions
 from apis.problems import Unavailable
 from apis.reasons import Reason
 from apis.stakater.marks import OUTPUT_FINALIZER
-from policy.plan.decide import PRUNES, Decision, Item, Owner, Verb, decide, seen, to_apply
+from policy.plan.decide import PRUNES, Decision, Item, Owner, Verb, conflict_basis, decide, to_apply
 from policy.plan.records import settle
 from policy.ssa.ownership import Live
 from tests.support.build import FIELDS, INSTANCE, ME, OTHER, OWNER, SHARED_MANAGER, hold, item, live, record, want
 
-MANNERS = st.builds(Manner, retain=st.booleans(), take=st.booleans(), repair=st.booleans(), ignore=st.sampled_from([(), ("a",)]))
+MANNERS = st.builds(
+    WriteOptions, retain=st.booleans(), take=st.booleans(), repair=st.booleans(), ignore=st.sampled_from([(), ("a",)])
+)
 DESIRED = st.builds(
     want,
     creation=st.just(Creation.MERGE),
     protect=st.just(False),
     force=st.just(True),
-    manner=MANNERS,
+    write_options=MANNERS,
     body=st.sampled_from([{}, None]),
 )
 HOLDS = st.builds(
@@ -47,7 +49,7 @@ RECORDS = st.builds(
     pending=st.booleans(),
     fields=st.sampled_from([FIELDS, "x"]),
     reason=st.sampled_from([Reason.SUCCEEDED, Reason.CONTROLLER_TAKEN, Reason.TAKEN_OVER, Reason.TERMINATING]),
-    seen=st.sampled_from(["", seen(want(force=True), live())]),
+    seen=st.sampled_from(["", conflict_basis(want(force=True), live())]),
 )
 OWNERS = st.sampled_from([INSTANCE, OWNER, replace(OWNER, manager=f"copyhold.dev/templateinstance/{ME}")])
 
@@ -179,13 +181,13 @@ def test_a_decision_without_a_write_stays_what_it_is(case: tuple[Item, Owner]) -
 def test_what_only_drifted_is_not_written_without_repair(case: tuple[Item, Owner]) -> None:
     """Only absence, another payload or another object is."""
     of, owner = case
-    if of.desired is not None and not of.desired.manner.repair:
+    if of.desired is not None and not of.desired.write_options.repair:
         assert decide(of, owner).reason is not Reason.DRIFTED
 
 
 def test_what_is_taken_for_good_is_taken_in_the_state_in_which_it_was_seen() -> None:
     """Of two instances that find the same object, the second is refused by the server and then sees the first."""
-    of = item(want(manner=Manner(take=True), creation="Merge"), live(version="7"))
+    of = item(want(write_options=WriteOptions(take=True), creation="Merge"), live(version="7"))
     assert to_apply(decide(of, INSTANCE), INSTANCE, pinned=True)["metadata"]["resourceVersion"] == "7"
     ours = replace(of, live=live(hold(house=SHARED_MANAGER), version="7"))
     assert "resourceVersion" not in to_apply(decide(ours, INSTANCE), INSTANCE, pinned=True)["metadata"]

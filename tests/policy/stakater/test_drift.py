@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 from apis.meta import MANAGED, PARENT_PREFIX, Manifest
 from apis.stakater import V2, V2_VERSION
 from apis.stakater.marks import OUTPUT_FINALIZER, STRICT
-from policy.stakater.drift import Change, Claim, claim, denial
+from policy.stakater.drift import OwningInstance, RequestedChange, claim, denial
 from policy.stakater.v2labels import INSTANCE_UID
 from tests.support.outputs import ACCOUNT, UID, output
 
@@ -38,8 +38,8 @@ def template(mode: str = "strict", *ignored: str) -> Manifest:
 
 
 EDIT = output(data__a="2")
-DELETE = Change("alice", output())
-UPDATE = Change("alice", output(), EDIT)
+DELETE = RequestedChange("alice", output())
+UPDATE = RequestedChange("alice", output(), EDIT)
 
 
 @pytest.mark.parametrize(
@@ -47,8 +47,8 @@ UPDATE = Change("alice", output(), EDIT)
     [
         pytest.param(UPDATE, instance(), template(), False, id="an edit"),
         pytest.param(DELETE, instance(), template(), False, id="a deletion"),
-        pytest.param(Change(ACCOUNT, output(), EDIT), instance(), template(), True, id="an edit by the account"),
-        pytest.param(Change(ACCOUNT, output()), instance(), template(), True, id="a deletion by the account"),
+        pytest.param(RequestedChange(ACCOUNT, output(), EDIT), instance(), template(), True, id="an edit by the account"),
+        pytest.param(RequestedChange(ACCOUNT, output()), instance(), template(), True, id="a deletion by the account"),
         pytest.param(UPDATE, None, template(), True, id="the instance is missing"),
         pytest.param(UPDATE, instance(uid="other"), template(), True, id="another instance has the name"),
         pytest.param(UPDATE, instance(), None, True, id="the Template is missing"),
@@ -56,17 +56,31 @@ UPDATE = Change("alice", output(), EDIT)
         pytest.param(DELETE, instance(), template("off"), True, id="mode off"),
         pytest.param(DELETE, instance(deletionTimestamp="now"), template(), True, id="a deletion while the instance is deleted"),
         pytest.param(UPDATE, instance(deletionTimestamp="now"), template(), False, id="an edit while the instance is deleted"),
-        pytest.param(Change("alice", output(), None, ending=True), instance(), template(), True, id="with its namespace"),
         pytest.param(
-            Change("kubelet", output(metadata__deletionTimestamp="now")), instance(), template(), True, id="it is terminating"
+            RequestedChange("alice", output(), None, ending=True), instance(), template(), True, id="with its namespace"
         ),
-        pytest.param(Change("alice", output(metadata__finalizers=None)), instance(), template(), True, id="no output finalizer"),
         pytest.param(
-            Change("alice", output(metadata__managedFields=[]), EDIT), instance(), template(), True, id="no entry of ours"
+            RequestedChange("kubelet", output(metadata__deletionTimestamp="now")),
+            instance(),
+            template(),
+            True,
+            id="it is terminating",
+        ),
+        pytest.param(
+            RequestedChange("alice", output(metadata__finalizers=None)), instance(), template(), True, id="no output finalizer"
+        ),
+        pytest.param(
+            RequestedChange("alice", output(metadata__managedFields=[]), EDIT),
+            instance(),
+            template(),
+            True,
+            id="no entry of ours",
         ),
     ],
 )
-def test_a_request_is_judged_by_the_table(change: Change, of: Manifest | None, by: Manifest | None, allowed: bool) -> None:
+def test_a_request_is_judged_by_the_table(
+    change: RequestedChange, of: Manifest | None, by: Manifest | None, allowed: bool
+) -> None:
     """Who refuses says whose output it is."""
     told = denial(change, of, by, ACCOUNT)
     assert (told == "") is allowed, told
@@ -101,7 +115,7 @@ def test_a_request_is_judged_by_the_table(change: Change, of: Manifest | None, b
 )
 def test_an_edit_may_touch_what_is_ignored_and_what_the_server_sets(new: Manifest, ignored: tuple[str, ...], named: str) -> None:
     """And the message names what may not change."""
-    told = denial(Change("alice", output(), new), instance(), template("strict", *ignored), ACCOUNT)
+    told = denial(RequestedChange("alice", output(), new), instance(), template("strict", *ignored), ACCOUNT)
     assert (told == "") is (named == ""), told
     assert named in told
 
@@ -111,7 +125,7 @@ def test_our_marks_cannot_be_ignored_away(key: str) -> None:
     """Who could take them off would be free of every other rule."""
     new = output()
     del new["metadata"]["labels"][key]
-    told = denial(Change("alice", output(), new), instance(), template("strict", "metadata.labels"), ACCOUNT)
+    told = denial(RequestedChange("alice", output(), new), instance(), template("strict", "metadata.labels"), ACCOUNT)
     assert key in told or "managedFields" in told
 
 
@@ -119,10 +133,10 @@ def test_a_terminating_object_lets_go_of_other_finalizers() -> None:
     """Else a foreign controller could never finish, and the object would stay for ever."""
     old = output(metadata__deletionTimestamp="now", metadata__finalizers=[OUTPUT_FINALIZER, "x/y"])
     new = output(metadata__deletionTimestamp="now")
-    assert denial(Change("alice", old, new), instance(), template(), ACCOUNT) == ""
+    assert denial(RequestedChange("alice", old, new), instance(), template(), ACCOUNT) == ""
     assert (
         denial(
-            Change("alice", new, output(metadata__deletionTimestamp="now", metadata__finalizers=["x/y"])),
+            RequestedChange("alice", new, output(metadata__deletionTimestamp="now", metadata__finalizers=["x/y"])),
             instance(),
             template(),
             ACCOUNT,
@@ -134,21 +148,21 @@ def test_a_terminating_object_lets_go_of_other_finalizers() -> None:
 def test_a_message_names_some_of_many_places() -> None:
     """It stays readable."""
     many = output(data={f"k{number}": "x" for number in range(100)})
-    told = denial(Change("alice", output(), many), instance(), template(), ACCOUNT)
+    told = denial(RequestedChange("alice", output(), many), instance(), template(), ACCOUNT)
     assert told.endswith(" ... may not change: change the Template, or list the field in its spec.sync.ignoreFields")
     assert len(told) < 400
 
 
 def test_no_value_is_told() -> None:
     """What changes may be the content of a Secret."""
-    told = denial(Change("alice", output(data__a="hush"), output(data__a="secret")), instance(), template(), ACCOUNT)
+    told = denial(RequestedChange("alice", output(data__a="hush"), output(data__a="secret")), instance(), template(), ACCOUNT)
     assert "hush" not in told
     assert "secret" not in told
 
 
 def test_a_claim_needs_a_proof() -> None:
     """Labels and annotations alone are copied by anybody."""
-    assert claim(output()) == Claim("team-a", "app", UID)
+    assert claim(output()) == OwningInstance("team-a", "app", UID)
     assert claim(output(metadata__managedFields=[])) is None
     assert claim(output(metadata__annotations=None)) is None
     assert claim(output(metadata__finalizers=[])) is None
@@ -166,10 +180,10 @@ def test_whatever_changes_in_the_body_is_denied_unless_all_of_it_is_ignored(old:
     """Two bodies that a server tells apart are told apart here; with the body ignored both are the same."""
     one, other = output(), output()
     one["data"], other["data"] = {"v": old}, {"v": new}
-    told = denial(Change("alice", one, other), instance(), template(), ACCOUNT)
+    told = denial(RequestedChange("alice", one, other), instance(), template(), ACCOUNT)
     same = _plain(old) == _plain(new)
     assert (told == "") is same
-    assert denial(Change("alice", one, other), instance(), template("strict", "data"), ACCOUNT) == ""
+    assert denial(RequestedChange("alice", one, other), instance(), template("strict", "data"), ACCOUNT) == ""
     assert copy.deepcopy(one) == one
 
 

@@ -8,7 +8,7 @@ from apis.intent import Family, Group, Instance, Intent, Scope, ScopeKind
 from apis.kind import Parent, find
 from apis.meta import Manifest, Ref
 from apis.stakater import LEGACY, V1, V2
-from policy.stakater.frozen import forsaken, frozen, of_original
+from policy.stakater.frozen import forsaken, frozen_namespaces, of_original
 from tests.support.build import parent as native
 
 DEPLOYED = {"status": "Deployed"}
@@ -49,7 +49,7 @@ def test_an_instance_without_sync_keeps_what_was_deployed(
 ) -> None:
     """Only success freezes: what failed is tried again."""
     family = Family.V1 if group == V1 else Family.LEGACY
-    assert frozen(parent(group, "TemplateInstance", status), intent(family, sync=sync), None, {}) == still, reason
+    assert frozen_namespaces(parent(group, "TemplateInstance", status), intent(family, sync=sync), None, {}) == still, reason
 
 
 @pytest.mark.parametrize(("group", "kind"), [(V1, "ClusterTemplateInstance"), (LEGACY, "TemplateGroupInstance")])
@@ -60,7 +60,7 @@ def test_each_namespace_of_a_cluster_instance_keeps_what_was_deployed_there(
     """A namespace that failed, or joins, is rendered."""
     spaces = {"a": DEPLOYED, "b": FAILED, "c": DEPLOYED, "d": {}}
     of = parent(group, kind, {"deployedNamespaces": spaces})
-    assert frozen(of, intent(Family.V1 if group == V1 else Family.LEGACY, sync=sync), None, {}) == still
+    assert frozen_namespaces(of, intent(Family.V1 if group == V1 else Family.LEGACY, sync=sync), None, {}) == still
 
 
 @pytest.mark.parametrize(
@@ -78,13 +78,15 @@ def test_each_namespace_of_a_cluster_instance_keeps_what_was_deployed_there(
 def test_of_version_2_the_template_decides(status: Manifest, template: Manifest | None, still: set[str], reason: str) -> None:
     """`sync` of an instance is no word of version 2."""
     for sync in (False, True):
-        assert frozen(parent(V2, "TemplateInstance", status), intent(Family.V2, sync=sync), template, {}) == still, reason
+        assert frozen_namespaces(parent(V2, "TemplateInstance", status), intent(Family.V2, sync=sync), template, {}) == still, (
+            reason
+        )
 
 
 def test_the_native_family_freezes_nothing() -> None:
     """Whatever its status says."""
     of: Any = native(status={"status": "Deployed", "deployedNamespaces": {"a": DEPLOYED}})
-    assert frozen(of, of.intent(), OFF, {}) == frozenset()
+    assert frozen_namespaces(of, of.intent(), OFF, {}) == frozenset()
 
 
 @pytest.mark.parametrize(
@@ -100,7 +102,7 @@ def test_a_namespace_that_was_made_anew_has_nothing(told: str | None, live: str 
     """The entry of a namespace speaks of that very namespace."""
     status = {"deployedNamespaces": {"a": DEPLOYED | ({"uid": told} if told else {})}}
     spaces = {"a": {"metadata": {"name": "a", "uid": live}}} if live else {}
-    assert frozen(parent(V1, "ClusterTemplateInstance", status), intent(Family.V1), None, spaces) == still
+    assert frozen_namespaces(parent(V1, "ClusterTemplateInstance", status), intent(Family.V1), None, spaces) == still
 
 
 def test_what_the_original_has_deployed_and_nobody_selects_any_more_is_forsaken() -> None:

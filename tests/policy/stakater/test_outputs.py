@@ -6,10 +6,10 @@ import pytest
 
 from apis.meta import Ref
 from apis.problems import Invalid
-from policy.kube.jsonpath import Budget
+from policy.kube.jsonpath import VisitBudget
 from policy.ssa.payload import LAST_APPLIED
 from policy.stakater import outputs
-from policy.stakater.outputs import LIMIT, LOOKS, Extracted, context_of, joined, published
+from policy.stakater.outputs import LIMIT, MAX_VISITS, Extracted, context_of, join_outputs, visible_parameters
 
 HOME = "team-a"
 SERVICE = Ref("", "v1", "Service", HOME, "web")
@@ -41,12 +41,12 @@ def output(**fields: Any) -> dict[str, Any]:
 
 def sources(wanted: dict[str, Any], context: dict[str, Any], there: list[Ref], home: str) -> list[Ref]:
     """The objects that an output reads."""
-    return outputs.sources(wanted, context, there, home, Budget(LOOKS))
+    return outputs.sources(wanted, context, there, home, VisitBudget(MAX_VISITS))
 
 
-def extract(wanted: dict[str, Any], objects: list[dict[str, Any]], looks: int = LOOKS) -> Extracted:
+def extract(wanted: dict[str, Any], objects: list[dict[str, Any]], looks: int = MAX_VISITS) -> Extracted:
     """What an output makes of them."""
-    return outputs.extract(wanted, objects, Budget(looks))
+    return outputs.extract(wanted, objects, VisitBudget(looks))
 
 
 # Sources.
@@ -77,14 +77,14 @@ def test_an_object_that_the_instance_did_not_render_is_never_read() -> None:
 
 def test_a_parameter_that_a_frozen_instance_does_not_know_is_named() -> None:
     """The remedy is in the message: exposeInStatus."""
-    frozen = context_of(INSTANCE, published([{"name": "name"}, {"name": "shown", "value": "x"}]))
+    frozen = context_of(INSTANCE, visible_parameters([{"name": "name"}, {"name": "shown", "value": "x"}]))
     with pytest.raises(Invalid, match=r"parameter 'name' is not known.*exposeInStatus"):
         sources(output(**{"from": source(name="{.parameters.name}")}), frozen, THERE, HOME)
 
 
 def test_only_exposed_parameters_are_known_from_the_status() -> None:
     """Also one whose value is empty."""
-    assert published([{"name": "a"}, {"name": "b", "value": ""}, {"name": "c", "value": "x"}]) == {"b": "", "c": "x"}
+    assert visible_parameters([{"name": "a"}, {"name": "b", "value": ""}, {"name": "c", "value": "x"}]) == {"b": "", "c": "x"}
 
 
 # Values.
@@ -177,7 +177,7 @@ def test_the_content_of_a_secret_is_never_an_output() -> None:
 def test_all_outputs_together_are_bounded() -> None:
     """A status is no store: what exceeds the bound is left out and said."""
     big = Extracted({"big": {"a": "x" * LIMIT}})
-    found = joined([Extracted({"small": {"a": "1"}}, ("one",)), big])
+    found = join_outputs([Extracted({"small": {"a": "1"}}, ("one",)), big])
     assert found.values == {"small": {"a": "1"}}
     assert found.failures[0] == "one"
     assert "'big'" in found.failures[1]

@@ -4,11 +4,11 @@ from typing import Any
 
 import pytest
 
-from apis.intent import Parameter
+from apis.intent import ParameterValue
 from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.stakater.template import Parameter as Declared
-from policy.stakater.parameters import given, unset
+from policy.stakater.parameters import resolve_values, unset
 
 CPU = Declared(name="CPU", value="1")
 REQUESTS = Declared(name="REQUESTS", value="0.5", validation="^[0-9.]+$")
@@ -18,7 +18,7 @@ TEXT = Declared(name="TEXT")
 
 def resolved(declared: list[Declared], **overrides: str | None) -> dict[str, str]:
     """What these overrides come to, under the Template `limits`."""
-    return given(declared, [Parameter(name, value) for name, value in overrides.items()], "limits")
+    return resolve_values(declared, [ParameterValue(name, value) for name, value in overrides.items()], "limits")
 
 
 @pytest.mark.parametrize(
@@ -77,10 +77,10 @@ def test_a_default_is_not_judged() -> None:
 
 def test_one_parameter_set_twice_is_refused_unless_both_agree() -> None:
     """Which of them would win nobody has promised."""
-    one, other = Parameter("CPU", "1"), Parameter("CPU", "2")
-    assert given([CPU], [one, one], "limits") == {"CPU": "1"}
+    one, other = ParameterValue("CPU", "1"), ParameterValue("CPU", "2")
+    assert resolve_values([CPU], [one, one], "limits") == {"CPU": "1"}
     with pytest.raises(Invalid, match="parameter CPU is set twice"):
-        given([CPU], [one, other], "limits")
+        resolve_values([CPU], [one, other], "limits")
 
 
 def test_a_go_template_sees_an_empty_text_for_a_parameter_without_a_value() -> None:

@@ -15,14 +15,14 @@ from policy.stakater.v1status import (
     MAPPED_LIMIT,
     SINGLE_LIMIT,
     SPELLED_LIMIT,
-    Verdict,
-    Word,
+    UnitStatus,
+    V1State,
     as_told,
-    bounded,
     bounded_mappings,
-    mapped,
+    format_manifests,
+    mapped_status,
     outcome,
-    shown,
+    truncate_entries,
 )
 
 
@@ -37,12 +37,12 @@ def config(name: str = "settings", **data: str) -> Manifest:
 def test_manifests_are_shown_as_yaml_documents() -> None:
     """What is shown can be read back, object by object."""
     manifests = [config("a", x="1"), config("b", y="2: 3")]
-    assert list(yaml.safe_load_all(shown(manifests))) == manifests
+    assert list(yaml.safe_load_all(format_manifests(manifests))) == manifests
 
 
 def test_nothing_rendered_is_shown_as_nothing() -> None:
     """No text for no objects."""
-    assert shown([]) == ""
+    assert format_manifests([]) == ""
 
 
 def test_the_values_of_secrets_are_shown_as_digests() -> None:
@@ -55,7 +55,7 @@ def test_the_values_of_secrets_are_shown_as_digests() -> None:
         "data": {"a": base64.b64encode(word.encode()).decode()},
         "stringData": {"b": word},
     }
-    text = shown([secret])
+    text = format_manifests([secret])
     assert word not in text
     assert base64.b64encode(word.encode()).decode() not in text
     assert text.count("sha256:") == 2
@@ -64,7 +64,7 @@ def test_the_values_of_secrets_are_shown_as_digests() -> None:
 def test_what_has_no_room_is_named() -> None:
     """The first manifests stand there, the others are counted and named."""
     manifests = [config(f"c{n}", text="x" * 10_000) for n in range(12)]
-    text = shown(manifests)
+    text = format_manifests(manifests)
     assert len(list(yaml.safe_load_all(text))) == 7  # six, and the end
     assert text.endswith(
         "# left out, since a status has no room for them: ConfigMap build/c6, ConfigMap build/c7, ConfigMap build/c8, "
@@ -78,7 +78,7 @@ NAMES = st.text("abc", min_size=1, max_size=40)
 @given(st.lists(st.builds(config, NAMES, text=st.integers(0, 30_000).map(lambda size: "x" * size)), max_size=12))
 def test_manifests_never_need_more_room_than_there_is(manifests: list[Manifest]) -> None:
     """Whole documents, in order, or names."""
-    text = shown(manifests)
+    text = format_manifests(manifests)
     assert len(text.encode()) <= SINGLE_LIMIT
     found = [document for document in yaml.safe_load_all(text) if document]
     assert found == manifests[: len(found)]
@@ -88,10 +88,10 @@ def test_manifests_never_need_more_room_than_there_is(manifests: list[Manifest])
 # Entries of many namespaces.
 
 
-def _entries(count: int, size: int, word: Word = Word.DEPLOYED, message: str = "") -> dict[str, Manifest]:
+def _entries(count: int, size: int, word: V1State = V1State.DEPLOYED, message: str = "") -> dict[str, Manifest]:
     """So many namespaces with a text of this size each."""
-    verdicts = {f"space-{n:04}": Verdict(word, "Why" if message else "", message) for n in range(count)}
-    return bounded(verdicts, lambda _name: "x" * size)
+    verdicts = {f"space-{n:04}": UnitStatus(word, "Why" if message else "", message) for n in range(count)}
+    return truncate_entries(verdicts, lambda _name: "x" * size)
 
 
 def test_few_namespaces_are_shown_whole() -> None:
@@ -114,22 +114,22 @@ def test_what_nobody_sees_is_not_made() -> None:
         asked.append(name)
         return "x" * 1000
 
-    bounded({f"space-{n:05}": Verdict(Word.DEPLOYED) for n in range(10_000)}, text)
+    truncate_entries({f"space-{n:05}": UnitStatus(V1State.DEPLOYED) for n in range(10_000)}, text)
     assert len(asked) < 300
 
 
 def test_only_some_failures_are_spelled_out() -> None:
     """The reason of each is told, the message of the first."""
-    found = _entries(SPELLED_LIMIT + 5, 0, Word.FAILED, "m" * 5000)
+    found = _entries(SPELLED_LIMIT + 5, 0, V1State.FAILED, "m" * 5000)
     assert [name for name in sorted(found) if "message" not in found[name]] == [f"space-{n:04}" for n in range(50, 55)]
     assert {one["reason"] for one in found.values()} == {"Why"}
     assert max(len(one.get("message", "")) for one in found.values()) == 1024
 
 
-@pytest.mark.parametrize("word", [Word.DEPLOYED, Word.FAILED])
-def test_a_status_of_very_many_namespaces_fits_into_the_store(word: Word) -> None:
+@pytest.mark.parametrize("word", [V1State.DEPLOYED, V1State.FAILED])
+def test_a_status_of_very_many_namespaces_fits_into_the_store(word: V1State) -> None:
     """Five thousand namespaces, each with as much to say as it may, take half of etcd's 1.5 MiB; managedFields need some too."""
-    copies = {f"space-{n:04}": {"pull": mapped(Verdict(word, message="m" * 2000))} for n in range(5000)}
+    copies = {f"space-{n:04}": {"pull": mapped_status(UnitStatus(word, message="m" * 2000))} for n in range(5000)}
     told = {
         "deployedNamespaces": _entries(5000, SINGLE_LIMIT, word, "m" * 2000),
         "mappedSecrets": bounded_mappings(copies),
@@ -141,15 +141,17 @@ def test_a_status_of_very_many_namespaces_fits_into_the_store(word: Word) -> Non
 def test_bounding_twice_changes_nothing() -> None:
     """What was left out stays so: a pass that applies nothing writes nothing."""
     once = _entries(8, SINGLE_LIMIT)
-    again = bounded({name: as_told(one) for name, one in once.items()}, lambda name: once[name].get("templateManifests", ""))
+    again = truncate_entries(
+        {name: as_told(one) for name, one in once.items()}, lambda name: once[name].get("templateManifests", "")
+    )
     assert again == once
 
 
 def test_failed_copies_are_told_before_the_others() -> None:
     """Where there is no room for all."""
-    word = mapped(Verdict(Word.DEPLOYED))
+    word = mapped_status(UnitStatus(V1State.DEPLOYED))
     copies: dict[str, Any] = {f"a-{n:05}": {f"copy-{m}": word for m in range(10)} for n in range(1000)}
-    copies["z-last"] = {"pull": mapped(Verdict(Word.FAILED, message="Secret platform/pull is not there: create it"))}
+    copies["z-last"] = {"pull": mapped_status(UnitStatus(V1State.FAILED, message="Secret platform/pull is not there: create it"))}
     found = bounded_mappings(copies)
     assert "z-last" in found
     assert len(found) < len(copies)
@@ -162,18 +164,22 @@ def test_failed_copies_are_told_before_the_others() -> None:
 @pytest.mark.parametrize(
     ("words", "expected"),
     [
-        pytest.param({}, Verdict(Word.DEPLOYED, "", "deployed in 0 namespaces"), id="none"),
-        pytest.param({"a": "Deployed", "b": "Deployed"}, Verdict(Word.DEPLOYED, "", "deployed in 2 namespaces"), id="all"),
-        pytest.param({"a": "Deployed", "b": ""}, Verdict(Word.PENDING, "", "1 of 2 namespaces are not deployed yet"), id="some"),
-        pytest.param({"a": "Failed", "b": ""}, Verdict(Word.FAILED, "Why", "failed in 1 of 2 namespaces: a"), id="one failed"),
+        pytest.param({}, UnitStatus(V1State.DEPLOYED, "", "deployed in 0 namespaces"), id="none"),
+        pytest.param({"a": "Deployed", "b": "Deployed"}, UnitStatus(V1State.DEPLOYED, "", "deployed in 2 namespaces"), id="all"),
+        pytest.param(
+            {"a": "Deployed", "b": ""}, UnitStatus(V1State.PENDING, "", "1 of 2 namespaces are not deployed yet"), id="some"
+        ),
+        pytest.param(
+            {"a": "Failed", "b": ""}, UnitStatus(V1State.FAILED, "Why", "failed in 1 of 2 namespaces: a"), id="one failed"
+        ),
         pytest.param(
             dict.fromkeys("abcdefg", "Failed"),
-            Verdict(Word.FAILED, "Why", "failed in 7 of 7 namespaces: a, b, c, d, e and 2 more"),
+            UnitStatus(V1State.FAILED, "Why", "failed in 7 of 7 namespaces: a, b, c, d, e and 2 more"),
             id="many failed",
         ),
     ],
 )
-def test_all_namespaces_together(words: dict[str, str], expected: Verdict) -> None:
+def test_all_namespaces_together(words: dict[str, str], expected: UnitStatus) -> None:
     """One that failed is more than one that waits, and that is more than all that are deployed."""
     entries = {name: {"status": word, **({"reason": "Why"} if word == "Failed" else {})} for name, word in words.items()}
     assert outcome(entries) == expected
@@ -181,4 +187,4 @@ def test_all_namespaces_together(words: dict[str, str], expected: Verdict) -> No
 
 def test_a_word_of_another_operator_says_nothing() -> None:
     """Its objects are taken over with the status that they have."""
-    assert as_told({"status": "Installing", "reason": "r"}) == Verdict(Word.PENDING, "r", "")
+    assert as_told({"status": "Installing", "reason": "r"}) == UnitStatus(V1State.PENDING, "r", "")

@@ -7,7 +7,7 @@ import pytest
 from apis.kind import Parent, find
 from apis.meta import Manifest
 from apis.stakater import LEGACY, V1, VERSION
-from policy.stakater.v1write_options import IGNORED, manner
+from policy.stakater.v1write_options import IGNORED, write_options
 
 
 def template(group: str = V1) -> Manifest:
@@ -45,7 +45,7 @@ def test_the_owner_is_the_instance_or_its_template(
     group: str, kind: str, cluster_scoped: bool, owner: str, yields: str | None
 ) -> None:
     """The table of the documents; the legacy object of the same name gives way to an owner of v1."""
-    found = manner(document(), parent(group, kind), template(group), cluster_scoped=cluster_scoped)
+    found = write_options(document(), parent(group, kind), template(group), cluster_scoped=cluster_scoped)
     assert found.owner is not None
     of_template = owner == "Template"
     assert found.owner == {
@@ -72,5 +72,5 @@ def test_the_owner_is_the_instance_or_its_template(
 )
 def test_drift_is_left_alone_where_the_documents_say_so(manifest: Manifest, repair: bool, salt: str) -> None:
     """The label of the manifest, whatever its value; ServiceAccounts always. With the label any edit writes again."""
-    found = manner(manifest, parent(V1, "ClusterTemplateInstance"), template(), cluster_scoped=False)
+    found = write_options(manifest, parent(V1, "ClusterTemplateInstance"), template(), cluster_scoped=False)
     assert (found.repair, found.salt) == (repair, salt)

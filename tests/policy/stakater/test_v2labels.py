@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from apis.problems import Invalid
 from apis.stakater.v2template import Mode, Sync
-from policy.stakater.v2labels import label_value, manner, restamped, stamped
+from policy.stakater.v2labels import add_labels, label_value, restamped, write_options
 
 INSTANCE = {"metadata": {"name": "my-app", "namespace": "team-a", "uid": "u-1"}}
 LABELS = {
@@ -29,14 +29,14 @@ def manifest(**metadata: Any) -> dict[str, Any]:
 def test_every_target_says_whose_it_is() -> None:
     """Labels, annotation and finalizer of the specification, 4.12; the content stays."""
     marks = {"labels": LABELS, "annotations": REF, "finalizers": [FINALIZER]}
-    assert stamped(manifest(), INSTANCE, Mode.OFF) == manifest(**marks)
+    assert add_labels(manifest(), INSTANCE, Mode.OFF) == manifest(**marks)
 
 
 def test_what_the_manifest_says_itself_stays_beside_the_marks() -> None:
     """Other labels, annotations and finalizers, in their order, each once."""
     given = manifest(labels={"app": "x"}, annotations={"note": "y"}, finalizers=["a/b", FINALIZER])
     marks = {"labels": {"app": "x", **LABELS}, "annotations": {"note": "y", **REF}, "finalizers": ["a/b", FINALIZER]}
-    assert stamped(given, INSTANCE, Mode.REVERT) == manifest(**marks)
+    assert add_labels(given, INSTANCE, Mode.REVERT) == manifest(**marks)
 
 
 def test_a_template_cannot_forge_the_marks() -> None:
@@ -45,12 +45,12 @@ def test_a_template_cannot_forge_the_marks() -> None:
         labels={"templates.v2.stakater.com/instance-uid": "u-2", "copyhold.dev/strict": "true"},
         annotations={"templates.v2.stakater.com/instance-ref": "team-b/other"},
     )
-    assert stamped(forged, INSTANCE, Mode.REVERT) == stamped(manifest(), INSTANCE, Mode.REVERT)
+    assert add_labels(forged, INSTANCE, Mode.REVERT) == add_labels(manifest(), INSTANCE, Mode.REVERT)
 
 
 def test_no_ignored_path_takes_identity_or_marks_away() -> None:
     """What others have set in the same places stays, and so does what the paths have left of the rest."""
-    wanted = stamped(manifest(labels={"app": "x"}), INSTANCE, Mode.STRICT)
+    wanted = add_labels(manifest(labels={"app": "x"}), INSTANCE, Mode.STRICT)
     theirs = {
         "labels": {"team": "a", "templates.v2.stakater.com/instance-uid": "u-2"},
         "annotations": {"note": "y"},
@@ -66,13 +66,13 @@ def test_no_ignored_path_takes_identity_or_marks_away() -> None:
 
 def test_a_guard_that_is_not_wanted_any_more_is_taken_off() -> None:
     """Although its place is ignored, so that the live object's labels are sent."""
-    guarded, free = (stamped(manifest(), INSTANCE, mode) for mode in (Mode.STRICT, Mode.REVERT))
+    guarded, free = (add_labels(manifest(), INSTANCE, mode) for mode in (Mode.STRICT, Mode.REVERT))
     assert restamped(guarded, free) == free
 
 
 def test_only_mode_strict_asks_for_the_guard() -> None:
     """The drift webhook selects by this label."""
-    strict = {mode: "copyhold.dev/strict" in stamped(manifest(), INSTANCE, mode)["metadata"]["labels"] for mode in Mode}
+    strict = {mode: "copyhold.dev/strict" in add_labels(manifest(), INSTANCE, mode)["metadata"]["labels"] for mode in Mode}
     assert strict == {Mode.OFF: False, Mode.REVERT: False, Mode.STRICT: True}
 
 
@@ -91,12 +91,12 @@ def test_two_long_names_have_two_values() -> None:
 
 def test_targets_are_taken_and_ignored_fields_are_left_to_others() -> None:
     """How the executor is told."""
-    assert manner(None).take
-    assert manner(Sync(ignore_fields=("spec.replicas",))).ignore == ("spec.replicas",)
-    assert [manner(None, secret=secret).secret for secret in (False, True)] == [False, True]
+    assert write_options(None).take
+    assert write_options(Sync(ignore_fields=("spec.replicas",))).ignore == ("spec.replicas",)
+    assert [write_options(None, secret=secret).secret for secret in (False, True)] == [False, True]
 
 
 def test_an_ignored_field_that_is_no_path_is_refused() -> None:
     """Before anything is written."""
     with pytest.raises(Invalid, match=r"spec\.\.replicas"):
-        manner(Sync(ignore_fields=("spec..replicas",)))
+        write_options(Sync(ignore_fields=("spec..replicas",)))

@@ -8,11 +8,11 @@ from hypothesis import given as for_all
 from hypothesis import strategies as st
 
 from apis.intent import KeyRef, ObjectRef
-from apis.intent import Parameter as Given
+from apis.intent import ParameterValue as Given
 from apis.problems import Blocked, Invalid, Problem, Unavailable
 from apis.reasons import Reason
-from apis.stakater.v2template import Parameter, Type
-from policy.stakater.v2parameters import check, literals, resolve, typed
+from apis.stakater.v2template import Parameter, ParameterType
+from policy.stakater.v2parameters import check, convert, literals, resolve
 
 SECRET = KeyRef("Secret", "db", "password", "team-a")
 ALL = ObjectRef("v1", "ConfigMap", ".items[*].metadata.name")
@@ -185,10 +185,10 @@ def test_literals_are_what_a_dry_run_has() -> None:
 @for_all(st.lists(st.integers() | st.text() | st.booleans() | st.none()) | st.dictionaries(st.text(), st.integers(0, 1000)))
 def test_a_list_or_a_map_in_json_is_what_it_says(found: Any) -> None:
     """Whatever its values are."""
-    kind = Type.ARRAY if isinstance(found, list) else Type.OBJECT
+    kind = ParameterType.ARRAY if isinstance(found, list) else ParameterType.OBJECT
     whole = json.dumps(found, ensure_ascii=True)
     try:
-        assert typed(declared(type=kind), whole) == json.loads(whole)
+        assert convert(declared(type=kind), whole) == json.loads(whole)
     except Invalid:
         # Half a surrogate pair, or a number of more than 64 bits: nothing that a manifest can hold.
         assert any(isinstance(one, int) and not -(1 << 63) <= one < 1 << 64 for one in found)

@@ -17,21 +17,21 @@ from policy.stakater.v2status import (
     RENDERED_LIMIT,
     STAGE_OF,
     SYNC_ACTIVE,
-    Course,
-    Failure,
     Stage,
-    conditions,
+    StageFailure,
+    Summary,
+    build_conditions,
     failure_of,
-    phase,
+    phase_of,
     rendered_resources,
-    tracked,
+    track_kinds,
     tracked_kinds,
     undisposed,
 )
 
 NOW = "2026-09-01T10:00:00Z"
 LATER = "2026-09-01T11:00:00Z"
-GOOD = Course(generation=3, now=NOW, clean=True, count=2)
+GOOD = Summary(generation=3, now=NOW, clean=True, count=2)
 KEY = Key("", "ConfigMap", "team-a", "settings")
 
 
@@ -42,9 +42,9 @@ def record(name: str = "settings", *, kind: str = "ConfigMap", namespace: str = 
     return Record(ref, f"{kind.lower()}s", not namespace, "team-a", "", Policy(), **fields)
 
 
-def rows(course: Course) -> list[tuple[str, str, str]]:
+def rows(course: Summary) -> list[tuple[str, str, str]]:
     """The conditions of a course: type, status, reason."""
-    return [(each["type"], each["status"], each["reason"]) for each in conditions(course, ())]
+    return [(each["type"], each["status"], each["reason"]) for each in build_conditions(course, ())]
 
 
 UP_TO_APPLIED = [
@@ -59,7 +59,7 @@ UP_TO_APPLIED = [
 def test_a_pass_that_applied_everything_says_so_at_every_stage() -> None:
     """Each stage has its published reason, and Ready comes last."""
     assert rows(GOOD) == [*UP_TO_APPLIED, ("Ready", "True", "Reconciled")]
-    assert phase(GOOD) == "Ready"
+    assert phase_of(GOOD) == "Ready"
 
 
 @pytest.mark.parametrize(
@@ -80,8 +80,8 @@ def test_the_first_stage_that_failed_is_the_last_that_is_spoken_of(problem: Prob
     told = rows(course)
     assert told[-2:] == [(stage, "False", reason), ("Ready", "False", reason)]
     assert told[:-2] == UP_TO_APPLIED[: len(told) - 2]
-    assert conditions(course, ())[-1]["message"] == "x"
-    assert phase(course) == "Failed"
+    assert build_conditions(course, ())[-1]["message"] == "x"
+    assert phase_of(course) == "Failed"
 
 
 def test_what_holds_the_whole_instance_blames_no_stage() -> None:
@@ -93,7 +93,7 @@ def test_what_holds_the_whole_instance_blames_no_stage() -> None:
 def test_what_is_rendered_can_only_fail_to_be_applied() -> None:
     """A kind that nobody serves is found out after rendering."""
     failure = failure_of(Blocked(Reason.KIND_UNKNOWN, "Widget is not served"), rendered=True)
-    assert failure == Failure(Stage.APPLIED, "ApplyFailed", "KindUnknown: Widget is not served")
+    assert failure == StageFailure(Stage.APPLIED, "ApplyFailed", "KindUnknown: Widget is not served")
 
 
 def test_every_stage_before_applying_has_a_reason_that_leads_to_it() -> None:
@@ -103,7 +103,7 @@ def test_every_stage_before_applying_has_a_reason_that_leads_to_it() -> None:
 
 def test_a_synced_instance_says_that_drift_is_watched_in_the_published_words() -> None:
     """Word for word."""
-    told = {each["type"]: each for each in conditions(replace(GOOD, synced=True), ())}
+    told = {each["type"]: each for each in build_conditions(replace(GOOD, synced=True), ())}
     assert (told["Synced"]["status"], told["Synced"]["reason"]) == ("True", "SyncActive")
     assert told["Synced"]["message"] == SYNC_ACTIVE == "drift watches and enforcement are active"
 
@@ -112,14 +112,14 @@ def test_a_frozen_instance_is_ready_and_not_synced() -> None:
     """Frozen is normal on a Ready instance."""
     course = replace(GOOD, frozen=True)
     assert rows(course)[-2:] == [("Synced", "False", "Frozen"), ("Ready", "True", "Reconciled")]
-    assert phase(course) == "Ready"
+    assert phase_of(course) == "Ready"
 
 
 def test_an_output_that_cannot_be_read_changes_no_phase() -> None:
     """OutputsResolved is for information."""
     course = replace(GOOD, outputs=("output 'endpoint': nothing is at {.status.ip} (yet)",))
     assert ("OutputsResolved", "False", "OutputResolutionFailed") in rows(course)
-    assert phase(course) == "Ready"
+    assert phase_of(course) == "Ready"
     assert ("OutputsResolved", "True", "AllOutputsResolved") in rows(replace(GOOD, outputs=()))
 
 
@@ -128,13 +128,13 @@ def test_an_object_that_cannot_be_removed_fails_the_instance_although_all_is_app
     course = replace(GOOD, disposal={KEY: "ConfigMap team-a/settings: Refused: no"}, clean=False)
     assert ("Applied", "True", "Success") in rows(course)
     assert rows(course)[-1] == ("Ready", "False", "DisposalFailed")
-    assert phase(course) == "Failed"
+    assert phase_of(course) == "Failed"
 
 
 def test_the_time_of_a_condition_is_that_of_its_last_change_of_status() -> None:
     """A new message is no transition."""
-    before = conditions(GOOD, ())
-    after = conditions(replace(GOOD, now=LATER, generation=4, disposal={KEY: "no"}), before)
+    before = build_conditions(GOOD, ())
+    after = build_conditions(replace(GOOD, now=LATER, generation=4, disposal={KEY: "no"}), before)
     times: Mapping[str, str] = {each["type"]: each["lastTransitionTime"] for each in after}
     assert times["Applied"] == NOW
     assert times["Ready"] == LATER
@@ -185,7 +185,7 @@ def test_beyond_the_bound_what_failed_is_shown_first() -> None:
 
 def test_a_kind_that_was_ever_rendered_is_never_forgotten() -> None:
     """The core group has an empty first part."""
-    known = tracked(["apps/v1/Deployment"], [Ref("", "v1", "ConfigMap", "a", "b"), Ref("apps", "v1", "Deployment", "a", "b")])
+    known = track_kinds(["apps/v1/Deployment"], [Ref("", "v1", "ConfigMap", "a", "b"), Ref("apps", "v1", "Deployment", "a", "b")])
     assert known == ["/v1/ConfigMap", "apps/v1/Deployment"]
     assert tracked_kinds([*known, "nonsense"]) == {("", "ConfigMap"), ("apps", "Deployment")}
 

@@ -8,7 +8,7 @@ from apis.meta import Ref
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.stakater.v2template import TargetNamespaces
-from policy.stakater.v2targets import check_output, check_target, permitted
+from policy.stakater.v2targets import check_output, check_target, is_permitted
 
 TEMPLATE = Ref("templates.v2.stakater.com", "v2alpha1", "Template", "foo", "foo-template")
 TENANTS = {"selector": {"matchLabels": {"kind": "tenant"}}}
@@ -36,7 +36,7 @@ LISTED = {"explicit": {"allow": {"literal": ["shared-platform"]}}}
 def test_a_namespace_is_allowed_by_name_or_by_label(targets: Any, namespace: str, labels: dict[str, str], allowed: bool) -> None:
     """Specification 4.8: B17, B18."""
     parsed = None if targets is None else TargetNamespaces.model_validate(targets)
-    assert permitted(parsed, TEMPLATE, namespace, labels) is allowed
+    assert is_permitted(parsed, TEMPLATE, namespace, labels) is allowed
 
 
 def test_the_refusal_names_both_and_the_remedy() -> None:

@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from policy.stakater.v2template import Phase, Verdict, template_status
+from policy.stakater.v2template import TemplatePhase, TemplateVerdict, template_status
 
 NOW = "2026-09-01T10:00:00Z"
 LATER = "2026-09-01T11:00:00Z"
@@ -15,7 +15,7 @@ def template(**metadata: Any) -> dict[str, Any]:
     return {"metadata": {"name": "app", "namespace": "provider", "uid": "u", "generation": 2, **metadata}}
 
 
-def rows(verdict: Verdict, users: int = 0, **metadata: Any) -> list[tuple[str, str, str]]:
+def rows(verdict: TemplateVerdict, users: int = 0, **metadata: Any) -> list[tuple[str, str, str]]:
     """Its conditions: type, status, reason."""
     status = template_status(template(**metadata), verdict, users, NOW)
     return [(each["type"], each["status"], each["reason"]) for each in status["conditions"]]
@@ -25,37 +25,37 @@ def rows(verdict: Verdict, users: int = 0, **metadata: Any) -> list[tuple[str, s
     ("verdict", "phase", "conditions"),
     [
         pytest.param(
-            Verdict(dry_run=""),
+            TemplateVerdict(dry_run=""),
             "Valid",
             [("Valid", "True", "ValidationSucceeded"), ("DryRunRendered", "True", "RenderSucceeded")],
             id="a Go template whose parameters all have literals",
         ),
         pytest.param(
-            Verdict(open_parameters=("name",)),
+            TemplateVerdict(open_parameters=("name",)),
             "Valid",
             [("Valid", "True", "ValidationSucceeded"), ("DryRunRendered", "False", "DryRunSkipped")],
             id="a parameter without a literal",
         ),
         pytest.param(
-            Verdict(invalid="template: app:1: unexpected EOF"),
+            TemplateVerdict(invalid="template: app:1: unexpected EOF"),
             "Invalid",
             [("Valid", "False", "ValidationFailed")],
             id="a text that cannot be parsed",
         ),
         pytest.param(
-            Verdict(invalid="two parameters have one name", structural=True),
+            TemplateVerdict(invalid="two parameters have one name", structural=True),
             "Invalid",
             [("Valid", "False", "SpecInvalid")],
             id="a spec that does not fit together",
         ),
         pytest.param(
-            Verdict(dry_run="document 1 has no kind"),
+            TemplateVerdict(dry_run="document 1 has no kind"),
             "Invalid",
             [("Valid", "False", "ValidationFailed"), ("DryRunRendered", "False", "RenderFailed")],
             id="a dry run that gives no objects",
         ),
         pytest.param(
-            Verdict(source="", dry_run=""),
+            TemplateVerdict(source="", dry_run=""),
             "Valid",
             [
                 ("Valid", "True", "ValidationSucceeded"),
@@ -65,7 +65,7 @@ def rows(verdict: Verdict, users: int = 0, **metadata: Any) -> list[tuple[str, s
             id="a chart",
         ),
         pytest.param(
-            Verdict(source="source access failed: failed to pull chart: unauthorized"),
+            TemplateVerdict(source="source access failed: failed to pull chart: unauthorized"),
             "Error",
             [("Valid", "Unknown", "RepositoryUnreachable"), ("SourceAccessible", "False", "RepositoryUnreachable")],
             id="a repository that does not answer",
@@ -73,7 +73,7 @@ def rows(verdict: Verdict, users: int = 0, **metadata: Any) -> list[tuple[str, s
     ],
 )
 def test_each_finding_has_its_phase_and_its_conditions(
-    verdict: Verdict, phase: str, conditions: list[tuple[str, str, str]]
+    verdict: TemplateVerdict, phase: str, conditions: list[tuple[str, str, str]]
 ) -> None:
     """Invalid is the author's fault, Error that of something outside."""
     assert template_status(template(), verdict, 0, NOW)["phase"] == phase
@@ -82,7 +82,7 @@ def test_each_finding_has_its_phase_and_its_conditions(
 
 def test_a_template_in_use_says_in_the_published_words_why_it_stays() -> None:
     """Word for word, with the number of instances."""
-    status = template_status(template(deletionTimestamp=NOW), Verdict(dry_run=""), 3, NOW)
+    status = template_status(template(deletionTimestamp=NOW), TemplateVerdict(dry_run=""), 3, NOW)
     assert status["conditions"][-1] == {
         "type": "Deleting",
         "status": "False",
@@ -95,12 +95,12 @@ def test_a_template_in_use_says_in_the_published_words_why_it_stays() -> None:
 
 def test_a_template_that_nobody_deletes_speaks_of_no_deletion() -> None:
     """However many instances name it."""
-    assert "Deleting" not in [type_ for type_, _, _ in rows(Verdict(), users=3)]
+    assert "Deleting" not in [type_ for type_, _, _ in rows(TemplateVerdict(), users=3)]
 
 
 def test_a_finding_that_stays_the_same_changes_no_time() -> None:
     """So that nothing is written."""
-    first = template_status(template(), Verdict(dry_run=""), 0, NOW)
-    again = template_status(template() | {"status": first}, Verdict(dry_run=""), 0, LATER)
+    first = template_status(template(), TemplateVerdict(dry_run=""), 0, NOW)
+    again = template_status(template() | {"status": first}, TemplateVerdict(dry_run=""), 0, LATER)
     assert again == first
-    assert Verdict(dry_run="").phase is Phase.VALID
+    assert TemplateVerdict(dry_run="").phase is TemplatePhase.VALID

@@ -5,7 +5,7 @@ from typing import Any
 from apis.meta import MANAGED, PARENT_PREFIX
 from manager.controller.controller import Controller
 from tests.support.api import Manifest, eventually
-from tests.support.controller import Running, Sent
+from tests.support.controller import RunningController, Sent
 from tests.support.names import fresh
 from tests.support.stage import Stage
 
@@ -13,27 +13,27 @@ OPEN = {"protect": False}
 """A policy under which the test's other writers reach the targets; protection has tests of its own."""
 
 
-def look_again(stage: Stage, manager: Running, parent: Manifest) -> None:
+def look_again(stage: Stage, manager: RunningController, parent: Manifest) -> None:
     """Have the manager make one more full pass over a parent, and wait until it is through."""
     uid, word = parent["metadata"]["uid"], fresh("look")
     stage.api.merge_patch(parent, {"metadata": {"annotations": {"tests/look": word}}}).expect(200)
 
     async def seen(controller: Controller) -> bool:
-        known = controller.state.parents.get(uid)
+        known = controller.cache.parents.get(uid)
         return known is not None and known.annotations.get("tests/look") == word
 
     eventually(lambda: manager.call(seen))
     manager.idle()
 
 
-def writes_of_another_look(stage: Stage, manager: Running, parent: Manifest) -> list[Sent]:
+def writes_of_another_look(stage: Stage, manager: RunningController, parent: Manifest) -> list[Sent]:
     """What one more full pass writes."""
     mark = manager.so_far()
     look_again(stage, manager, parent)
     return manager.writes_since(mark)
 
 
-def appointments(manager: Running, parent: Manifest) -> list[str]:
+def appointments(manager: RunningController, parent: Manifest) -> list[str]:
     """What the queue will look at again by the clock, once nothing is to do: units, and `*` for the whole parent."""
     uid = parent["metadata"]["uid"]
 

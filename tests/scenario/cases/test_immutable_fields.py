@@ -11,7 +11,7 @@ from typing import Any
 from manager.kube.errors import ANEW
 from tests.scenario.cases.reconciles import OPEN, item, look_again, target_writes
 from tests.support.api import Manifest, ref
-from tests.support.controller import Running
+from tests.support.controller import RunningController
 from tests.support.stage import RBAC, Stage, config_map, group
 
 
@@ -19,7 +19,9 @@ def _none(stage: Stage, word: str, *groups: Manifest, **spec: Any) -> Manifest:
     return stage.global_resource(word, *groups, scope="None", **spec)
 
 
-def _refused(stage: Stage, manager: Running, parent: Manifest, of: str, changed: Manifest, field: str, **policy: Any) -> None:
+def _refused(
+    stage: Stage, manager: RunningController, parent: Manifest, of: str, changed: Manifest, field: str, **policy: Any
+) -> None:
     """Edit the parent's one target and see it refused: said once, with the field and the remedy, and the object as it was."""
     before = stage.read(changed)
     mark = manager.so_far()

@@ -8,7 +8,7 @@ from tests.scenario.cases.faults import Mortal, Overtaken
 from tests.scenario.cases.reconciles import OPEN, held_by, item, look_again, managed, marks_on, target_writes
 from tests.scenario.cases.widgets import definition, install, version, widget
 from tests.support.api import Manifest, eventually, ref
-from tests.support.controller import Running
+from tests.support.controller import RunningController
 from tests.support.stage import RBAC, Stage, config_map, group
 
 ORPHAN, MERGE = {"deletion": "Orphan"}, {"creation": "Merge"}
@@ -305,7 +305,7 @@ def test_case_049_targets_are_taken_back_in_the_reverse_of_the_order_in_which_th
     assert _order(manager, "DELETE", mark) == wanted[::-1]
 
 
-def _order(manager: Running, method: str, mark: int) -> list[str]:
+def _order(manager: RunningController, method: str, mark: int) -> list[str]:
     return [one.path.split("/")[-2] for one in target_writes(manager.since(mark)) if one.method == method]
 
 

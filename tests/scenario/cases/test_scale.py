@@ -6,7 +6,7 @@ from typing import Any
 from manager.controller.controller import Controller
 from tests.scenario.cases.reconciles import OPEN, item, look_again, target_writes, writes_of_another_look
 from tests.support.api import Manifest, eventually, ref
-from tests.support.controller import Running
+from tests.support.controller import RunningController
 from tests.support.stage import Stage, config_map, group
 
 
@@ -14,12 +14,12 @@ def _none(stage: Stage, word: str, *groups: Manifest, **spec: Any) -> Manifest:
     return stage.global_resource(word, *groups, scope="None", **spec)
 
 
-def _watches(manager: Running) -> int:
+def _watches(manager: RunningController) -> int:
     """How many watches run once there is nothing to do now: a parent is Ready a moment before its sources are watched."""
 
     async def count(controller: Controller) -> int:
         await controller.idle()
-        return controller.watches.open
+        return controller.informers.open
 
     return manager.call(count)
 

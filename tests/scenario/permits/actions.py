@@ -7,7 +7,7 @@ from typing import Any
 from apis.intent import Identity
 from manager.permits.signing.keys import Keyring
 from tests.support.api import Manifest, eventually, ref
-from tests.support.controller import Running
+from tests.support.controller import RunningController
 from tests.support.names import fresh
 from tests.support.permits import Permits
 from tests.support.rbac import allowed
@@ -31,13 +31,13 @@ def clerk(permits: Permits, *rules: Manifest, namespace: str | None = None) -> I
     return account
 
 
-def pass_time(manager: Running, **by: float) -> None:
+def pass_time(manager: RunningController, **by: float) -> None:
     """Let time pass for the manager, and let it look at everything."""
     manager.clock.forward(**by)
     wake(manager)
 
 
-def wake(manager: Running) -> None:
+def wake(manager: RunningController) -> None:
     """Let the manager look at everything, as it does when it takes over."""
 
     async def look(controller: Any) -> None:

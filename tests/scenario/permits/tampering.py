@@ -4,7 +4,7 @@ from typing import Any
 
 from apis.meta import PARENT_EXTRA
 from tests.support.api import Manifest, Reply, eventually, ref
-from tests.support.controller import Running
+from tests.support.controller import RunningController
 from tests.support.permits import LOCAL, Permits
 from tests.support.stage import VERSION
 
@@ -70,7 +70,7 @@ def says(permits: Permits, permit: Manifest, reason: str, timeout: float = 20) -
     return eventually(look, timeout=timeout)
 
 
-def look(manager: Running) -> None:
+def look(manager: RunningController) -> None:
     """Let the manager look at everything, as it does when time has passed."""
 
     async def gained(controller: Any) -> None:

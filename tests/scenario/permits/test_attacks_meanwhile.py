@@ -9,7 +9,7 @@ import pytest
 from apis.intent import Identity
 from tests.scenario.permits.tampering import absent, active, given, look, refused, says
 from tests.support.api import Manifest, eventually, ref
-from tests.support.controller import Running
+from tests.support.controller import RunningController
 from tests.support.permits import Permits, config_map
 from tests.support.rbac import allowed
 from tests.support.stage import RBAC, group
@@ -24,7 +24,7 @@ class Scene:
     """A template that binds alice to a role which is there already, and an account that acts for it."""
 
     permits: Permits
-    manager: Running
+    manager: RunningController
     clerk: Identity = field(init=False)
     role: Manifest = field(init=False)
     template: Manifest = field(init=False)

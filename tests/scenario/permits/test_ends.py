@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from apis.problems import Forbidden
 from manager.controller.controller import Controller
 from tests.support.api import Manifest, eventually, ref
-from tests.support.controller import Running
+from tests.support.controller import RunningController
 from tests.support.faults import Call, Fault, Faulty, Send
 from tests.support.permits import Permits, config_map
 from tests.support.stage import RBAC, group
@@ -55,7 +55,7 @@ class Slow:
         return answer
 
 
-def judged(permits: Permits, judge: Callable[[Call], Fault | None], manager: Running) -> Running:
+def judged(permits: Permits, judge: Callable[[Call], Fault | None], manager: RunningController) -> RunningController:
     """A manager whose every request is judged, running until the end of the test."""
     manager.wrap = lambda cluster: Faulty(cluster, judge)
     return permits.stage.stack.enter_context(manager)

@@ -20,9 +20,9 @@ from manager.render.pool import Renderer
 from tests.support.api import ref
 from tests.support.controller import options
 from tests.support.controller_rbac import NAMESPACE
-from tests.support.fault_server import FAULTS, LANES, RESTARTED, Calm, Choose, Wiring, wiring
+from tests.support.fault_server import FAULTS, LANES, RESTARTED, Choose, FaultServer, RestartSafeApi, wiring
 from tests.support.lanes import one_after_the_other, side_by_side
-from tests.support.permit_scenario import KEPT, RETRIED, Chapter, PermitStory, prepare, tell
+from tests.support.permit_scenario import KEPT, RETRIED, PermitScenario, ScenarioStep, prepare, tell
 from tests.support.permits import office
 from tests.support.permits import permits as in_force
 from tests.support.restarts import player
@@ -33,11 +33,16 @@ LIVES = (KEPT, RETRIED)
 
 
 async def sweep(
-    stories: list[PermitStory], at: Wiring, choose: Choose, match: Match, life: tuple[Chapter, ...], numbers: Iterator[int]
+    stories: list[PermitScenario],
+    at: FaultServer,
+    choose: Choose,
+    match: Match,
+    life: tuple[ScenarioStep, ...],
+    numbers: Iterator[int],
 ) -> int:
     """Tell a life with the fault at one request after the other; answers how often it struck."""
 
-    async def lane(story: PermitStory, token: str, renderer: Renderer) -> int:
+    async def lane(story: PermitScenario, token: str, renderer: Renderer) -> int:
         stage = story.stage
         how = options(stage.account, patience=0.0)
         async with player(at.entry(token), stage.mark, how, renderer, permits=True, now=story.clock) as playing:
@@ -55,25 +60,25 @@ async def sweep(
 
 
 @pytest.fixture(scope="module")
-def wired(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Wiring]:
+def wired(tmp_path_factory: pytest.TempPathFactory) -> Iterator[FaultServer]:
     """One server for all faults of this module, with the manager's namespace."""
     with wiring(tmp_path_factory.mktemp("embedded")) as running:
-        with Calm(running) as api:
+        with RestartSafeApi(running) as api:
             api.create(ref("v1", "Namespace", NAMESPACE)).expect(201)
         yield running
 
 
 @pytest.fixture
-def stories(wired: Wiring, request: pytest.FixtureRequest) -> Iterator[list[PermitStory]]:
+def stories(wired: FaultServer, request: pytest.FixtureRequest) -> Iterator[list[PermitScenario]]:
     """Places in which a life is told side by side."""
     with ExitStack() as stack:
-        api = stack.enter_context(Calm(wired))
+        api = stack.enter_context(RestartSafeApi(wired))
         desk = stack.enter_context(office(wired.access))
         made = []
         for _ in range(1 if RESTARTED in request.node.callspec.id else LANES):
             stage = Stage(api, wired.access)
             stack.callback(stage.close)
-            story = PermitStory(stack.enter_context(in_force(stage, desk)))
+            story = PermitScenario(stack.enter_context(in_force(stage, desk)))
             stack.callback(story.close)
             made.append(story)
         yield made
@@ -82,7 +87,7 @@ def stories(wired: Wiring, request: pytest.FixtureRequest) -> Iterator[list[Perm
 @pytest.mark.soak
 @pytest.mark.parametrize(("choose", "match"), FAULTS)
 def test_whatever_the_server_does_to_one_request_the_permit_ends_up_the_same(
-    wired: Wiring, stories: list[PermitStory], choose: Choose, match: Match, request: pytest.FixtureRequest
+    wired: FaultServer, stories: list[PermitScenario], choose: Choose, match: Match, request: pytest.FixtureRequest
 ) -> None:
     """The right phase, no access after the end, each step recorded once and proved, nothing left behind."""
     position = [param.id for param in FAULTS].index(request.node.callspec.id)
@@ -95,7 +100,7 @@ def test_whatever_the_server_does_to_one_request_the_permit_ends_up_the_same(
 @pytest.mark.soak
 @pytest.mark.parametrize(("choose", "match"), [fault for fault in FAULTS if fault.id == "503"])
 def test_whichever_write_of_its_status_is_refused_the_permit_ends_up_the_same(
-    wired: Wiring, stories: list[PermitStory], choose: Choose, match: Match
+    wired: FaultServer, stories: list[PermitScenario], choose: Choose, match: Match
 ) -> None:
     """Also the one that records a repair, without which the world looks right all the same."""
     status = replace(match, verb="patch", resource="resourcepermits")
@@ -103,10 +108,10 @@ def test_whichever_write_of_its_status_is_refused_the_permit_ends_up_the_same(
         assert runner.run(sweep(stories, wired, choose, status, KEPT, count(1))) > 0
 
 
-def test_no_request_of_the_people_in_a_story_meets_a_restart(wired: Wiring, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_no_request_of_the_people_in_a_story_meets_a_restart(wired: FaultServer, monkeypatch: pytest.MonkeyPatch) -> None:
     """Neither one under another name, nor the question to discovery that comes before it."""
     calm: dict[str, bool] = {}
     monkeypatch.setitem(wired.faults, wired.access.token, lambda request: calm.update({request.path: wired.calm.locked()}))
-    with Calm(wired) as api:
+    with RestartSafeApi(wired) as api:
         api.as_user("alice").list("v1", "Node").expect(403)
     assert (calm["/api/v1"], calm["/api/v1/nodes"]) == (True, True)

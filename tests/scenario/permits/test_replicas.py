@@ -11,7 +11,7 @@ from apis.copyhold.resourcepermit import KIND
 from manager.permits.signing import verify
 from manager.permits.signing.keys import NAME as KEYS
 from manager.permits.signing.keys import public_keys
-from policy.kube.timestamps import moment
+from policy.kube.timestamps import parse_time
 from tests.support.api import Manifest, eventually, ref
 from tests.support.names import fresh
 from tests.support.permits import LOCAL
@@ -124,9 +124,9 @@ def test_access_ends_when_the_replica_in_charge_is_killed_at_its_end(place: Plac
         ask(place, space)
     active = eventually(lambda: in_phase(place, space, "Active"), timeout=25)
     assert len(bindings(place, space)) == PERMITS
-    reached(min(moment(permit["status"]["active"]["until"]) for permit in active))
+    reached(min(parse_time(permit["status"]["active"]["until"]) for permit in active))
     victim.kill()
-    reached(max(moment(permit["status"]["active"]["until"]) for permit in active))
+    reached(max(parse_time(permit["status"]["active"]["until"]) for permit in active))
     eventually(lambda: not bindings(place, space), timeout=TAKEOVER)
     over = eventually(lambda: in_phase(place, space, "Expired"), timeout=TAKEOVER)
     keys = public_keys(place.api.get(ref("v1", "ConfigMap", KEYS, NAMESPACE)).expect(200).body)

@@ -19,8 +19,8 @@ from tests.support.api import Api
 from tests.support.controller import options
 from tests.support.faults import Fault, Once
 from tests.support.lanes import FAULTS, blow, noting, one_after_the_other, side_by_side
-from tests.support.permit_scenario import KEPT, RETRIED, Chapter, PermitStory, prepare, tell
-from tests.support.permits import Office
+from tests.support.permit_scenario import KEPT, RETRIED, PermitScenario, ScenarioStep, prepare, tell
+from tests.support.permits import PermitWebhook
 from tests.support.permits import permits as in_force
 from tests.support.restarts import player
 from tests.support.stage import Stage
@@ -31,11 +31,11 @@ LANES = 4
 """Tellings of the story side by side: enough that their waiting overlaps."""
 
 
-async def sweep(stories: list[PermitStory], access: Access, life: tuple[Chapter, ...], first: Once) -> int:
+async def sweep(stories: list[PermitScenario], access: Access, life: tuple[ScenarioStep, ...], first: Once) -> int:
     """Tell a life with the fault at one request after the other, until it has fewer. Answers how often it struck."""
     numbers = count(first.number, STRIDE)
 
-    async def lane(story: PermitStory, renderer: Renderer) -> int:
+    async def lane(story: PermitScenario, renderer: Renderer) -> int:
         stage = story.stage
         how = options(stage.account, patience=0.0)
         async with player(access, stage.mark, how, renderer, permits=True, now=story.clock) as playing:
@@ -53,14 +53,16 @@ async def sweep(stories: list[PermitStory], access: Access, life: tuple[Chapter,
 
 
 @pytest.fixture
-def stories(api: Api, manager_access: Access, desk: Office, crds: object, policies: object) -> Iterator[list[PermitStory]]:
+def stories(
+    api: Api, manager_access: Access, desk: PermitWebhook, crds: object, policies: object
+) -> Iterator[list[PermitScenario]]:
     """A few places in which a life can be told side by side."""
     with ExitStack() as stack:
         made = []
         for _ in range(LANES):
             stage = Stage(api, manager_access)
             stack.callback(stage.close)
-            story = PermitStory(stack.enter_context(in_force(stage, desk)))
+            story = PermitScenario(stack.enter_context(in_force(stage, desk)))
             stack.callback(story.close)
             made.append(story)
         yield made
@@ -70,7 +72,7 @@ def stories(api: Api, manager_access: Access, desk: Office, crds: object, polici
 @pytest.mark.parametrize("life", [pytest.param(KEPT, id="kept"), pytest.param(RETRIED, id="retried")])
 @pytest.mark.parametrize(("fault", "writes_only"), FAULTS)
 def test_whatever_one_request_meets_the_permit_ends_up_the_same(
-    stories: list[PermitStory], manager_access: Access, life: tuple[Chapter, ...], fault: Fault, writes_only: bool
+    stories: list[PermitScenario], manager_access: Access, life: tuple[ScenarioStep, ...], fault: Fault, writes_only: bool
 ) -> None:
     """At every request: the right phase, no access after the end, each step recorded once and proved, nothing left behind."""
     position = 2 * [param.values[0] for param in FAULTS].index(fault) + (life is RETRIED)

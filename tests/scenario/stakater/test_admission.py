@@ -7,7 +7,7 @@ import pytest
 from apis.stakater import V2_VERSION, VERSION
 from tests.support.api import Manifest, Reply, eventually, ref
 from tests.support.stage import config_map
-from tests.support.template_webhook import TemplateDesk, desk
+from tests.support.template_webhook import TemplateWebhookServer, desk
 from tests.support.templates import LEGACY, V1, V2, TemplateStage, labelled
 from tests.support.v2 import force_away
 
@@ -16,7 +16,7 @@ CLUSTER_KIND = {V1: "ClusterTemplateInstance", LEGACY: "TemplateGroupInstance"}
 
 
 @pytest.fixture
-def admission(stage: TemplateStage) -> Iterator[TemplateDesk]:
+def admission(stage: TemplateStage) -> Iterator[TemplateWebhookServer]:
     """Admission in force for what the stage makes from now on."""
     with desk(stage) as made:
         yield made
@@ -30,7 +30,7 @@ def try_instance(stage: TemplateStage, group: str, template: str, kind: str = "T
 
 
 @BOTH
-def test_an_instance_of_a_missing_template_is_refused(stage: TemplateStage, admission: TemplateDesk, group: str) -> None:
+def test_an_instance_of_a_missing_template_is_refused(stage: TemplateStage, admission: TemplateWebhookServer, group: str) -> None:
     """Also one that names none, and one for many namespaces; with a Template there it is let in."""
     reply = try_instance(stage, group, "missing").expect(403)
     assert f"TemplateInstance {stage.home}/{stage.name('trial')}: spec.template: there is no Template missing" in reply.message
@@ -44,7 +44,7 @@ def test_an_instance_of_a_missing_template_is_refused(stage: TemplateStage, admi
 
 
 @BOTH
-def test_the_template_of_an_instance_stays(stage: TemplateStage, admission: TemplateDesk, group: str) -> None:
+def test_the_template_of_an_instance_stays(stage: TemplateStage, admission: TemplateWebhookServer, group: str) -> None:
     """The answer names the way to another one; what else the spec says may change."""
     one, other = (stage.template(word, config_map("x"), group=group) for word in ("one", "other"))
     made = stage.instance("app", one, stage.home)
@@ -56,7 +56,9 @@ def test_the_template_of_an_instance_stays(stage: TemplateStage, admission: Temp
 
 
 @BOTH
-def test_case_a27_a_template_that_is_named_is_not_deleted(stage: TemplateStage, admission: TemplateDesk, group: str) -> None:
+def test_case_a27_a_template_that_is_named_is_not_deleted(
+    stage: TemplateStage, admission: TemplateWebhookServer, group: str
+) -> None:
     """The answer lists who names it; when nobody does any more, it goes."""
     template = stage.template("app", config_map("x"), group=group)
     instance = stage.instance("app", template, stage.home)
@@ -71,7 +73,7 @@ def test_case_a27_a_template_that_is_named_is_not_deleted(stage: TemplateStage, 
 
 
 @BOTH
-def test_an_outage_keeps_nothing_from_ending(stage: TemplateStage, admission: TemplateDesk, group: str) -> None:
+def test_an_outage_keeps_nothing_from_ending(stage: TemplateStage, admission: TemplateWebhookServer, group: str) -> None:
     """Finalizers come off, and instances go, while nobody answers; new instances wait."""
     template = stage.template("app", config_map("x"), group=group)
     instance = stage.instance("app", template, stage.home)
@@ -87,7 +89,7 @@ def test_an_outage_keeps_nothing_from_ending(stage: TemplateStage, admission: Te
 
 
 @pytest.fixture
-def strict(stage: TemplateStage, admission: TemplateDesk) -> Manifest:
+def strict(stage: TemplateStage, admission: TemplateWebhookServer) -> Manifest:
     """An output of a Template in mode strict that leaves `data.free` alone, made by a manager."""
     stage.manager()
     label = "\n".join(f"    {key}: {value}" for key, value in stage.marks.items())

@@ -14,7 +14,7 @@ from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Event, Resource
 from tests.support.api import Manifest, ref
 from tests.support.faults import Faulty, Once, fail
-from tests.support.lagging_watches import Withholding
+from tests.support.lagging_watches import LaggingWatches
 from tests.support.stage import config_map
 from tests.support.templates import V1, TemplateStage, labelled
 
@@ -84,7 +84,7 @@ def test_nothing_is_frozen_while_the_watch_does_not_catch_up(stage: TemplateStag
     """The instance says what it waits for."""
     monkeypatch.setattr(cache_sync, "PAUSES", (0.0,))
     template = stage.template("settings", OLD)
-    manager = stage.wrapped_manager(partial(Withholding, unseen=lambda resource, _event: resource.kind == "Template"))
+    manager = stage.wrapped_manager(partial(LaggingWatches, unseen=lambda resource, _event: resource.kind == "Template"))
     stage.retext(template, NEW)
     failed = stage.failed(stage.instance("settings", template, stage.home))
     assert "has not shown its latest change" in failed["status"]["message"]
@@ -101,7 +101,7 @@ def _an_end(resource: Resource, event: Event) -> bool:
 def test_a_namespace_that_is_made_anew_is_not_frozen_with_the_targets_of_the_former(stage: TemplateStage) -> None:
     """The manager hears of the new namespace while it still takes those for alive."""
     place = stage.namespace("again", mark=stage.mark)
-    stage.wrapped_manager(partial(Withholding, unseen=_an_end))
+    stage.wrapped_manager(partial(LaggingWatches, unseen=_an_end))
     stage.ready(stage.cluster_instance("settings", stage.template("settings", NEW), labelled(mark=stage.mark)))
     stage.delete(ref("v1", "Namespace", place))
     stage.namespace("again", mark=stage.mark, life="second")

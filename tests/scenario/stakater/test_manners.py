@@ -9,7 +9,7 @@ from apis.meta import PARENT_PREFIX, Key
 from manager.controller.controller import Controller
 from manager.controller.gc import release
 from manager.install.release import whoami
-from manager.install.uninstall import Failure, keep
+from manager.install.uninstall import UninstallFailure, keep
 from tests.realserver.access import Access
 from tests.support.api import Manifest, ref
 from tests.support.real import connect
@@ -97,7 +97,7 @@ def test_what_an_uninstall_keeps_outlives_its_instance(server: Access, stage: Te
         stage.delete(live)
 
 
-async def _uninstalled(server: Access, stage: TemplateStage) -> list[Failure]:
+async def _uninstalled(server: Access, stage: TemplateStage) -> list[UninstallFailure]:
     cluster = connect(server)
     try:
         return await keep(cluster, await whoami(cluster), lambda parent: stage.mark in parent.name, lambda _text: None)

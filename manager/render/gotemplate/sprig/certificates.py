@@ -8,10 +8,10 @@ from datetime import UTC, timedelta
 from typing import TYPE_CHECKING, Any, ClassVar, Final
 
 from manager.render.gotemplate.errors import CallError
-from manager.render.gotemplate.function import Context, Function, Functions
+from manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
 from manager.render.gotemplate.sprig import keys
 from manager.render.gotemplate.sprig.encoding import bytes64
-from manager.render.gotemplate.sprig.objects import Written
+from manager.render.gotemplate.sprig.objects import JsonObject
 from manager.render.gotemplate.sprig.table import INT, STRING
 from manager.render.gotemplate.value import LIST, encoded, string, text
 
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 
 @dataclass(frozen=True, slots=True)
-class Certificate(Written):
+class Certificate(JsonObject):
     """What sprig's functions answer and take: a certificate and its private key, both as PEM."""
 
     cert: str
@@ -60,7 +60,7 @@ class _Asked:
     authority: bool = False
 
 
-def _made(context: Context, asked: _Asked, key: keys.Key, by: _Signer | None = None) -> Certificate:
+def _made(context: CallContext, asked: _Asked, key: keys.Key, by: _Signer | None = None) -> Certificate:
     """A certificate for the key, valid from now on, signed by another one or by itself. Raises CallError."""
     from cryptography import x509
     from cryptography.hazmat.primitives import hashes
@@ -133,7 +133,7 @@ def _identifier(certificate: "x509.Certificate") -> bytes | None:
         return None
 
 
-def _address(context: Context, ip: Any) -> ipaddress.IPv4Address | ipaddress.IPv6Address:
+def _address(context: CallContext, ip: Any) -> ipaddress.IPv4Address | ipaddress.IPv6Address:
     if not isinstance(ip, str):
         raise CallError(f"error parsing ip: {text(ip, context.budget)} is not a string")
     try:
@@ -144,7 +144,7 @@ def _address(context: Context, ip: Any) -> ipaddress.IPv4Address | ipaddress.IPv
     return mapped or address
 
 
-def _host(context: Context, host: Any) -> str:
+def _host(context: CallContext, host: Any) -> str:
     if not isinstance(host, str):
         raise CallError(f"error processing alternate dns name: {text(host, context.budget)} is not a string")
     context.budget.take(len(host))
@@ -163,7 +163,7 @@ def _saying(words: str) -> Iterator[None]:
         raise CallError(f"{words}: {error.message}") from None
 
 
-def _own(context: Context, key: str | None) -> keys.Key:
+def _own(context: CallContext, key: str | None) -> keys.Key:
     """The key that a certificate is for: a new one where none is given."""
     if key is None:
         return keys.common(context)
@@ -172,7 +172,7 @@ def _own(context: Context, key: str | None) -> keys.Key:
         return keys.parsed(context, key)
 
 
-def _signer(context: Context, ca: Certificate) -> _Signer:
+def _signer(context: CallContext, ca: Certificate) -> _Signer:
     """The certificate that signs, and its key. Raises CallError."""
     certificate = _certificate(context, encoded(ca.cert))
     with _saying("error parsing private key"):
@@ -182,7 +182,7 @@ def _signer(context: Context, ca: Certificate) -> _Signer:
     return _Signer(certificate, key)
 
 
-def _certificate(context: Context, data: bytes) -> "x509.Certificate":
+def _certificate(context: CallContext, data: bytes) -> "x509.Certificate":
     """All of what is used of it can be read. Raises CallError."""
     from cryptography import x509
     from cryptography.exceptions import UnsupportedAlgorithm
@@ -199,24 +199,26 @@ def _certificate(context: Context, data: bytes) -> "x509.Certificate":
 # The functions
 
 
-def authority(context: Context, name: str, days: int, key: str | None = None) -> Certificate:
+def authority(context: CallContext, name: str, days: int, key: str | None = None) -> Certificate:
     """A certificate that signs others, valid from now on. Without a key it has a new one."""
     return _made(context, _Asked(name, days=days, authority=True), _own(context, key))
 
 
-def self_signed(context: Context, name: str, ips: list[Any], hosts: list[Any], days: int, key: str | None = None) -> Certificate:
+def self_signed(
+    context: CallContext, name: str, ips: list[Any], hosts: list[Any], days: int, key: str | None = None
+) -> Certificate:
     """A certificate for a name, addresses and hosts that is signed by its own key."""
     return _made(context, _Asked(name, ips, hosts, days), _own(context, key))
 
 
 def signed(
-    context: Context, name: str, ips: list[Any], hosts: list[Any], days: int, ca: Certificate, key: str | None = None
+    context: CallContext, name: str, ips: list[Any], hosts: list[Any], days: int, ca: Certificate, key: str | None = None
 ) -> Certificate:
     """The same, signed by another certificate."""
     return _made(context, _Asked(name, ips, hosts, days), _own(context, key), _signer(context, ca))
 
 
-def custom(context: Context, cert: str, key: str) -> Certificate:
+def custom(context: CallContext, cert: str, key: str) -> Certificate:
     """A certificate and its key from PEM in Base64, as they are: whether they belong together is not looked at."""
     context.budget.step((len(cert) + len(key)) // 2)
     certificate = bytes64(encoded(cert))
@@ -236,12 +238,12 @@ _FOR: Final = (STRING, LIST, LIST, INT)
 FUNCTIONS: Functions = {
     function.name: function
     for function in (
-        Function("genCA", authority, (STRING, INT)),
-        Function("genCAWithKey", authority, (STRING, INT, STRING)),
-        Function("genSelfSignedCert", self_signed, _FOR),
-        Function("genSelfSignedCertWithKey", self_signed, (*_FOR, STRING)),
-        Function("genSignedCert", signed, (*_FOR, Certificate.gotype)),
-        Function("genSignedCertWithKey", signed, (*_FOR, Certificate.gotype, STRING)),
-        Function("buildCustomCert", custom, (STRING, STRING)),
+        TemplateFunction("genCA", authority, (STRING, INT)),
+        TemplateFunction("genCAWithKey", authority, (STRING, INT, STRING)),
+        TemplateFunction("genSelfSignedCert", self_signed, _FOR),
+        TemplateFunction("genSelfSignedCertWithKey", self_signed, (*_FOR, STRING)),
+        TemplateFunction("genSignedCert", signed, (*_FOR, Certificate.gotype)),
+        TemplateFunction("genSignedCertWithKey", signed, (*_FOR, Certificate.gotype, STRING)),
+        TemplateFunction("buildCustomCert", custom, (STRING, STRING)),
     )
 }

@@ -7,9 +7,9 @@ import zlib
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Final
 
-from manager.render.gotemplate.bounds import Budget
+from manager.render.gotemplate.bounds import ExecutionBudget
 from manager.render.gotemplate.errors import CallError
-from manager.render.gotemplate.function import Context, Function, Functions
+from manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
 from manager.render.gotemplate.sprig.encoding import bytes64, decode64
 from manager.render.gotemplate.sprig.table import STRING, UINT32, growing, plain
 from manager.render.gotemplate.value import encoded, string
@@ -44,7 +44,7 @@ def _cipher(password: str, vector: bytes) -> "Cipher[modes.CBC]":
     return Cipher(algorithms.AES(encoded(password)[:_KEY].ljust(_KEY, b"\0")), modes.CBC(vector))
 
 
-def encrypted(context: Context, password: str, text: str) -> str:
+def encrypted(context: CallContext, password: str, text: str) -> str:
     """The text under AES-256 in CBC mode with a random vector in front, in Base64."""
     if not text:
         return ""
@@ -108,7 +108,7 @@ _CHARACTERS: Final[Mapping[str, str]] = {
 _DERIVING: Final = 200_000  # steps: it takes as long as so many
 
 
-def derived(budget: Budget, counter: int, form: str, password: str, user: str, site: str) -> str:
+def derived(budget: ExecutionBudget, counter: int, form: str, password: str, user: str, site: str) -> str:
     """The password of a site by the rules of Master Password."""
     templates = _TEMPLATES.get(form)
     if templates is None:
@@ -133,7 +133,7 @@ FUNCTIONS: Functions = {
         plain("sha256sum", _sha256, STRING),
         plain("sha512sum", _sha512, STRING),
         plain("adler32sum", _adler32, STRING),
-        Function("encryptAES", encrypted, (STRING, STRING)),
+        TemplateFunction("encryptAES", encrypted, (STRING, STRING)),
         plain("decryptAES", decrypted, STRING, STRING),
         growing("derivePassword", derived, UINT32, STRING, STRING, STRING, STRING),
     )

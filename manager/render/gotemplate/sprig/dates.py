@@ -5,7 +5,7 @@ from datetime import UTC, datetime, timedelta
 from typing import Any, Final
 
 from manager.render.gotemplate.errors import CallError, Exceeded
-from manager.render.gotemplate.function import Context, Function, Functions
+from manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
 from manager.render.gotemplate.sprig import durations, layouts, readings
 from manager.render.gotemplate.sprig.moments import ZERO, Moment
 from manager.render.gotemplate.sprig.numbers import parsed, wrapped
@@ -19,35 +19,35 @@ _SECOND: Final = 1_000_000_000
 _DAY: Final = "2006-01-02"
 
 
-def now(context: Context) -> Time:
+def now(context: CallContext) -> Time:
     """The time of the execution."""
     since = context.now() - _EPOCH
     return Time(Moment(since // timedelta(seconds=1), since.microseconds * 1000))
 
 
-def _moment(context: Context, value: Any, *types: type[int]) -> Moment:
+def _moment(context: CallContext, value: Any, *types: type[int]) -> Moment:
     """A time as it is, an integer as seconds since 1970, and for anything else the time of the execution."""
     if isinstance(value, Time):
         return value.moment
     return Moment(int(value)) if type(value) in types else now(context).moment
 
 
-def date_in_zone(context: Context, layout: str, value: Any, zone: str) -> str:
+def date_in_zone(context: CallContext, layout: str, value: Any, zone: str) -> str:
     """The date by a layout, in a zone."""
     context.budget.step(24)  # the database of zones may be asked
     return layouts.written(_moment(context, value, Int64, int, Int32).within(zone), layout)
 
 
-def date(context: Context, layout: str, value: Any) -> str:
+def date(context: CallContext, layout: str, value: Any) -> str:
     """The date by a layout, in UTC."""
     return date_in_zone(context, layout, value, "Local")
 
 
-def _html_date(context: Context, value: Any) -> str:
+def _html_date(context: CallContext, value: Any) -> str:
     return date(context, _DAY, value)
 
 
-def _html_date_in_zone(context: Context, value: Any, zone: str) -> str:
+def _html_date_in_zone(context: CallContext, value: Any, zone: str) -> str:
     return date_in_zone(context, _DAY, value, zone)
 
 
@@ -72,12 +72,12 @@ def _modified_or_same(span: str, time: Time) -> Time:
         return time
 
 
-def _since(context: Context, moment: Moment) -> int:
+def _since(context: CallContext, moment: Moment) -> int:
     span = now(context).moment.total - moment.total
     return min(max(span, -(1 << 63)), (1 << 63) - 1)
 
 
-def ago(context: Context, value: Any) -> str:
+def ago(context: CallContext, value: Any) -> str:
     """How long it is past, to the second."""
     span = _since(context, _moment(context, value, Int64, int))
     seconds, rest = divmod(abs(span), _SECOND)
@@ -99,7 +99,7 @@ def duration(value: Any) -> str:
 _ROUND: Final = (("y", 365 * 86_400), ("mo", 30 * 86_400), ("d", 86_400), ("h", 3600), ("m", 60), ("s", 1))
 
 
-def duration_round(context: Context, value: Any) -> str:
+def duration_round(context: CallContext, value: Any) -> str:
     """The span in its largest unit, without a sign: of a text, of nanoseconds, or since a time."""
     size = abs(_span(context, value))
     for unit, seconds in _ROUND:
@@ -108,7 +108,7 @@ def duration_round(context: Context, value: Any) -> str:
     return "0s"
 
 
-def _span(context: Context, value: Any) -> int:
+def _span(context: CallContext, value: Any) -> int:
     if isinstance(value, Time):
         return _since(context, value.moment)
     if isinstance(value, Int64):
@@ -137,16 +137,16 @@ def _read_or_zero(layout: str, text: str) -> Time:
         return Time(ZERO)
 
 
-def _charged(name: str, call: Callable[..., Any], *takes: str) -> Function:
+def _charged(name: str, call: Callable[..., Any], *takes: str) -> TemplateFunction:
     """A function that needs the time of the execution; charged for the layout and for what it becomes."""
 
-    def charged(context: Context, *arguments: Any) -> Any:
+    def charged(context: CallContext, *arguments: Any) -> Any:
         context.budget.step(sum(len(argument) for argument in arguments if isinstance(argument, str)))
         made = call(context, *arguments)
         context.budget.take(len(made) if isinstance(made, str) else 0)
         return made
 
-    return Function(name, charged, takes)
+    return TemplateFunction(name, charged, takes)
 
 
 FUNCTIONS: Functions = {

@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from typing import Any
 
-from manager.render.gotemplate.bounds import NESTED, Budget
+from manager.render.gotemplate.bounds import NESTED, ExecutionBudget
 from manager.render.gotemplate.errors import CallError, Exceeded
 from manager.render.gotemplate.function import Functions
 from manager.render.gotemplate.sprig.equality import copied
@@ -13,7 +13,7 @@ from manager.render.gotemplate.value import ANY, DICT, gotype, is_nil, strings, 
 Entries = dict[str, Any]
 
 
-def make(budget: Budget, *parts: Any) -> Entries:
+def make(budget: ExecutionBudget, *parts: Any) -> Entries:
     """Keys and values in turn; a last key without a value gets the empty string."""
     return {words(key, budget): parts[2 * at + 1] if 2 * at + 1 < len(parts) else "" for at, key in enumerate(parts[::2])}
 
@@ -80,7 +80,7 @@ def _converted(value: Any, wanted: str) -> Any:
 
 
 def _merging(*, overwrite: bool) -> Callable[..., Entries]:
-    def merge(budget: Budget, target: Entries, *sources: Entries) -> Entries:
+    def merge(budget: ExecutionBudget, target: Entries, *sources: Entries) -> Entries:
         for source in sources:
             if is_nil(target) and not is_nil(source):
                 target = {}
@@ -90,7 +90,7 @@ def _merging(*, overwrite: bool) -> Callable[..., Entries]:
     return merge
 
 
-def _merge(budget: Budget, target: Entries, source: Entries, depth: int, *, overwrite: bool) -> None:
+def _merge(budget: ExecutionBudget, target: Entries, source: Entries, depth: int, *, overwrite: bool) -> None:
     """What the target lacks, and with `overwrite` all that the source has. Maps are merged, lists are taken as they are."""
     if depth == 0:
         raise Exceeded(f"a value is nested more than {NESTED} levels deep")

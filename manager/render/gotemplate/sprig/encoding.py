@@ -4,7 +4,7 @@ import base64
 import re
 from typing import Final
 
-from manager.render.gotemplate.bounds import Budget
+from manager.render.gotemplate.bounds import ExecutionBudget
 from manager.render.gotemplate.function import Functions
 from manager.render.gotemplate.sprig.table import STRING, growing, plain
 from manager.render.gotemplate.value import encoded, string
@@ -16,7 +16,7 @@ _PAD: Final = ord("=")
 _NEWLINES: Final = b"\r\n"
 
 
-def encode64(budget: Budget, text: str) -> str:
+def encode64(budget: ExecutionBudget, text: str) -> str:
     """Base64 of the bytes."""
     data = encoded(text)
     budget.take(len(data) * 4 // 3 + 4)
@@ -60,7 +60,7 @@ def _behind_newlines(data: bytes, at: int) -> int:
     return at
 
 
-def encode32(budget: Budget, text: str) -> str:
+def encode32(budget: ExecutionBudget, text: str) -> str:
     """Base32 of the bytes."""
     data = encoded(text)
     budget.take(len(data) * 8 // 5 + 8)

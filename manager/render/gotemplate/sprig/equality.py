@@ -3,17 +3,17 @@
 from collections.abc import Iterable
 from typing import Any
 
-from manager.render.gotemplate.bounds import NESTED, Budget
+from manager.render.gotemplate.bounds import NESTED, ExecutionBudget
 from manager.render.gotemplate.errors import CallError, Exceeded
 from manager.render.gotemplate.value import Map, Slice, element, gotype, is_nil
 
 
-def same(budget: Budget, left: Any, right: Any) -> bool:
+def same(budget: ExecutionBudget, left: Any, right: Any) -> bool:
     """Are they equal to the last element? Raises Exceeded."""
     return _same(budget, left, right, NESTED)
 
 
-def _same(budget: Budget, left: Any, right: Any, depth: int) -> bool:
+def _same(budget: ExecutionBudget, left: Any, right: Any, depth: int) -> bool:
     budget.step()
     if isinstance(left, str) and isinstance(right, str):
         budget.look(min(len(left), len(right)))
@@ -32,19 +32,19 @@ def _same(budget: Budget, left: Any, right: Any, depth: int) -> bool:
     return bool(left == right)
 
 
-def contained(budget: Budget, items: Iterable[Any], needle: Any) -> bool:
+def contained(budget: ExecutionBudget, items: Iterable[Any], needle: Any) -> bool:
     """Is one of them equal?"""
     return any(same(budget, item, needle) for item in items)
 
 
-def copied(budget: Budget, value: Any) -> Any:
+def copied(budget: ExecutionBudget, value: Any) -> Any:
     """The value with maps and lists of its own. Raises CallError for nil, and Exceeded."""
     if value is None:
         raise CallError("reflect: call of reflect.Value.Type on zero Value")
     return _copied(budget, value, NESTED)
 
 
-def _copied(budget: Budget, value: Any, depth: int) -> Any:
+def _copied(budget: ExecutionBudget, value: Any, depth: int) -> Any:
     budget.step()
     if depth == 0:
         raise Exceeded(f"a value is nested more than {NESTED} levels deep")

@@ -6,11 +6,11 @@ import re
 from collections.abc import Callable, Iterator
 from typing import Any, Final, NoReturn
 
-from manager.render.gotemplate.bounds import LONGEST, NESTED, Budget
+from manager.render.gotemplate.bounds import LONGEST, NESTED, ExecutionBudget
 from manager.render.gotemplate.errors import CallError, Exceeded
 from manager.render.gotemplate.function import Functions
 from manager.render.gotemplate.sprig.jsonfaults import fault
-from manager.render.gotemplate.sprig.objects import Written
+from manager.render.gotemplate.sprig.objects import JsonObject
 from manager.render.gotemplate.sprig.table import STRING, growing
 from manager.render.gotemplate.value import ANY, decoded, gotype, is_nil, shortest
 
@@ -19,7 +19,7 @@ _HTML: Final = re.compile(r'[\x00-\x1f"\\\u2028\u2029\udc80-\udcff<>&]')
 _SHORT: Final = {'"': '\\"', "\\": "\\\\", "\b": "\\b", "\f": "\\f", "\n": "\\n", "\r": "\\r", "\t": "\\t"}
 
 
-def written(budget: Budget, value: Any, *, html: bool = True, indent: str = "") -> str:
+def written(budget: ExecutionBudget, value: Any, *, html: bool = True, indent: str = "") -> str:
     """The JSON text. Raises CallError for what JSON cannot hold, and Exceeded."""
     pieces: list[str] = []
     size = 0
@@ -33,11 +33,13 @@ def written(budget: Budget, value: Any, *, html: bool = True, indent: str = "") 
     return "".join(pieces)
 
 
-def _pieces(budget: Budget, value: Any, escaped: re.Pattern[str], newline: str, indent: str, depth: int) -> Iterator[str]:
+def _pieces(
+    budget: ExecutionBudget, value: Any, escaped: re.Pattern[str], newline: str, indent: str, depth: int
+) -> Iterator[str]:
     budget.step()
     if depth == 0:
         raise Exceeded(f"a value is nested more than {NESTED} levels deep")
-    if isinstance(value, Written):
+    if isinstance(value, JsonObject):
         value = value.json()
     if isinstance(value, str):
         yield _string(value, escaped)
@@ -113,7 +115,7 @@ def _constant(name: str) -> NoReturn:
 
 
 def _quietly(function: Callable[..., str]) -> Callable[..., Any]:
-    def call(budget: Budget, value: Any) -> Any:
+    def call(budget: ExecutionBudget, value: Any) -> Any:
         try:
             return function(budget, value)
         except CallError:
@@ -122,20 +124,20 @@ def _quietly(function: Callable[..., str]) -> Callable[..., Any]:
     return call
 
 
-def _pretty(budget: Budget, value: Any) -> str:
+def _pretty(budget: ExecutionBudget, value: Any) -> str:
     return written(budget, value, indent="  ")
 
 
-def _raw(budget: Budget, value: Any) -> str:
+def _raw(budget: ExecutionBudget, value: Any) -> str:
     return written(budget, value, html=False)
 
 
-def _read(budget: Budget, text: str, *, lenient: bool = False) -> Any:
+def _read(budget: ExecutionBudget, text: str, *, lenient: bool = False) -> Any:
     budget.step(len(text) >> 3)  # an element takes two characters at least
     return read(text, lenient=lenient)
 
 
-def _read_quietly(budget: Budget, text: str) -> Any:
+def _read_quietly(budget: ExecutionBudget, text: str) -> Any:
     try:
         return _read(budget, text, lenient=True)
     except CallError:

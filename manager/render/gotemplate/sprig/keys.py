@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Final, TypeAlias
 
 from manager.render.gotemplate.errors import CallError, Exceeded
-from manager.render.gotemplate.function import Context, Function, Functions
+from manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
 from manager.render.gotemplate.sprig.table import STRING
 from manager.render.gotemplate.value import encoded
 
@@ -68,7 +68,7 @@ _TYPES: Final[Mapping[str, Callable[[], "PrivateKeyTypes"]]] = {
 }
 
 
-def private(context: Context, type_: str) -> str:
+def private(context: CallContext, type_: str) -> str:
     """A new key of a type, `rsa` where none is named; the sizes are 4096 bits for RSA, 2048 for DSA, P-256 for ECDSA."""
     type_ = type_ or "rsa"
     if type_ not in _TYPES:
@@ -78,14 +78,14 @@ def private(context: Context, type_: str) -> str:
     return written(_TYPES[type_]())
 
 
-def common(context: Context) -> Key:
+def common(context: CallContext) -> Key:
     """A new key as certificates have one that is not given: RSA with 2048 bits."""
     context.source()
     context.budget.step(_MAKING_2048)
     return _rsa(2048)
 
 
-def read(context: Context, text: str) -> "PrivateKeyTypes":
+def read(context: CallContext, text: str) -> "PrivateKeyTypes":
     """The key of a text in PEM. Raises CallError, and Exceeded for one that is too long."""
     from cryptography.exceptions import UnsupportedAlgorithm
     from cryptography.hazmat.primitives.serialization import load_pem_private_key
@@ -100,7 +100,7 @@ def read(context: Context, text: str) -> "PrivateKeyTypes":
     return key
 
 
-def parsed(context: Context, text: str) -> Key:
+def parsed(context: CallContext, text: str) -> Key:
     """The same for one that a certificate can have. Raises CallError, Exceeded."""
     from cryptography.hazmat.primitives.asymmetric.ec import EllipticCurvePrivateKey
     from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
@@ -112,7 +112,7 @@ def parsed(context: Context, text: str) -> Key:
     return key
 
 
-def signing(context: Context, key: Key) -> None:
+def signing(context: CallContext, key: Key) -> None:
     """Charge for one signature."""
     from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey
 
@@ -128,4 +128,4 @@ def written(key: "PrivateKeyTypes") -> str:
     return key.private_bytes(Encoding.PEM, form, NoEncryption()).decode()
 
 
-FUNCTIONS: Functions = {"genPrivateKey": Function("genPrivateKey", private, (STRING,))}
+FUNCTIONS: Functions = {"genPrivateKey": TemplateFunction("genPrivateKey", private, (STRING,))}

@@ -4,9 +4,9 @@ import math
 from collections.abc import Callable
 from typing import Any
 
-from manager.render.gotemplate.bounds import Budget
+from manager.render.gotemplate.bounds import ExecutionBudget
 from manager.render.gotemplate.errors import CallError
-from manager.render.gotemplate.function import Function, Functions
+from manager.render.gotemplate.function import Functions, TemplateFunction
 from manager.render.gotemplate.sprig.equality import contained, same
 from manager.render.gotemplate.sprig.numbers import to_integer
 from manager.render.gotemplate.sprig.table import INT, NIL_POINTER, growing, plain
@@ -68,7 +68,7 @@ def compact(value: Any) -> Items:
     return list(filter(truth, _listed(value, "Cannot compact on type %s")))
 
 
-def uniq(budget: Budget, value: Any) -> Items:
+def uniq(budget: ExecutionBudget, value: Any) -> Items:
     """The elements, each once."""
     found: Items = []
     for item in _listed(value, "Cannot find uniq on type %s"):
@@ -77,12 +77,12 @@ def uniq(budget: Budget, value: Any) -> Items:
     return found
 
 
-def without(budget: Budget, value: Any, *omitted: Any) -> Items:
+def without(budget: ExecutionBudget, value: Any, *omitted: Any) -> Items:
     """The elements that are none of those."""
     return [item for item in _listed(value, "Cannot find without on type %s") if not contained(budget, omitted, item)]
 
 
-def has(budget: Budget, needle: Any, value: Any) -> bool:
+def has(budget: ExecutionBudget, needle: Any, value: Any) -> bool:
     """Is it an element?"""
     return value is not None and contained(budget, _listed(value, "Cannot find has on type %s"), needle)
 
@@ -99,7 +99,7 @@ def part(value: Any, *bounds: Any) -> Any:
     return Slice(items[start:end], element(items))
 
 
-def concat(budget: Budget, *values: Any) -> Items:
+def concat(budget: ExecutionBudget, *values: Any) -> Items:
     """The lists, one behind the other; a nil list when there is nothing in them."""
     budget.take(sum(len(value) for value in values if isinstance(value, list)))
     joined = [item for value in values for item in _listed(value, "Cannot concat type %s as list")]
@@ -117,7 +117,9 @@ def chunk(size: int, value: Any) -> Slice:
     return Slice((items[at * size : (at + 1) * size] for at in range(count)), LIST)
 
 
-def _each(name: str, makes: Callable[..., Function], call: Callable[..., Any], *takes: str, rest: str = "") -> list[Function]:
+def _each(
+    name: str, makes: Callable[..., TemplateFunction], call: Callable[..., Any], *takes: str, rest: str = ""
+) -> list[TemplateFunction]:
     """The function and its `must` twin: the one panics, the other answers an error, which reads the same."""
     must = f"must{name[0].upper()}{name[1:]}"
     return [makes(name, call, *takes, rest=rest), makes(must, call, *takes, rest=rest)]

@@ -8,12 +8,12 @@ from fractions import Fraction
 from functools import reduce
 from typing import Any, Final
 
-from manager.render.gotemplate.bounds import Budget
+from manager.render.gotemplate.bounds import ExecutionBudget
 from manager.render.gotemplate.errors import CallError, Exceeded
 from manager.render.gotemplate.function import Functions
 from manager.render.gotemplate.numbers import float64
 from manager.render.gotemplate.sprig.table import FLOAT, INT, STRING, growing, plain, words
-from manager.render.gotemplate.sprig.times import Duration
+from manager.render.gotemplate.sprig.times import GoDuration
 from manager.render.gotemplate.value import ANY, Int64, Slice
 
 LARGEST: Final = (1 << 63) - 1
@@ -32,7 +32,7 @@ def wrapped(number: int) -> Int64:
 
 def to_integer(value: Any) -> int:
     """The number that sprig makes of anything; 0 of what is none, as a span of time."""
-    if isinstance(value, int) and not isinstance(value, Duration):  # bool, too
+    if isinstance(value, int) and not isinstance(value, GoDuration):  # bool, too
         return int(wrapped(int(value)))
     if isinstance(value, float):
         # A float that does not fit becomes the smallest number, as on amd64.
@@ -77,7 +77,7 @@ def _spaced(digits: str, prefixed: bool) -> bool:
 
 def to_float(value: Any) -> float:
     """The float that sprig makes of anything; 0 of what is none, as a span of time."""
-    if isinstance(value, int) and not isinstance(value, Duration):
+    if isinstance(value, int) and not isinstance(value, GoDuration):
         return float(value)
     if isinstance(value, float):
         return value
@@ -95,7 +95,7 @@ def _atoi(text: str) -> int:
     return 0 if number is None else min(max(number, SMALLEST), LARGEST)
 
 
-def _to_decimal(budget: Budget, value: Any) -> Int64:
+def _to_decimal(budget: ExecutionBudget, value: Any) -> Int64:
     number = parsed(words(value, budget), 8)
     return Int64(number if number is not None and SMALLEST <= number <= LARGEST else 0)
 
@@ -134,7 +134,9 @@ def _decimal(value: Any) -> Fraction:
     return Fraction(repr(number))  # the shortest decimal, not the binary value
 
 
-def _folded(budget: Budget, combine: Callable[[Fraction, Fraction], Fraction], start: Any, values: Iterable[Any]) -> float:
+def _folded(
+    budget: ExecutionBudget, combine: Callable[[Fraction, Fraction], Fraction], start: Any, values: Iterable[Any]
+) -> float:
     total = _decimal(start)
     for value in values:
         budget.step(12)  # about the time that a decimal takes
@@ -200,7 +202,7 @@ def _power(places: int) -> float:
         return math.inf
 
 
-def until_step(budget: Budget, start: int, stop: int, step: int) -> Slice:
+def until_step(budget: ExecutionBudget, start: int, stop: int, step: int) -> Slice:
     """The numbers from `start` on, before `stop`."""
     if step == 0 or (stop < start) != (step < 0):
         return Slice(element=INT)
@@ -210,11 +212,11 @@ def until_step(budget: Budget, start: int, stop: int, step: int) -> Slice:
     return Slice(numbers, INT)
 
 
-def _until(budget: Budget, count: int) -> Slice:
+def _until(budget: ExecutionBudget, count: int) -> Slice:
     return until_step(budget, 0, count, -1 if count < 0 else 1)
 
 
-def seq(budget: Budget, *bounds: int) -> str:
+def seq(budget: ExecutionBudget, *bounds: int) -> str:
     """The numbers of the command `seq`, with spaces between."""
     if not 1 <= len(bounds) <= 3:
         return ""

@@ -6,7 +6,7 @@ from typing import Any
 from manager.render.gotemplate.value import Object
 
 
-class Written(Object):
+class JsonObject(Object):
     """An object that JSON can hold."""
 
     @abstractmethod

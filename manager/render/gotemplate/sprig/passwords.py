@@ -3,7 +3,7 @@
 import base64
 from typing import Final
 
-from manager.render.gotemplate.function import Context, Function, Functions
+from manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
 from manager.render.gotemplate.sprig.table import STRING
 from manager.render.gotemplate.value import encoded
 
@@ -16,7 +16,7 @@ _ALPHABET: Final = bytes.maketrans(
 )
 
 
-def hashed(context: Context, password: str) -> str:
+def hashed(context: CallContext, password: str) -> str:
     """The hash of a password under a random salt."""
     import bcrypt  # with the first use: most templates have none
 
@@ -28,7 +28,7 @@ def hashed(context: Context, password: str) -> str:
     return bcrypt.hashpw(data, b"$2a$" + _COST + b"$" + salt).decode()
 
 
-def line(context: Context, user: str, password: str) -> str:
+def line(context: CallContext, user: str, password: str) -> str:
     """A line of an htpasswd file."""
     if ":" in user:
         return f"invalid username: {user}"
@@ -36,5 +36,6 @@ def line(context: Context, user: str, password: str) -> str:
 
 
 FUNCTIONS: Functions = {
-    function.name: function for function in (Function("bcrypt", hashed, (STRING,)), Function("htpasswd", line, (STRING, STRING)))
+    function.name: function
+    for function in (TemplateFunction("bcrypt", hashed, (STRING,)), TemplateFunction("htpasswd", line, (STRING, STRING)))
 }

@@ -6,9 +6,9 @@ from dataclasses import dataclass
 from functools import lru_cache
 from typing import Any, Final
 
-from manager.render.gotemplate.bounds import LONGEST, Budget
+from manager.render.gotemplate.bounds import LONGEST, ExecutionBudget
 from manager.render.gotemplate.errors import CallError
-from manager.render.gotemplate.function import Function, Functions
+from manager.render.gotemplate.function import Functions, TemplateFunction
 from manager.render.gotemplate.quote import quote, raw_quotable
 from manager.render.gotemplate.sprig.table import INT, STRING, growing
 from manager.render.gotemplate.value import Slice, encoded, string, strings
@@ -31,7 +31,7 @@ class Pattern:
     source: str
     program: Any
 
-    def find(self, budget: Budget, data: bytes) -> Iterator[Any]:
+    def find(self, budget: ExecutionBudget, data: bytes) -> Iterator[Any]:
         """The matches from the left; an empty one counts only where no other has just ended."""
         at, end, states = 0, -1, int(self.program.programsize)
         while at <= len(data):
@@ -56,7 +56,7 @@ def _width(data: bytes, at: int) -> int:
     return length
 
 
-def pattern(budget: Budget, source: str) -> Pattern:
+def pattern(budget: ExecutionBudget, source: str) -> Pattern:
     """The compiled pattern. Raises CallError with a text like Go's."""
     budget.step(len(source))
     if len(source) > SOURCE:
@@ -115,7 +115,7 @@ def _reason(said: str) -> str:
     return f"{_WORDS.get(what, what)}: `{where}`"
 
 
-def _must(budget: Budget, source: str) -> Pattern:
+def _must(budget: ExecutionBudget, source: str) -> Pattern:
     """The pattern, with what Go panics with where there is none."""
     try:
         return pattern(budget, source)
@@ -127,29 +127,29 @@ def _shown(source: str) -> str:
     return f"`{source}`" if raw_quotable(source) else quote(source)
 
 
-def _failing(name: str, call: Callable[..., Any], *takes: str) -> Function:
+def _failing(name: str, call: Callable[..., Any], *takes: str) -> TemplateFunction:
     """A function that answers an error over a pattern that is none."""
 
-    def failing(budget: Budget, source: str, *arguments: Any) -> Any:
+    def failing(budget: ExecutionBudget, source: str, *arguments: Any) -> Any:
         return call(budget, pattern(budget, source), *arguments)
 
     return growing(name, failing, *takes)
 
 
-def _twins(name: str, call: Callable[..., Any], *takes: str) -> tuple[Function, Function]:
+def _twins(name: str, call: Callable[..., Any], *takes: str) -> tuple[TemplateFunction, TemplateFunction]:
     """The function that panics over a pattern that is none, and the one that answers an error."""
 
-    def panicking(budget: Budget, source: str, *arguments: Any) -> Any:
+    def panicking(budget: ExecutionBudget, source: str, *arguments: Any) -> Any:
         return call(budget, _must(budget, source), *arguments)
 
     return growing(name, panicking, *takes), _failing(f"must{name[0].upper()}{name[1:]}", call, *takes)
 
 
-def _match(budget: Budget, regex: Pattern, text: str) -> bool:
+def _match(budget: ExecutionBudget, regex: Pattern, text: str) -> bool:
     return next(regex.find(budget, encoded(text)), None) is not None
 
 
-def _match_quietly(budget: Budget, source: str, text: str) -> bool:
+def _match_quietly(budget: ExecutionBudget, source: str, text: str) -> bool:
     try:
         regex = pattern(budget, source)
     except CallError:
@@ -157,25 +157,25 @@ def _match_quietly(budget: Budget, source: str, text: str) -> bool:
     return _match(budget, regex, text)
 
 
-def _first(budget: Budget, regex: Pattern, text: str) -> str:
+def _first(budget: ExecutionBudget, regex: Pattern, text: str) -> str:
     found = next(regex.find(budget, encoded(text)), None)
     return string(found.group()) if found else ""
 
 
-def _spans(budget: Budget, regex: Pattern, data: bytes, most: int) -> Iterator[tuple[int, int]]:
+def _spans(budget: ExecutionBudget, regex: Pattern, data: bytes, most: int) -> Iterator[tuple[int, int]]:
     for number, found in enumerate(regex.find(budget, data)):
         if number == most:
             return
         yield found.span()
 
 
-def _all(budget: Budget, regex: Pattern, text: str, most: int) -> Slice:
+def _all(budget: ExecutionBudget, regex: Pattern, text: str, most: int) -> Slice:
     data = encoded(text)
     found = strings(string(data[start:end]) for start, end in _spans(budget, regex, data, most))
     return found or Slice(element=STRING, nil=True)
 
 
-def _split(budget: Budget, regex: Pattern, text: str, most: int) -> Slice:
+def _split(budget: ExecutionBudget, regex: Pattern, text: str, most: int) -> Slice:
     if most == 0:
         return Slice(element=STRING, nil=True)
     data = encoded(text)
@@ -195,15 +195,15 @@ def _split(budget: Budget, regex: Pattern, text: str, most: int) -> Slice:
     return strings(parts)
 
 
-def _replace_literally(budget: Budget, regex: Pattern, text: str, replacement: str) -> str:
+def _replace_literally(budget: ExecutionBudget, regex: Pattern, text: str, replacement: str) -> str:
     return _filled(budget, regex, text, [encoded(replacement)])
 
 
-def _replace(budget: Budget, regex: Pattern, text: str, replacement: str) -> str:
+def _replace(budget: ExecutionBudget, regex: Pattern, text: str, replacement: str) -> str:
     return _filled(budget, regex, text, _template(replacement))
 
 
-def _filled(budget: Budget, regex: Pattern, text: str, parts: list[bytes | str]) -> str:
+def _filled(budget: ExecutionBudget, regex: Pattern, text: str, parts: list[bytes | str]) -> str:
     """The text with the parts for each match: bytes as they are, strings as names of groups."""
     groups = dict(regex.program.groupindex)
     data = encoded(text)
@@ -240,7 +240,7 @@ def _template(text: str) -> list[bytes | str]:
     return [*parts, encoded(text[last:])]
 
 
-def _quoted(budget: Budget, text: str) -> str:
+def _quoted(budget: ExecutionBudget, text: str) -> str:
     budget.take(2 * len(text))
     budget.step(len(text))
     return "".join(f"\\{character}" if character in _SPECIAL else character for character in text)

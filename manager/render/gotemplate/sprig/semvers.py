@@ -4,11 +4,11 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, ClassVar, Final
 
-from manager.render.gotemplate.bounds import Budget
+from manager.render.gotemplate.bounds import ExecutionBudget
 from manager.render.gotemplate.errors import CallError, Exceeded
-from manager.render.gotemplate.function import Function, Functions
+from manager.render.gotemplate.function import Functions, TemplateFunction
 from manager.render.gotemplate.sprig import versions
-from manager.render.gotemplate.sprig.objects import Written
+from manager.render.gotemplate.sprig.objects import JsonObject
 from manager.render.gotemplate.sprig.table import NIL_POINTER, STRING, growing, method
 from manager.render.gotemplate.sprig.versions import Version
 from manager.render.gotemplate.value import Uint64
@@ -19,7 +19,7 @@ _READ: Final = 16  # steps, about the time that a short version takes; a constra
 
 
 @dataclass(frozen=True, slots=True)
-class Changed(Written):
+class Changed(JsonObject):
     """A `semver.Version`, as the methods answer it that change one."""
 
     version: Version
@@ -47,7 +47,7 @@ def _of(call: Callable[[Version], Any]) -> Callable[[Changed], Any]:
     return lambda value: call(value.version)
 
 
-def _compared(name: str, answer: Callable[[int], Any]) -> Function:
+def _compared(name: str, answer: Callable[[int], Any]) -> TemplateFunction:
     """A method over the order of two versions."""
 
     def compare(value: SemVer, other: SemVer | None) -> Any:
@@ -101,7 +101,7 @@ SemVer.methods = {
 }
 
 
-def semver(budget: Budget, text: str) -> SemVer:
+def semver(budget: ExecutionBudget, text: str) -> SemVer:
     """The version."""
     _short(text)
     budget.step(_READ)
@@ -111,7 +111,7 @@ def semver(budget: Budget, text: str) -> SemVer:
         raise CallError(str(error)) from None
 
 
-def semver_compare(budget: Budget, constraint: str, text: str) -> bool:
+def semver_compare(budget: ExecutionBudget, constraint: str, text: str) -> bool:
     """Does the version satisfy the constraint?"""
     _short(constraint, text)
     budget.step(_READ * (1 + len(constraint)))

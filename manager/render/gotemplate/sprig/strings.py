@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from manager.render.gotemplate.bounds import Budget
+from manager.render.gotemplate.bounds import ExecutionBudget
 from manager.render.gotemplate.errors import CallError
 from manager.render.gotemplate.function import Functions
 from manager.render.gotemplate.quote import quote as literal
@@ -60,7 +60,7 @@ def substr(start: int, end: int, text: str) -> str:
     return string(data[start:end])
 
 
-def repeat(budget: Budget, count: int, text: str) -> str:
+def repeat(budget: ExecutionBudget, count: int, text: str) -> str:
     """The text, `count` times."""
     if count < 0:
         raise CallError("strings: negative Repeat count")
@@ -68,13 +68,13 @@ def repeat(budget: Budget, count: int, text: str) -> str:
     return text * count
 
 
-def replace(budget: Budget, old: str, new: str, text: str) -> str:
+def replace(budget: ExecutionBudget, old: str, new: str, text: str) -> str:
     """The text with another word for each `old`."""
     budget.take(len(text) + (text.count(old)) * len(new))
     return text.replace(old, new)
 
 
-def indent(budget: Budget, spaces: int, text: str) -> str:
+def indent(budget: ExecutionBudget, spaces: int, text: str) -> str:
     """Each line behind so many spaces."""
     if spaces < 0:
         raise CallError("strings: negative Repeat count")
@@ -82,7 +82,7 @@ def indent(budget: Budget, spaces: int, text: str) -> str:
     return " " * spaces + text.replace("\n", "\n" + " " * spaces)
 
 
-def nindent(budget: Budget, spaces: int, text: str) -> str:
+def nindent(budget: ExecutionBudget, spaces: int, text: str) -> str:
     """The same, on a new line."""
     return "\n" + indent(budget, spaces, text)
 
@@ -92,24 +92,24 @@ def plural(one: str, many: str, count: int) -> str:
     return one if count == 1 else many
 
 
-def quote(budget: Budget, *values: Any) -> str:
+def quote(budget: ExecutionBudget, *values: Any) -> str:
     """Each value that is not nil in double quotes, as Go writes them."""
     texts = [words(value, budget) for value in values if value is not None]
     budget.step(sum(map(len, texts)))
     return _joined(budget, " ", list(map(literal, texts)))
 
 
-def squote(budget: Budget, *values: Any) -> str:
+def squote(budget: ExecutionBudget, *values: Any) -> str:
     """Each value that is not nil in single quotes, as it is."""
     return _joined(budget, " ", [f"'{words(value, budget)}'" for value in values if value is not None])
 
 
-def cat(budget: Budget, *values: Any) -> str:
+def cat(budget: ExecutionBudget, *values: Any) -> str:
     """The values that are not nil, with spaces between."""
     return _joined(budget, " ", [words(value, budget) for value in values if value is not None])
 
 
-def to_strings(budget: Budget, value: Any) -> Slice:
+def to_strings(budget: ExecutionBudget, value: Any) -> Slice:
     """The elements that are not nil, as strings; a []string as it is; of anything else a list of one, of nil an empty one."""
     if gotype(value) == STRINGS:
         return value  # type: ignore[no-any-return]  # what is of this type is a Slice
@@ -118,17 +118,17 @@ def to_strings(budget: Budget, value: Any) -> Slice:
     return strings([] if value is None else [words(value, budget)])
 
 
-def join(budget: Budget, separator: str, value: Any) -> str:
+def join(budget: ExecutionBudget, separator: str, value: Any) -> str:
     """The elements as strings, with a separator between."""
     return _joined(budget, separator, to_strings(budget, value))
 
 
-def _joined(budget: Budget, separator: str, parts: list[str]) -> str:
+def _joined(budget: ExecutionBudget, separator: str, parts: list[str]) -> str:
     budget.take(sum(map(len, parts)) + len(separator) * len(parts))
     return separator.join(parts)
 
 
-def sort_alpha(budget: Budget, value: Any) -> Slice:
+def sort_alpha(budget: ExecutionBudget, value: Any) -> Slice:
     """The elements as strings, sorted by their bytes; a []string is sorted in place, as in the original."""
     if not isinstance(value, list):
         return strings([words(value, budget)])
@@ -138,22 +138,22 @@ def sort_alpha(budget: Budget, value: Any) -> Slice:
     return items
 
 
-def split_list(budget: Budget, separator: str, text: str) -> Slice:
+def split_list(budget: ExecutionBudget, separator: str, text: str) -> Slice:
     """The parts between separators."""
     return strings(_parts(budget, separator, text, -1))
 
 
-def split(budget: Budget, separator: str, text: str) -> Map:
+def split(budget: ExecutionBudget, separator: str, text: str) -> Map:
     """The same as a map, with the keys `_0`, `_1`, ..."""
     return splitn(budget, separator, -1, text)
 
 
-def splitn(budget: Budget, separator: str, most: int, text: str) -> Map:
+def splitn(budget: ExecutionBudget, separator: str, most: int, text: str) -> Map:
     """The same with at most so many parts."""
     return Map(((f"_{number}", part) for number, part in enumerate(_parts(budget, separator, text, most))), STRING)
 
 
-def _parts(budget: Budget, separator: str, text: str, most: int) -> list[str]:
+def _parts(budget: ExecutionBudget, separator: str, text: str, most: int) -> list[str]:
     budget.step(text.count(separator) + 1)
     if most == 0:
         return []

@@ -3,8 +3,8 @@
 from collections.abc import Callable
 from typing import Any, Final
 
-from manager.render.gotemplate.bounds import Budget
-from manager.render.gotemplate.function import Context, Function
+from manager.render.gotemplate.bounds import ExecutionBudget
+from manager.render.gotemplate.function import CallContext, TemplateFunction
 from manager.render.gotemplate.value import Named
 from manager.render.gotemplate.value import text as printed
 
@@ -19,45 +19,45 @@ NIL_POINTER: Final = "runtime error: invalid memory address or nil pointer deref
 """What Go says of the type of nil."""
 
 
-def plain(name: str, function: Callable[..., Any], *takes: str, rest: str = "") -> Function:
+def plain(name: str, function: Callable[..., Any], *takes: str, rest: str = "") -> TemplateFunction:
     """A function of its arguments alone. It is charged for the size of what it gets; what it makes is no larger."""
 
-    def call(context: Context, *arguments: Any) -> Any:
+    def call(context: CallContext, *arguments: Any) -> Any:
         context.budget.step(sum(map(_size, arguments)) >> 4)
         return function(*arguments)
 
-    return Function(name, call, takes, rest)
+    return TemplateFunction(name, call, takes, rest)
 
 
-def slow(name: str, function: Callable[..., Any], *takes: str) -> Function:
+def slow(name: str, function: Callable[..., Any], *takes: str) -> TemplateFunction:
     """The same for a function that looks at each character: it is charged for each."""
 
-    def call(context: Context, *arguments: Any) -> Any:
+    def call(context: CallContext, *arguments: Any) -> Any:
         context.budget.step(sum(map(_size, arguments)))
         return function(*arguments)
 
-    return Function(name, call, takes)
+    return TemplateFunction(name, call, takes)
 
 
-def growing(name: str, function: Callable[..., Any], *takes: str, rest: str = "") -> Function:
+def growing(name: str, function: Callable[..., Any], *takes: str, rest: str = "") -> TemplateFunction:
     """A function of a budget and its arguments, which may make more than it gets or look at what is nested."""
 
-    def call(context: Context, *arguments: Any) -> Any:
+    def call(context: CallContext, *arguments: Any) -> Any:
         context.budget.step(sum(map(_size, arguments)) >> 4)
         return function(context.budget, *arguments)
 
-    return Function(name, call, takes, rest)
+    return TemplateFunction(name, call, takes, rest)
 
 
-def method(name: str, call: Callable[..., Any], *takes: str) -> Function:
+def method(name: str, call: Callable[..., Any], *takes: str) -> TemplateFunction:
     """A method: a function of its value and its arguments."""
-    return Function(name, lambda _, value, *arguments: call(value, *arguments), takes)
+    return TemplateFunction(name, lambda _, value, *arguments: call(value, *arguments), takes)
 
 
 def _size(value: Any) -> int:
     return len(value) if isinstance(value, str | list | dict) else 0
 
 
-def words(value: Any, budget: Budget) -> str:
+def words(value: Any, budget: ExecutionBudget) -> str:
     """A value as sprig makes a string of it."""
     return value.text() if isinstance(value, Named) else printed(value, budget)

@@ -4,19 +4,19 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, ClassVar, Final
 
-from manager.render.gotemplate.function import Context, Function, Functions
+from manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
 from manager.render.gotemplate.sprig import durations, layouts
 from manager.render.gotemplate.sprig.moments import MONTHS, WEEKDAYS, ZERO, Moment
-from manager.render.gotemplate.sprig.objects import Written
+from manager.render.gotemplate.sprig.objects import JsonObject
 from manager.render.gotemplate.sprig.table import INT, STRING, TIME, method
-from manager.render.gotemplate.value import Int64, Whole
+from manager.render.gotemplate.value import Int64, NamedInt
 
 SPAN: Final = "time.Duration"
 _SECOND: Final = 1_000_000_000
 _LONGEST: Final = (1 << 63) - 1
 
 
-class Month(Whole):
+class Month(NamedInt):
     """A `time.Month`; January is 1."""
 
     gotype = "time.Month"
@@ -28,7 +28,7 @@ class Month(Whole):
         return MONTHS[self - 1] if 1 <= self <= 12 else f"%!Month({int(self) % (1 << 64)})"
 
 
-class Weekday(Whole):
+class Weekday(NamedInt):
     """A `time.Weekday`; Sunday is 0."""
 
     gotype = "time.Weekday"
@@ -40,7 +40,7 @@ class Weekday(Whole):
         return WEEKDAYS[self] if 0 <= self <= 6 else f"%!Weekday({int(self) % (1 << 64)})"
 
 
-class Duration(Whole):
+class GoDuration(NamedInt):
     """A `time.Duration`, in nanoseconds."""
 
     gotype = SPAN
@@ -53,7 +53,7 @@ class Duration(Whole):
 
 
 @dataclass(frozen=True, slots=True)
-class Time(Written):
+class Time(JsonObject):
     """A `time.Time`."""
 
     moment: Moment
@@ -69,7 +69,7 @@ class Time(Written):
         return layouts.written(self.moment, "2006-01-02T15:04:05.999999999Z07:00")
 
 
-def _text(name: str) -> Function:
+def _text(name: str) -> TemplateFunction:
     return method(name, lambda value: value.text())
 
 
@@ -78,7 +78,7 @@ def _of(call: Callable[..., Any]) -> Callable[..., Any]:
     return lambda time, *others: call(time.moment, *(other.moment for other in others))
 
 
-def _format(context: Context, time: Time, layout: str) -> str:
+def _format(context: CallContext, time: Time, layout: str) -> str:
     context.budget.step(len(layout))
     made = layouts.written(time.moment, layout)
     context.budget.take(len(made))
@@ -90,18 +90,18 @@ def _cut(size: int, unit: int) -> int:
     return abs(size) // unit * (-1 if size < 0 else 1)
 
 
-def _parts(unit: int) -> Callable[[Duration], float]:
+def _parts(unit: int) -> Callable[[GoDuration], float]:
     """The span in units of so many seconds."""
 
-    def parts(span: Duration) -> float:
+    def parts(span: GoDuration) -> float:
         whole = _cut(span, unit * _SECOND)
         return whole + (int(span) - whole * unit * _SECOND) / (unit * _SECOND)
 
     return parts
 
 
-def _held(size: int) -> Duration:
-    return Duration(min(max(size, -_LONGEST - 1), _LONGEST))
+def _held(size: int) -> GoDuration:
+    return GoDuration(min(max(size, -_LONGEST - 1), _LONGEST))
 
 
 def _rounded(size: int, unit: int) -> int:
@@ -110,11 +110,11 @@ def _rounded(size: int, unit: int) -> int:
     return size - rest + (unit if 2 * rest >= unit else 0)
 
 
-def _truncate_span(span: Duration, unit: int) -> Duration:
-    return Duration(_cut(span, unit) * unit) if unit > 0 else span
+def _truncate_span(span: GoDuration, unit: int) -> GoDuration:
+    return GoDuration(_cut(span, unit) * unit) if unit > 0 else span
 
 
-def _round_span(span: Duration, unit: int) -> Duration:
+def _round_span(span: GoDuration, unit: int) -> GoDuration:
     return _held(_rounded(abs(span), unit) * (-1 if span < 0 else 1)) if unit > 0 else span
 
 
@@ -131,13 +131,13 @@ def _compared(one: Moment, other: Moment) -> int:
     return (one.total > other.total) - (one.total < other.total)
 
 
-def _named(*methods: Function) -> Functions:
+def _named(*methods: TemplateFunction) -> Functions:
     return {each.name: each for each in methods}
 
 
 Month.methods = Weekday.methods = _named(_text("String"))
 
-Duration.methods = _named(
+GoDuration.methods = _named(
     _text("String"),
     method("Hours", _parts(3600)),
     method("Minutes", _parts(60)),
@@ -168,7 +168,7 @@ Time.methods = _named(
     method("UTC", _of(lambda moment: Time(Moment(moment.seconds, moment.nanos)))),
     method("Local", _of(lambda moment: Time(Moment(moment.seconds, moment.nanos)))),
     method("IsZero", _of(lambda moment: moment.total == ZERO.total)),
-    Function("Format", _format, (STRING,)),
+    TemplateFunction("Format", _format, (STRING,)),
     method("Add", lambda time, span: Time(time.moment.moved(span)), SPAN),
     method("AddDate", lambda time, *count: Time(time.moment.later(*count)), INT, INT, INT),
     method("Sub", _of(lambda moment, other: _held(moment.total - other.total)), TIME),
@@ -180,4 +180,4 @@ Time.methods = _named(
     method("Truncate", _truncate, SPAN),
 )
 
-__all__ = ["SPAN", "Duration", "Month", "Time", "Weekday"]
+__all__ = ["SPAN", "GoDuration", "Month", "Time", "Weekday"]

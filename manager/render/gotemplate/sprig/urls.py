@@ -6,7 +6,7 @@ from collections.abc import Container, Mapping
 from dataclasses import dataclass
 from typing import Any, Final
 
-from manager.render.gotemplate.bounds import Budget
+from manager.render.gotemplate.bounds import ExecutionBudget
 from manager.render.gotemplate.errors import CallError
 from manager.render.gotemplate.function import Functions
 from manager.render.gotemplate.quote import quote
@@ -35,7 +35,7 @@ class Unparsed(ValueError):
 
 
 @dataclass(frozen=True, slots=True)
-class Url:
+class GoUrl:
     """The parts, with escapes resolved in host, path and fragment; `userinfo` is escaped, and None where there is none."""
 
     scheme: str = ""
@@ -54,7 +54,7 @@ class Url:
         return name[1:-1] if name.startswith("[") and name.endswith("]") else name
 
 
-def parse(text: str) -> Url:
+def parse(text: str) -> GoUrl:
     """The URL. Raises Unparsed with Go's error."""
     whole, _, fragment = text.partition("#")
     shown = whole
@@ -64,14 +64,14 @@ def parse(text: str) -> Url:
         fragment = _unescaped(fragment)
     except Unparsed as error:
         raise Unparsed(f"parse {quote(shown)}: {error}") from None
-    return Url(url.scheme, url.opaque, url.userinfo, url.host, url.path, url.query, fragment)
+    return GoUrl(url.scheme, url.opaque, url.userinfo, url.host, url.path, url.query, fragment)
 
 
-def _parsed(text: str) -> Url:
+def _parsed(text: str) -> GoUrl:
     if _CONTROL.search(text):
         raise Unparsed("net/url: invalid control character in URL")
     if text == "*":
-        return Url(path="*")
+        return GoUrl(path="*")
     found = _SCHEME.fullmatch(text)
     if text.startswith(":"):
         raise Unparsed("missing protocol scheme")
@@ -79,7 +79,7 @@ def _parsed(text: str) -> Url:
     rest, _, query = rest.partition("?")
     if not rest.startswith("/"):
         if scheme:
-            return Url(scheme, opaque=rest, query=query)
+            return GoUrl(scheme, opaque=rest, query=query)
         if ":" in rest.partition("/")[0]:
             raise Unparsed("first path segment in URL cannot contain colon")
     user, host = None, ""
@@ -87,7 +87,7 @@ def _parsed(text: str) -> Url:
         authority, slash, path = rest[2:].partition("/")
         user, host = _authority(scheme, authority)
         rest = slash + path
-    return Url(scheme, userinfo=user, host=host, path=_unescaped(rest), query=query)
+    return GoUrl(scheme, userinfo=user, host=host, path=_unescaped(rest), query=query)
 
 
 def _authority(scheme: str, text: str) -> tuple[str | None, str]:
@@ -163,7 +163,7 @@ def _escaped(text: str, kept: frozenset[int]) -> str:
     return "".join(chr(byte) if byte in kept else f"%{byte:02X}" for byte in encoded(text))
 
 
-def _as_dict(budget: Budget, text: str) -> dict[str, Any]:
+def _as_dict(budget: ExecutionBudget, text: str) -> dict[str, Any]:
     budget.step(len(text))
     try:
         url = parse(text)
@@ -192,7 +192,7 @@ def _part(parts: Mapping[str, Any], name: str) -> str:
     raise CallError(f"unable to parse {name} key, must be of type string, but {kind(value)} found")
 
 
-def _joined(budget: Budget, parts: dict[str, Any]) -> str:
+def _joined(budget: ExecutionBudget, parts: dict[str, Any]) -> str:
     names = ("scheme", "host", "path", "query", "opaque", "fragment", "userinfo")
     scheme, host, path, query, opaque, fragment, user = (_part(parts, name) for name in names)
     size = sum(len(encoded(part)) for part in (scheme, host, path, query, opaque, fragment, user))

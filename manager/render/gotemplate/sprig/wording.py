@@ -2,7 +2,7 @@
 
 import re
 
-from manager.render.gotemplate.bounds import Budget
+from manager.render.gotemplate.bounds import ExecutionBudget
 from manager.render.gotemplate.function import Functions
 from manager.render.gotemplate.sprig import letters
 from manager.render.gotemplate.sprig.table import INT, STRING, growing, plain, slow
@@ -141,7 +141,7 @@ def swapcase(text: str) -> str:
     return "".join(made)
 
 
-def nospace(budget: Budget, text: str) -> str:
+def nospace(budget: ExecutionBudget, text: str) -> str:
     """The text without spaces. Where it has some, each byte counts as a character of Latin-1, as in the original."""
     each = encoded(text).decode("latin-1")
     kept = each.translate(_NO_SPACES)
@@ -185,17 +185,17 @@ def _abbreviated(text: str, offset: int, width: int) -> str:
     return "..." + (_abbreviated(rest, 0, kept) if kept >= 4 else "")
 
 
-def wrap(budget: Budget, width: int, text: str) -> str:
+def wrap(budget: ExecutionBudget, width: int, text: str) -> str:
     """Lines of at most `width` bytes; words that are longer stay whole."""
     return _wrapped(budget, text, width, "\n", whole=True)
 
 
-def wrap_with(budget: Budget, width: int, newline: str, text: str) -> str:
+def wrap_with(budget: ExecutionBudget, width: int, newline: str, text: str) -> str:
     """The same with `newline` between the lines; longer words are cut."""
     return _wrapped(budget, text, width, newline or "\n", whole=False)
 
 
-def _wrapped(budget: Budget, text: str, width: int, newline: str, *, whole: bool) -> str:
+def _wrapped(budget: ExecutionBudget, text: str, width: int, newline: str, *, whole: bool) -> str:
     data, end = encoded(text), encoded(newline)
     width = max(width, 1)
     lines: list[bytes] = []

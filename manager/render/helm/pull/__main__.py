@@ -14,16 +14,16 @@ from typing import Any
 
 from manager.render.helm.pull import registry, repository
 from manager.render.helm.pull.archive import leaves
-from manager.render.helm.pull.errors import Failure, Unfit
-from manager.render.helm.pull.job import Job, Limits, Pulled
-from manager.render.helm.pull.web import Reach, Web
+from manager.render.helm.pull.errors import InvalidChart, PullError
+from manager.render.helm.pull.job import Pulled, PullJob, PullLimits
+from manager.render.helm.pull.web import AddressFilter, Web
 
 _PR_SET_PDEATHSIG, _PR_SET_NO_NEW_PRIVS = 1, 38  # linux/prctl.h
 
 
-def pull(job: Job) -> Pulled:
+def pull(job: PullJob) -> Pulled:
     """Pull, look through it, write it. Raises Failure; OSError when it cannot be written."""
-    web = Web(Reach(job.allowed, job.servers), job.limits)
+    web = Web(AddressFilter(job.allowed, job.servers), job.limits)
     archive = (registry if registry.speaks(job.url) else repository).pull(web, job)
     found = Pulled(sha256(archive).hexdigest(), len(archive), leaves(archive, job.limits))
     with os.fdopen(os.open(job.into, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as file:
@@ -31,19 +31,19 @@ def pull(job: Job) -> Pulled:
     return found
 
 
-def answer(job: Job) -> dict[str, Any]:
+def answer(job: PullJob) -> dict[str, Any]:
     """What goes to stdout."""
     try:
         return {"pulled": asdict(pull(job))}
-    except Failure as failure:
-        return {"unfit" if isinstance(failure, Unfit) else "unreachable": str(failure)}
+    except PullError as failure:
+        return {"unfit" if isinstance(failure, InvalidChart) else "unreachable": str(failure)}
     except OSError as error:
         return {"unreachable": f"it cannot be kept ({error.strerror or type(error).__name__}): make room for temporary files"}
     except MemoryError:
         return {"unfit": "what the repository sends takes more memory than a pull may have"}
 
 
-def confine(limits: Limits, parent: int) -> None:
+def confine(limits: PullLimits, parent: int) -> None:
     """Bound this process, and end it with its parent. Linux's own means are used where the C library has them."""
     with contextlib.suppress(OSError):  # no such file where the system has no such killer
         Path("/proc/self/oom_score_adj").write_text("1000")  # when memory is short, take us and not the manager
@@ -64,7 +64,9 @@ def confine(limits: Limits, parent: int) -> None:
 def main() -> None:
     """One job."""
     given = json.load(sys.stdin.buffer)
-    job = Job(**{**given, "limits": Limits(**given["limits"]), **{name: tuple(given[name]) for name in ("allowed", "servers")}})
+    job = PullJob(
+        **{**given, "limits": PullLimits(**given["limits"]), **{name: tuple(given[name]) for name in ("allowed", "servers")}}
+    )
     confine(job.limits, int(sys.argv[1]))
     json.dump(answer(job), sys.stdout)
 

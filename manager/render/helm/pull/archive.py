@@ -8,8 +8,8 @@ import zlib
 from posixpath import normpath
 from typing import Any, Final, cast
 
-from manager.render.helm.pull.errors import Unfit
-from manager.render.helm.pull.job import Limits
+from manager.render.helm.pull.errors import InvalidChart
+from manager.render.helm.pull.job import PullLimits
 
 SCHEMA: Final = "values.schema.json"
 KNOWN: Final = ("http://json-schema.org/", "https://json-schema.org/")
@@ -17,10 +17,10 @@ _REFERENCES: Final = frozenset({"$ref", "$dynamicRef", "$recursiveRef"})
 DEEPEST: Final = 8
 
 
-class Budget:
+class ArchiveBudget:
     """What may still come out of an archive and of the archives in it."""
 
-    def __init__(self, limits: Limits) -> None:
+    def __init__(self, limits: PullLimits) -> None:
         self._limits = limits
         self._bytes = limits.unpacked
         self._entries = limits.entries
@@ -29,23 +29,23 @@ class Budget:
         """Take bytes off. Raises Unfit when there are none left."""
         self._bytes -= size
         if self._bytes < 0:
-            raise Unfit(f"the chart unpacks to more than {self._limits.unpacked} bytes")
+            raise InvalidChart(f"the chart unpacks to more than {self._limits.unpacked} bytes")
 
     def enter(self) -> None:
         """Take an entry off. Raises Unfit when there are none left."""
         self._entries -= 1
         if self._entries < 0:
-            raise Unfit(f"the chart has more than {self._limits.entries} files")
+            raise InvalidChart(f"the chart has more than {self._limits.entries} files")
 
 
-def leaves(archive: bytes, limits: Limits) -> bool:
+def leaves(archive: bytes, limits: PullLimits) -> bool:
     """Does a schema in the chart, or in a chart that it depends on, refer to something outside of it? Raises Unfit."""
-    return _leaves(archive, Budget(limits), 0)
+    return _leaves(archive, ArchiveBudget(limits), 0)
 
 
-def _leaves(archive: bytes, budget: Budget, depth: int) -> bool:
+def _leaves(archive: bytes, budget: ArchiveBudget, depth: int) -> bool:
     if depth > DEEPEST:
-        raise Unfit("the chart holds charts that hold charts, deeper than is looked at")
+        raise InvalidChart("the chart holds charts that hold charts, deeper than is looked at")
     found = False
     try:
         reader = cast(io.BufferedReader, _Counted(archive, budget))
@@ -53,7 +53,7 @@ def _leaves(archive: bytes, budget: Budget, depth: int) -> bool:
             for entry in files:
                 budget.enter()
                 if entry.issparse():
-                    raise Unfit("the chart has a sparse file")  # its size is not what is read
+                    raise InvalidChart("the chart has a sparse file")  # its size is not what is read
                 content = files.extractfile(entry) if entry.isreg() else None
                 if content is None:
                     continue
@@ -63,14 +63,14 @@ def _leaves(archive: bytes, budget: Budget, depth: int) -> bool:
                 elif "charts/" in path and path.endswith(".tgz"):
                     found |= _leaves(content.read(), budget, depth + 1)
     except (tarfile.TarError, OSError, EOFError, zlib.error, ValueError):
-        raise Unfit("what came is not the archive of a chart") from None
+        raise InvalidChart("what came is not the archive of a chart") from None
     return found
 
 
 class _Counted:
     """The bytes of a gzipped text, each taken off a budget."""
 
-    def __init__(self, packed: bytes, budget: Budget) -> None:
+    def __init__(self, packed: bytes, budget: ArchiveBudget) -> None:
         self._bytes = gzip.GzipFile(fileobj=io.BytesIO(packed))
         self._budget = budget
 

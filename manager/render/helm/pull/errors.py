@@ -1,13 +1,13 @@
 """Why a chart could not be pulled. Texts are our own: they never hold an answer's body, nor a credential."""
 
 
-class Failure(Exception):
+class PullError(Exception):
     """No archive came of it."""
 
 
-class Unreachable(Failure):
+class Unreachable(PullError):
     """The repository, or what it should have: another try may succeed."""
 
 
-class Unfit(Failure):
+class InvalidChart(PullError):
     """What was asked for, or what came, is wrong: another try gives the same."""

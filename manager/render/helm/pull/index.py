@@ -12,7 +12,7 @@ DEEPEST = 20
 
 
 @dataclass(frozen=True, slots=True)
-class Entry:
+class IndexEntry:
     """One version of a chart, and where its archive is. `digest` is SHA-256 in hex, or empty."""
 
     version: str
@@ -20,7 +20,7 @@ class Entry:
     digest: str
 
 
-def entries(text: bytes, name: str) -> list[Entry]:
+def entries(text: bytes, name: str) -> list[IndexEntry]:
     """The versions of a chart, in the order of the index; empty when it has no such chart. Raises Unreachable."""
     try:
         return [entry for each in _versions(text, name) if (entry := _entry(each)) is not None]
@@ -36,14 +36,14 @@ def _versions(text: bytes, name: str) -> list[Tree]:
     return found if isinstance(found, list) else []
 
 
-def _entry(tree: Tree) -> Entry | None:
+def _entry(tree: Tree) -> IndexEntry | None:
     if not isinstance(tree, dict):
         return None
     version, urls, digest = (tree.get(name) for name in ("version", "urls", "digest"))
     url = urls[0] if isinstance(urls, list) and urls else None
     if not isinstance(version, str) or not isinstance(url, str):
         return None
-    return Entry(version, url, digest.removeprefix("sha256:").lower() if isinstance(digest, str) else "")
+    return IndexEntry(version, url, digest.removeprefix("sha256:").lower() if isinstance(digest, str) else "")
 
 
 class _Reader:

@@ -7,7 +7,7 @@ MIB: Final = 1 << 20
 
 
 @dataclass(frozen=True, slots=True)
-class Limits:
+class PullLimits:
     """The bounds of one pull. Sizes are in bytes, times in seconds."""
 
     wall: float = 30.0  # the whole pull; the parent kills
@@ -23,7 +23,7 @@ class Limits:
 
 
 @dataclass(frozen=True, slots=True)
-class Job:
+class PullJob:
     """One pull. `allowed` are networks that may be reached although they are refused by default; `servers` are hosts of API
     servers; `into` is the file to write.
     """
@@ -37,7 +37,7 @@ class Job:
     docker_config: str = field(default="", repr=False)
     allowed: tuple[str, ...] = ()
     servers: tuple[str, ...] = ()
-    limits: Limits = field(default_factory=Limits)
+    limits: PullLimits = field(default_factory=PullLimits)
 
 
 @dataclass(frozen=True, slots=True)

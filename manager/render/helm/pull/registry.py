@@ -10,10 +10,10 @@ from hashlib import sha256
 from typing import Any, Final
 from urllib.parse import urlencode
 
-from manager.render.helm.pull.errors import Unfit, Unreachable
-from manager.render.helm.pull.job import Job
-from manager.render.helm.pull.versions import chosen
-from manager.render.helm.pull.web import REFUSED, Answer, Web, basic, joined, split, unauthorized
+from manager.render.helm.pull.errors import InvalidChart, Unreachable
+from manager.render.helm.pull.job import PullJob
+from manager.render.helm.pull.versions import choose
+from manager.render.helm.pull.web import REFUSED, HttpAnswer, Web, basic, join_url, split, unauthorized
 
 SCHEME: Final = "oci://"
 MANIFEST: Final = "application/vnd.oci.image.manifest.v1+json"
@@ -33,7 +33,7 @@ def speaks(url: str) -> bool:
     return url.startswith(SCHEME)
 
 
-def pull(web: Web, job: Job) -> bytes:
+def pull(web: Web, job: PullJob) -> bytes:
     """The archive of the job's chart: `<url>/<name>`, or `<url>` where that ends with the name already. Raises Failure."""
     whole = job.url.rstrip("/")
     try:
@@ -44,7 +44,7 @@ def pull(web: Web, job: Job) -> bytes:
     return fetch(web, job, whole)
 
 
-def fetch(web: Web, job: Job, reference: str) -> bytes:
+def fetch(web: Web, job: PullJob, reference: str) -> bytes:
     """The archive of a reference, in the version of its tag, or that of the job. Raises Failure."""
     session = _Session(web, job, _place(reference))
     return session.archive(session.place.tag or _tag(session, job.version))
@@ -64,7 +64,7 @@ class _Place:
 def _place(reference: str) -> _Place:
     found = _REFERENCE.fullmatch(reference)
     if found is None:
-        raise Unfit(
+        raise InvalidChart(
             "the reference is not of the form oci://HOST/PATH, with a path of lower-case letters, digits, '.', '_' and '-'"
         )
     host, port, path, tag = (found[group] or "" for group in (1, 2, 3, 4))
@@ -76,7 +76,7 @@ def _tag(session: "_Session", wanted: str) -> str:
     if _EXACT.fullmatch(wanted):
         return wanted.replace("+", "_")
     versions = (tag.replace("_", "+") for tag in session.tags())
-    version = chosen(wanted, filter(_STRICT.fullmatch, versions))  # helm takes no others for versions: no `v1.2.3`
+    version = choose(wanted, filter(_STRICT.fullmatch, versions))  # helm takes no others for versions: no `v1.2.3`
     if version is None:
         raise Unreachable(f"the registry has no version {wanted or 'that is no pre-release'!r} of it")
     return version.replace("+", "_")
@@ -85,7 +85,7 @@ def _tag(session: "_Session", wanted: str) -> str:
 class _Session:
     """What is asked of one repository of a registry, with the authorization that it came to want."""
 
-    def __init__(self, web: Web, job: Job, place: _Place) -> None:
+    def __init__(self, web: Web, job: PullJob, place: _Place) -> None:
         self.place = place
         self._web = web
         self._limits = job.limits
@@ -99,11 +99,11 @@ class _Session:
         for layer in layers if isinstance(layers, list) else ():
             if isinstance(layer, dict) and layer.get("mediaType") in LAYERS:
                 return self._layer(str(layer.get("digest")))
-        raise Unfit("what the registry has under that name is not a chart")
+        raise InvalidChart("what the registry has under that name is not a chart")
 
     def _layer(self, digest: str) -> bytes:
         if not re.fullmatch(r"sha256:[0-9a-f]{64}", digest):
-            raise Unfit("the digest of the chart in the registry is not SHA-256")
+            raise InvalidChart("the digest of the chart in the registry is not SHA-256")
         body = self._get(f"{self.place.base}/blobs/{digest}", self._limits.archive).body
         if f"sha256:{sha256(body).hexdigest()}" != digest:
             raise Unreachable("the archive is not the one that the registry tells of: their digests differ")
@@ -120,10 +120,10 @@ class _Session:
             following = re.match(r'\s*<([^>]+)>\s*;\s*rel="?next', answer.headers.get("link", ""))
             if following is None:
                 return found
-            url = joined(url, following[1])
-        raise Unfit("the registry has more tags of it than are looked at; name an exact version")
+            url = join_url(url, following[1])
+        raise InvalidChart("the registry has more tags of it than are looked at; name an exact version")
 
-    def _get(self, url: str, bound: int, **headers: str) -> Answer:
+    def _get(self, url: str, bound: int, **headers: str) -> HttpAnswer:
         answer = self._ask(url, bound, headers)
         if answer.status == 401 and not self._authorization:
             self._authorization = self._granted(answer.headers.get("www-authenticate", ""))
@@ -136,7 +136,7 @@ class _Session:
             raise Unreachable(f"the registry answers with {answer.status}")
         return answer
 
-    def _ask(self, url: str, bound: int, headers: Mapping[str, str]) -> Answer:
+    def _ask(self, url: str, bound: int, headers: Mapping[str, str]) -> HttpAnswer:
         _, origin = split(self.place.base)
         given = (origin, self._authorization) if self._authorization else None
         return self._web.get(url, bound, headers=headers, authorization=given)
@@ -171,7 +171,7 @@ class _Session:
         return token
 
 
-def _json(answer: Answer) -> dict[str, Any]:
+def _json(answer: HttpAnswer) -> dict[str, Any]:
     try:
         found = json.loads(answer.body)
     except (ValueError, RecursionError):

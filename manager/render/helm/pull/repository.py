@@ -6,13 +6,13 @@ from urllib.parse import urlsplit, urlunsplit
 
 from manager.render.helm.pull import registry
 from manager.render.helm.pull.errors import Unreachable
-from manager.render.helm.pull.index import Entry, entries
-from manager.render.helm.pull.job import Job
-from manager.render.helm.pull.versions import chosen
-from manager.render.helm.pull.web import REFUSED, Answer, Web, basic, joined, split, unauthorized
+from manager.render.helm.pull.index import IndexEntry, entries
+from manager.render.helm.pull.job import PullJob
+from manager.render.helm.pull.versions import choose
+from manager.render.helm.pull.web import REFUSED, HttpAnswer, Web, basic, join_url, split, unauthorized
 
 
-def pull(web: Web, job: Job) -> bytes:
+def pull(web: Web, job: PullJob) -> bytes:
     """The archive. Raises Failure."""
     index = _get(web, job, _at(job.url, "index.yaml"), job.limits.index)
     entry = _choose(job, entries(index, job.name))
@@ -29,36 +29,36 @@ def _at(repository: str, name: str) -> str:
     some have their token in it.
     """
     parts, _ = split(repository)
-    found = joined(urlunsplit((parts.scheme, parts.netloc, parts.path.rstrip("/") + "/", "", "")), name)
+    found = join_url(urlunsplit((parts.scheme, parts.netloc, parts.path.rstrip("/") + "/", "", "")), name)
     whole = urlsplit(name)
     if whole.scheme or whole.netloc or not parts.query:
         return found
     return urlunsplit(urlsplit(found)._replace(query=parts.query))
 
 
-def _from_registry(web: Web, job: Job, url: str) -> bytes:
+def _from_registry(web: Web, job: PullJob, url: str) -> bytes:
     """The user name and password are for the repository's host, and for no other that its index names."""
     same = urlsplit(url).hostname == urlsplit(job.url).hostname
     return registry.fetch(web, job if same else replace(job, username="", password=""), url)
 
 
-def _choose(job: Job, offered: list[Entry]) -> Entry:
+def _choose(job: PullJob, offered: list[IndexEntry]) -> IndexEntry:
     if not offered:
         raise Unreachable(f"the repository has no chart {job.name!r}")
-    version = chosen(job.version, (entry.version for entry in offered))
+    version = choose(job.version, (entry.version for entry in offered))
     if version is None:
         raise Unreachable(f"the repository has no version {job.version or 'that is no pre-release'!r} of it")
     return next(entry for entry in offered if entry.version == version)
 
 
-def _get(web: Web, job: Job, url: str, bound: int) -> bytes:
+def _get(web: Web, job: PullJob, url: str, bound: int) -> bytes:
     _, origin = split(job.url)
     login = basic(job.username, job.password)
     answer = web.get(url, bound, authorization=(origin, login) if login else None)
     return _body(answer, url, given=bool(login))
 
 
-def _body(answer: Answer, url: str, *, given: bool) -> bytes:
+def _body(answer: HttpAnswer, url: str, *, given: bool) -> bytes:
     if answer.status in REFUSED:
         raise unauthorized(answer.status, given=given)
     if answer.status != 200:

@@ -4,10 +4,10 @@ from collections.abc import Iterable
 
 from manager.render.gotemplate.sprig import versions
 from manager.render.gotemplate.sprig.versions import Improper, Version
-from manager.render.helm.pull.errors import Unfit
+from manager.render.helm.pull.errors import InvalidChart
 
 
-def chosen(wanted: str, offered: Iterable[str]) -> str | None:
+def choose(wanted: str, offered: Iterable[str]) -> str | None:
     """The text itself if it is offered, else the highest version that satisfies it; an empty one is satisfied by all that are
     no pre-releases. None: there is no such version. Raises Unfit when it is neither a version nor a constraint.
     """
@@ -17,7 +17,7 @@ def chosen(wanted: str, offered: Iterable[str]) -> str | None:
     try:
         constraints = versions.constraints(wanted or "*")
     except Improper:
-        raise Unfit(f"version {wanted!r} is neither a version (1.2.3) nor a constraint (~1.2)") from None
+        raise InvalidChart(f"version {wanted!r} is neither a version (1.2.3) nor a constraint (~1.2)") from None
     best: tuple[Version, str] | None = None
     for text in texts:
         found = _version(text)

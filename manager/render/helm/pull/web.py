@@ -16,8 +16,8 @@ from ipaddress import ip_address, ip_network
 from typing import Final, TypeAlias
 from urllib.parse import SplitResult, quote, urljoin, urlsplit
 
-from manager.render.helm.pull.errors import Unfit, Unreachable
-from manager.render.helm.pull.job import Limits
+from manager.render.helm.pull.errors import InvalidChart, Unreachable
+from manager.render.helm.pull.job import PullLimits
 from policy.chart_addresses import Address, Network, refusal
 
 PORTS: Final = {"http": 80, "https": 443}
@@ -31,7 +31,7 @@ Origin: TypeAlias = tuple[str, str, int]
 
 
 @dataclass(frozen=True, slots=True)
-class Answer:
+class HttpAnswer:
     """A whole answer; header names are lower case."""
 
     status: int
@@ -39,7 +39,7 @@ class Answer:
     body: bytes = field(repr=False)
 
 
-class Reach:
+class AddressFilter:
     """Where connections may go."""
 
     def __init__(self, allowed: tuple[str, ...], servers: tuple[str, ...]) -> None:
@@ -79,13 +79,13 @@ def _quietly(host: str) -> list[Address]:
 class Web:
     """GET and POST over connections that `reach` lets through."""
 
-    def __init__(self, reach: Reach, limits: Limits) -> None:
+    def __init__(self, reach: AddressFilter, limits: PullLimits) -> None:
         self._reach = reach
         self._limits = limits
 
     def get(
         self, url: str, bound: int, *, headers: Mapping[str, str] | None = None, authorization: tuple[Origin, str] | None = None
-    ) -> Answer:
+    ) -> HttpAnswer:
         """The answer, of at most `bound` bytes, after redirects; `authorization` is for that origin alone. Raises Failure."""
         for _ in range(self._limits.redirects + 1):
             parts, place = split(url)
@@ -95,12 +95,12 @@ class Web:
             answer = self._once(parts, place, sent, bound)
             if answer.status not in REDIRECTS or "location" not in answer.headers:
                 return answer
-            url = joined(url, answer.headers["location"])
+            url = join_url(url, answer.headers["location"])
             if place[0] == "https" and not url.lower().startswith("https://"):
                 raise Unreachable(f"the host {place[1]} redirects from HTTPS to something else")
         raise Unreachable(f"more than {self._limits.redirects} redirects")
 
-    def _once(self, parts: SplitResult, place: Origin, headers: Mapping[str, str], bound: int) -> Answer:
+    def _once(self, parts: SplitResult, place: Origin, headers: Mapping[str, str], bound: int) -> HttpAnswer:
         scheme, host, port = place
         target = quote((parts.path or "/") + (f"?{parts.query}" if parts.query else ""), safe=AS_WRITTEN)
         connection = _KINDS[scheme](host, port, self._reach, self._limits.connection)
@@ -126,7 +126,7 @@ def _is_told(origin: Origin, place: Origin) -> bool:
 
 
 class _Plain(HTTPConnection):
-    def __init__(self, host: str, port: int, reach: Reach, timeout: float) -> None:
+    def __init__(self, host: str, port: int, reach: AddressFilter, timeout: float) -> None:
         super().__init__(host, port, timeout=timeout)
         self._reach, self._patience = reach, timeout
 
@@ -135,7 +135,7 @@ class _Plain(HTTPConnection):
 
 
 class _Secure(HTTPSConnection):
-    def __init__(self, host: str, port: int, reach: Reach, timeout: float) -> None:
+    def __init__(self, host: str, port: int, reach: AddressFilter, timeout: float) -> None:
         super().__init__(host, port, timeout=timeout, context=_trust())
         self._reach, self._patience = reach, timeout
 
@@ -148,7 +148,7 @@ class _Secure(HTTPSConnection):
             raise
 
 
-_KINDS: Final[Mapping[str, Callable[[str, int, Reach, float], HTTPConnection]]] = {"http": _Plain, "https": _Secure}
+_KINDS: Final[Mapping[str, Callable[[str, int, AddressFilter, float], HTTPConnection]]] = {"http": _Plain, "https": _Secure}
 
 
 @cache
@@ -160,22 +160,22 @@ def _trust() -> ssl.SSLContext:
     return context
 
 
-def _read(response: HTTPResponse, host: str, bound: int) -> Answer:
+def _read(response: HTTPResponse, host: str, bound: int) -> HttpAnswer:
     body = response.read(bound + 1)
     if len(body) > bound:
-        raise Unfit(f"the host {host} sends more than {bound} bytes")
+        raise InvalidChart(f"the host {host} sends more than {bound} bytes")
     if response.length:  # what is missing of the length that was told; http.client itself says nothing
         raise Unreachable(f"the host {host} broke off in the middle of its answer")
     # Of a header that comes twice the first counts, as in Go: registries offer several ways to log in.
-    return Answer(response.status, {name.lower(): value for name, value in reversed(response.getheaders())}, body)
+    return HttpAnswer(response.status, {name.lower(): value for name, value in reversed(response.getheaders())}, body)
 
 
-def joined(base: str, url: str) -> str:
+def join_url(base: str, url: str) -> str:
     """A URL as seen from another one. Raises Unfit."""
     try:
         return urljoin(base, url)
     except ValueError:
-        raise Unfit(NO_URL) from None
+        raise InvalidChart(NO_URL) from None
 
 
 def split(url: str) -> tuple[SplitResult, Origin]:
@@ -184,11 +184,15 @@ def split(url: str) -> tuple[SplitResult, Origin]:
         parts = urlsplit(url)
         port = parts.port
     except ValueError:
-        raise Unfit(NO_URL) from None
+        raise InvalidChart(NO_URL) from None
     if parts.scheme not in PORTS or not parts.hostname:
-        raise Unfit("the URL of the repository, or one that it names, is not of the form https://HOST/PATH or http://HOST/PATH")
+        raise InvalidChart(
+            "the URL of the repository, or one that it names, is not of the form https://HOST/PATH or http://HOST/PATH"
+        )
     if parts.username is not None or parts.password is not None:
-        raise Unfit("the URL of the repository, or one that it names, holds credentials; put them into a Secret and name that")
+        raise InvalidChart(
+            "the URL of the repository, or one that it names, holds credentials; put them into a Secret and name that"
+        )
     return parts, (parts.scheme, parts.hostname, port or PORTS[parts.scheme])
 
 

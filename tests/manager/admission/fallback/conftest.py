@@ -12,7 +12,7 @@ from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, eventually
 from tests.support.controller_rbac import manager_access
 from tests.support.crds import crds
-from tests.support.fallback import Standing, older_embedded, older_real
+from tests.support.fallback import FallbackWebhook, older_embedded, older_real
 from tests.support.policies import canary, obeyed
 
 __all__ = ["crds", "manager_access"]
@@ -34,17 +34,17 @@ def admin(server: Access) -> Iterator[Api]:
 
 
 @pytest.fixture(scope="session")
-def webhook(admin: Api, manager_access: Access, crds: tuple[Kind, ...]) -> Iterator[Standing]:
+def webhook(admin: Api, manager_access: Access, crds: tuple[Kind, ...]) -> Iterator[FallbackWebhook]:
     """Our webhook, in force for all policies."""
     for manifest in canary():
         eventually(lambda manifest=manifest: admin.apply(manifest, force=True).expect(200, 201))  # type: ignore[misc]
-    standing = Standing.begin(admin, manager_access)
+    standing = FallbackWebhook.begin(admin, manager_access)
     obeyed(admin)
     yield standing
     standing.office.close()
 
 
 @pytest.fixture(scope="session")
-def policies(webhook: Standing) -> tuple[Manifest, ...]:
+def policies(webhook: FallbackWebhook) -> tuple[Manifest, ...]:
     """What is in force instead of policies."""
     return (webhook.configuration,)

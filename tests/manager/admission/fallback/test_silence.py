@@ -10,7 +10,7 @@ from tests.manager.admission.test_guards import BASIC, Person
 from tests.manager.admission.test_protection import ATTACKS, PASSES
 from tests.support.api import Api, Reply, eventually, ref
 from tests.support.controller_rbac import ACCOUNT, NAMESPACE
-from tests.support.fallback import Standing
+from tests.support.fallback import FallbackWebhook
 from tests.support.names import fresh
 
 OURS = f"{GROUP}/v1alpha1"
@@ -23,7 +23,7 @@ def settings(bench: Bench) -> Manifest:
 
 
 @pytest.fixture(scope="module")
-def silence(webhook: Standing, bench: Bench, settings: Manifest) -> Iterator[None]:
+def silence(webhook: FallbackWebhook, bench: Bench, settings: Manifest) -> Iterator[None]:
     """Nobody answers in this module."""
     with webhook.silent():
         eventually(lambda: unanswered(bench.user.delete(settings, dryRun="All"), "copyhold-protection"))

@@ -14,16 +14,16 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from apis.problems import Problem, Stale
-from manager.cli.permit.options import Access, Connection
-from manager.kube.errors import Request, problem
+from manager.cli.permit.options import Access, Session
+from manager.kube.errors import RequestInfo, problem
 from manager.kube.interfaces import Event, Listing, Resource
 from manager.permits.signing import ed25519
-from policy.permits.conditions import entered
+from policy.permits.conditions import enter_phase
 from policy.permits.errors import Refused
-from policy.permits.lifecycle import asked
+from policy.permits.lifecycle import apply_request
 from policy.permits.snapshot import Snapshot
 from policy.permits.trail import append, seal_text
-from policy.permits.transition import Step
+from policy.permits.transition import Transition
 
 NOW = datetime(2026, 3, 1, 12, 0, 0, tzinfo=UTC)
 PLACE = "solar-prod"
@@ -94,20 +94,20 @@ def permit(name: str = "incident-1042", **spec: Any) -> Manifest:
     return made
 
 
-def went(one: Manifest, *steps: Step) -> Manifest:
+def went(one: Manifest, *steps: Transition) -> Manifest:
     """The permit after these steps."""
     status = one.get("status") or {}
     for step in steps:
-        status = append(entered(status, step.type, NOW), one["metadata"]["uid"], step, NOW, sign)
+        status = append(enter_phase(status, step.type, NOW), one["metadata"]["uid"], step, NOW, sign)
     return {**one, "status": status}
 
 
 def requested(name: str = "incident-1042", **request: Any) -> Manifest:
     """A permit that waits for its reviewers."""
-    made = went(permit(name), Step(Phase.CREATED, ALICE, "CreatedByUser"))
+    made = went(permit(name), Transition(Phase.CREATED, ALICE, "CreatedByUser"))
     snapshot = Snapshot({**REQUEST, **request}, PREVIEW, GRANTS)
     made["status"] = snapshot.into(made["status"]) | {"review": {"verdict": "Pending"}}
-    return went(made, Step(Phase.REQUESTED, SYSTEM, "PendingReview"))
+    return went(made, Transition(Phase.REQUESTED, SYSTEM, "PendingReview"))
 
 
 def active(until: str = "2026-03-01T12:29:58Z") -> Manifest:
@@ -115,9 +115,9 @@ def active(until: str = "2026-03-01T12:29:58Z") -> Manifest:
     made = requested()
     approval = {"reviewer": {"name": "bob", "type": "User"}, "time": "2026-03-01T12:00:00Z", "digest": digest(made)}
     made["status"] |= {"review": {"verdict": "Approved", "reviewer": approval["reviewer"], "approvals": [approval]}}
-    made = went(made, Step(Phase.APPROVED, approval["reviewer"], "ApprovedByUser"))
+    made = went(made, Transition(Phase.APPROVED, approval["reviewer"], "ApprovedByUser"))
     made["status"] |= {"active": {"from": "2026-03-01T11:59:58Z", "until": until}, "keepUntil": "2026-03-31T12:29:58Z"}
-    return went(made, Step(Phase.ACTIVE, SYSTEM, "ActivatedBySystem", until=until))
+    return went(made, Transition(Phase.ACTIVE, SYSTEM, "ActivatedBySystem", until=until))
 
 
 def digest(one: Manifest) -> str:
@@ -149,7 +149,7 @@ def template(schema: Manifest | None = None, *, name: str = "pod-reader", namesp
 
 
 @dataclass
-class Bureau:
+class FakeCluster:
     """What is stored, who asks, and what becomes of a permit after it was made. `refused` is the answer to reading a kind."""
 
     objects: list[Manifest] = field(default_factory=list)
@@ -162,7 +162,7 @@ class Bureau:
     admission: bool = True
 
     @property
-    def client(self) -> "Bureau":
+    def client(self) -> "FakeCluster":
         """There are no connections that could rest."""
         return self
 
@@ -170,10 +170,10 @@ class Bureau:
         """Nothing rests."""
 
     @asynccontextmanager
-    async def connect(self, access: Access) -> AsyncIterator[Connection]:
+    async def connect(self, access: Access) -> AsyncIterator[Session]:
         """In the place of `Access.connect`."""
         self.user, self.groups = access.user or self.user, access.groups
-        yield Connection(self, access.namespace or PLACE, lambda: NOW)  # type: ignore[arg-type]
+        yield Session(self, access.namespace or PLACE, lambda: NOW)  # type: ignore[arg-type]
 
     async def resource(self, api_version: str, kind: str) -> Resource:
         """Every kind is served."""
@@ -222,7 +222,7 @@ class Bureau:
         self.patches.append(patch)
         if self.before_patch is not None:
             self.objects = [self.before_patch]
-        request = Request("PATCH", f"{resource.kind} {namespace}/{name}", resource.plural)
+        request = RequestInfo("PATCH", f"{resource.kind} {namespace}/{name}", resource.plural)
         found = self._find(resource, namespace, name)
         if found is None:
             raise problem(request, 404, _status(404, f'resourcepermits.copyhold.dev "{name}" not found'))
@@ -231,7 +231,7 @@ class Bureau:
             return {**found, "status": wanted}
         actor = {"name": self.user, "type": "User", "groups": list(self.groups)}
         try:
-            change = asked(found, wanted, actor, NOW)
+            change = apply_request(found, wanted, actor, NOW)
         except Refused as refused:
             words = f'admission webhook "permits.copyhold.dev" denied the request: {refused.message}'
             raise problem(request, refused.code, _status(refused.code, words)) from None

@@ -14,8 +14,8 @@ from manager.cli.permit.describe import whole
 from manager.cli.permit.table import table
 from manager.cli.permit.trail import verdict
 from manager.cli.permit.wait import board, story
-from manager.permits.status import approved, left, span
-from policy.permits.transition import Step
+from manager.permits.status import count_approvals, span, time_left
+from policy.permits.transition import Transition
 from tests.manager.cli.permit.fake_cluster import KEY_ID, NOW, PUBLIC, SYSTEM, active, permit, requested, went
 
 
@@ -67,7 +67,7 @@ def of_phase(phase: Phase, **status: Any) -> Manifest:
 )
 def test_the_time_that_is_left_is_that_of_the_phase(one: Manifest, text: str) -> None:
     """By the clock that is given."""
-    assert left(one, NOW) == text
+    assert time_left(one, NOW) == text
 
 
 def test_only_approvals_of_the_present_snapshot_count() -> None:
@@ -76,7 +76,7 @@ def test_only_approvals_of_the_present_snapshot_count() -> None:
     one["status"]["review"]["approvals"].append(
         {"reviewer": {"name": "carol", "type": "User"}, "time": "2026-03-01T11:30:00Z", "digest": "sha256:old", "message": "ok"}
     )
-    assert str(approved(one)) == "1 of 1"
+    assert str(count_approvals(one)) == "1 of 1"
     assert "  2026-03-01T11:30:00Z carol: ok (of what it was before)" in texts(one)
 
 
@@ -149,7 +149,7 @@ def test_whatever_is_missing_it_is_shown(without: set[str], phase: Phase) -> Non
 
 def test_a_stuck_permit_tells_what_it_waits_for() -> None:
     """While it is merely being prepared, there is nothing to tell."""
-    one = went(permit(), Step(Phase.CREATED, SYSTEM, "CreatedByUser"))
+    one = went(permit(), Transition(Phase.CREATED, SYSTEM, "CreatedByUser"))
     assert len(list(story(one))) == 1
     one["status"]["conditions"][0] |= {"reason": "TemplateRenderingFailed", "message": "params.user is not defined"}
     assert list(story(one))[-1].text == "not ready: TemplateRenderingFailed: params.user is not defined"

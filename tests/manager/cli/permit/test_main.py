@@ -18,13 +18,13 @@ from manager.cli.commands import main
 from manager.cli.permit import request
 from manager.cli.permit.main import permit as group
 from manager.cli.permit.options import Access
-from policy.permits.transition import Step
+from policy.permits.transition import Transition
 from tests.manager.cli.permit.fake_cluster import (
     ALICE,
     KEY_ID,
     PLACE,
     SYSTEM,
-    Bureau,
+    FakeCluster,
     active,
     digest,
     keys,
@@ -45,15 +45,15 @@ SCHEMA: Manifest = {
         "pods": {"type": "array", "items": {"type": "string"}},
     },
 }
-Open = Callable[..., Bureau]
+Open = Callable[..., FakeCluster]
 
 
 @pytest.fixture
 def opened(monkeypatch: pytest.MonkeyPatch) -> Open:
     """Let the commands find these objects."""
 
-    def open_(*objects: Manifest, **settings: Any) -> Bureau:
-        bureau = Bureau(list(objects), **settings)
+    def open_(*objects: Manifest, **settings: Any) -> FakeCluster:
+        bureau = FakeCluster(list(objects), **settings)
         monkeypatch.setattr(Access, "connect", lambda access: bureau.connect(access))
         return bureau
 
@@ -189,9 +189,9 @@ def of_request(one: Manifest) -> Manifest:
 FAILURE = {"stage": "Preflight", "retryPhase": "Requested", "reason": "ResourceDryRunFailed", "message": "no"}
 ENDS = [
     pytest.param([requested(), active()], 0, id="active"),
-    pytest.param([requested(), went(requested(), Step(Phase.DENIED, ALICE, "DeniedByReviewer"))], 4, id="denied"),
-    pytest.param([went(requested(), Step(Phase.EXPIRED, SYSTEM, "DeadlineExceeded"))], 4, id="expired"),
-    pytest.param([went(permit(), Step(Phase.FAILED, SYSTEM, "ResourceDryRunFailed", "no"))], 1, id="failed"),
+    pytest.param([requested(), went(requested(), Transition(Phase.DENIED, ALICE, "DeniedByReviewer"))], 4, id="denied"),
+    pytest.param([went(requested(), Transition(Phase.EXPIRED, SYSTEM, "DeadlineExceeded"))], 4, id="expired"),
+    pytest.param([went(permit(), Transition(Phase.FAILED, SYSTEM, "ResourceDryRunFailed", "no"))], 1, id="failed"),
 ]
 
 
@@ -426,7 +426,9 @@ def test_a_refusal_is_in_the_words_of_the_server(opened: Open) -> None:
     [
         pytest.param("deny", requested(), "Denied", id="deny"),
         pytest.param("expire", active(), "Expired", id="expire"),
-        pytest.param("retry", went(requested(), Step(Phase.FAILED, SYSTEM, "ResourceApplyFailed", "no")), "Retrying", id="retry"),
+        pytest.param(
+            "retry", went(requested(), Transition(Phase.FAILED, SYSTEM, "ResourceApplyFailed", "no")), "Retrying", id="retry"
+        ),
     ],
 )
 def test_a_transition_is_asked_for_by_its_phase(opened: Open, command: str, one: Manifest, phase: str) -> None:
@@ -445,8 +447,10 @@ def test_a_reviewer_can_wait_too(opened: Open) -> None:
     result = call("approve", "incident-1042", "--yes", "--wait")
     assert result.exit_code == 0
     assert result.stdout.endswith("Active by copyhold (System): ActivatedBySystem\n")
-    failed = went(requested(), Step(Phase.FAILED, SYSTEM, "ResourceApplyFailed", "no"))
-    again = went(failed, Step(Phase.RETRYING, ALICE, "RetryPermittedByUser"), Step(Phase.FAILED, SYSTEM, "ResourceApplyFailed"))
+    failed = went(requested(), Transition(Phase.FAILED, SYSTEM, "ResourceApplyFailed", "no"))
+    again = went(
+        failed, Transition(Phase.RETRYING, ALICE, "RetryPermittedByUser"), Transition(Phase.FAILED, SYSTEM, "ResourceApplyFailed")
+    )
     opened(failed, later=[again])
     assert call("retry", "incident-1042", "--wait").exit_code == 1
 

@@ -16,7 +16,7 @@ from apis.kind import Kind
 from apis.meta import PARENT_EXTRA, Manifest
 from manager.cli.commands import main
 from policy.permits.trail import seal_text
-from policy.permits.transition import Step
+from policy.permits.transition import Transition
 from tests.manager.cli.permit.fake_cluster import ALICE, SYSTEM, keys, requested, sign, template, went
 from tests.realserver.access import Access
 from tests.support.api import Api, eventually, ref
@@ -51,10 +51,10 @@ def stored(api: Api, namespace: str, wanted: Manifest) -> Manifest:
     return written(api, went({**created, "status": rest}, *steps))
 
 
-def _step(transition: Manifest, requester: Manifest) -> Step:
+def _step(transition: Manifest, requester: Manifest) -> Transition:
     """The step behind a transition; the first is by the requester."""
     actor = {key: value for key, value in requester.items() if key != "seal"} if not transition["index"] else transition["actor"]
-    return Step(Phase(transition["type"]), actor, transition["reason"], until=transition.get("until", ""))
+    return Transition(Phase(transition["type"]), actor, transition["reason"], until=transition.get("until", ""))
 
 
 def written(api: Api, one: Manifest) -> Manifest:
@@ -116,7 +116,10 @@ def test_a_request_waits_for_its_end(api: Api, namespace: str, call: Call) -> No
         place = ref("copyhold.dev/v1alpha1", "ResourcePermit", "mine", namespace)
         made = eventually(lambda: api.get(place).expect(200).body)
         status = {**requested()["status"], "transitions": []}
-        for step in (Step(Phase.CREATED, ALICE, "CreatedByUser"), Step(Phase.DENIED, SYSTEM, "DeniedByReviewer", "not today")):
+        for step in (
+            Transition(Phase.CREATED, ALICE, "CreatedByUser"),
+            Transition(Phase.DENIED, SYSTEM, "DeniedByReviewer", "not today"),
+        ):
             made = written(api, went({**made, "status": {**status, **(made.get("status") or {})}}, step))
 
     with meanwhile(decided):

@@ -7,7 +7,16 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from manager.cli.permit.prompts import Parameter, Unfit, assigned, missing, names, parameters, parsed, written
+from manager.cli.permit.prompts import (
+    InvalidValue,
+    SchemaProperty,
+    format_value,
+    missing,
+    names,
+    parameters,
+    parse_assignments,
+    parse_value,
+)
 
 SCHEMA = {
     "type": "object",
@@ -21,9 +30,9 @@ SCHEMA = {
 }
 
 
-def one(type_: str, **more: Any) -> Parameter:
+def one(type_: str, **more: Any) -> SchemaProperty:
     """A parameter of a type."""
-    return Parameter("x", {"type": type_, **more} if type_ else more, False)
+    return SchemaProperty("x", {"type": type_, **more} if type_ else more, False)
 
 
 @pytest.mark.parametrize(
@@ -46,7 +55,7 @@ def one(type_: str, **more: Any) -> Parameter:
 )
 def test_a_text_is_read_by_its_type(type_: str, text: str, value: Any) -> None:
     """Without a type, as YAML."""
-    found = parsed(one(type_), text)
+    found = parse_value(one(type_), text)
     assert (found, type(found)) == (value, type(value))
 
 
@@ -66,21 +75,21 @@ def test_a_text_is_read_by_its_type(type_: str, text: str, value: Any) -> None:
 )
 def test_what_is_no_value_is_refused(type_: str, text: str) -> None:
     """And says what would be one."""
-    with pytest.raises(Unfit):
-        parsed(one(type_), text)
+    with pytest.raises(InvalidValue):
+        parse_value(one(type_), text)
 
 
 def test_an_int_or_string_is_either() -> None:
     """By what it looks like."""
     either = one("", **{"x-kubernetes-int-or-string": True})
-    assert (parsed(either, "8080"), parsed(either, "http")) == (8080, "http")
+    assert (parse_value(either, "8080"), parse_value(either, "http")) == (8080, "http")
 
 
 @given(st.text(), st.text(alphabet=st.characters(blacklist_characters="="), min_size=1))
 def test_a_string_is_taken_as_it_is(text: str, name: str) -> None:
     """Whatever it looks like, and with every character in it."""
     schema = {"properties": {name: {"type": "string"}}}
-    assert assigned([f"{name}={text}"], schema) == {name: text}
+    assert parse_assignments([f"{name}={text}"], schema) == {name: text}
 
 
 def test_required_parameters_come_first_and_those_with_a_default_are_not_missing() -> None:
@@ -96,17 +105,17 @@ def test_required_parameters_come_first_and_those_with_a_default_are_not_missing
 def test_a_template_without_parameters_takes_none() -> None:
     """One whose schema is open takes any."""
     with pytest.raises(click.UsageError, match="the template has no such parameter: it knows none"):
-        assigned(["a=1"], {})
-    assert assigned(["a=1"], {"additionalProperties": {"type": "integer"}}) == {"a": 1}
-    assert assigned(["a=1"], {"x-kubernetes-preserve-unknown-fields": True}) == {"a": 1}
-    assert assigned(["a=1"], None) == {"a": 1}
+        parse_assignments(["a=1"], {})
+    assert parse_assignments(["a=1"], {"additionalProperties": {"type": "integer"}}) == {"a": 1}
+    assert parse_assignments(["a=1"], {"x-kubernetes-preserve-unknown-fields": True}) == {"a": 1}
+    assert parse_assignments(["a=1"], None) == {"a": 1}
 
 
 def test_the_last_assignment_wins() -> None:
     """As with every option."""
-    assert assigned(["note=a", "note=b"], SCHEMA) == {"note": "b"}
+    assert parse_assignments(["note=a", "note=b"], SCHEMA) == {"note": "b"}
 
 
 def test_values_are_written_as_they_are_typed() -> None:
     """Choices of booleans too."""
-    assert [written(each) for each in (True, False, 1, "a")] == ["true", "false", "1", "a"]
+    assert [format_value(each) for each in (True, False, 1, "a")] == ["true", "false", "1", "a"]

@@ -5,7 +5,7 @@ from dataclasses import replace
 import orjson
 import pytest
 
-from manager.embedded.apiserver.discovery import AGGREGATED, Discovery
+from manager.embedded.apiserver.discovery import AGGREGATED, DiscoveryDocuments
 from manager.embedded.kinds import openapi
 from manager.embedded.meta.served import Served
 from manager.embedded.storage.registry import Registry, priority
@@ -27,10 +27,10 @@ GADGET = Served(
 )
 
 
-def discovery() -> tuple[Registry, Discovery]:
+def discovery() -> tuple[Registry, DiscoveryDocuments]:
     """A registry and what is told of it."""
     registry = Registry(openapi.builtin())
-    return registry, Discovery(registry, lambda served: {"kinds": [each.kind for each in served]})
+    return registry, DiscoveryDocuments(registry, lambda served: {"kinds": [each.kind for each in served]})
 
 
 def test_versions_are_ordered_as_kubernetes_orders_them() -> None:

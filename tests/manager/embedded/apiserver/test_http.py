@@ -19,9 +19,9 @@ import yaml
 from manager.embedded.apiserver.http import Cut, Fault
 from manager.embedded.apiserver.server import Answer
 from manager.embedded.cluster import Embedded
-from manager.embedded.meta.request import Request, Response
+from manager.embedded.meta.request import Reply, Request
 from tests.manager.embedded.calling import CONFIG_MAPS, config_map
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 
 @asynccontextmanager
@@ -30,7 +30,7 @@ async def client(cluster: Embedded, *, token: str | None = None) -> AsyncIterato
     trust = ssl.create_default_context(cadata=cluster.ca)
     headers = {"Authorization": f"Bearer {token or cluster.token}"}
     async with httpx.AsyncClient(
-        base_url=cluster.url, verify=trust, trust_env=False, timeout=patient(10), headers=headers
+        base_url=cluster.url, verify=trust, trust_env=False, timeout=scaled(10), headers=headers
     ) as http:
         yield http
 
@@ -75,7 +75,7 @@ async def test_an_ended_watch_is_forgotten() -> None:
         async with http.stream("GET", "/api/v1/secrets", params={"watch": "1"}) as answer:
             assert answer.status_code == 200
             assert len(cluster.store._listeners["secrets"]) == before + 1
-        for _ in range(int(patient(500))):
+        for _ in range(int(scaled(500))):
             if len(cluster.store._listeners["secrets"]) == before:
                 break
             await asyncio.sleep(0.01)
@@ -136,9 +136,9 @@ async def test_a_defect_is_a_500_and_told_without_content(monkeypatch: pytest.Mo
 class Instead(Fault):
     """Answers by itself."""
 
-    async def before(self, request: Request) -> Response | None:
+    async def before(self, request: Request) -> Reply | None:
         """Say so."""
-        return Response(429, b"{}", headers={"Retry-After": "1"})
+        return Reply(429, b"{}", headers={"Retry-After": "1"})
 
 
 class CutAfter(Fault):

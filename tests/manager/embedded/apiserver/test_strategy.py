@@ -12,7 +12,7 @@ from manager.embedded.kinds.customs import whole_numbers
 from manager.embedded.kinds.openapi import builtin
 from manager.embedded.kinds.table import KINDS
 from manager.embedded.meta.schema import Schema
-from manager.embedded.meta.served import Column, Served
+from manager.embedded.meta.served import Served, TableColumn
 from manager.embedded.meta.status import StatusError
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
@@ -265,5 +265,5 @@ def test_a_custom_status_write_changes_the_status_alone():
 
 def test_a_custom_row_shows_the_columns_of_its_definition():
     """The first one is the name."""
-    own = custom(columns=(Column("Name"), Column("Size", "integer", ".spec.size")))
+    own = custom(columns=(TableColumn("Name"), TableColumn("Size", "integer", ".spec.size")))
     assert own.row({"metadata": {"name": "x"}, "spec": {"size": 3}}, NOW) == ["x", 3]

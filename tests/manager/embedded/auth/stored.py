@@ -5,8 +5,8 @@ from typing import Any
 
 from apis.meta import Manifest
 from manager.embedded.auth.rbac import CLUSTER_ROLE_BINDINGS, CLUSTER_ROLES, GROUP, ROLE_BINDINGS, ROLES
-from manager.embedded.meta.attributes import AUTHENTICATED, Attributes, User
-from manager.embedded.storage.store import Key, Store
+from manager.embedded.meta.attributes import AUTHENTICATED, RequestAttributes, User
+from manager.embedded.storage.store import Store, StoreKey
 
 RBAC = f"{GROUP}/v1"
 ALICE = User("alice", "a-1", (AUTHENTICATED,))
@@ -45,13 +45,13 @@ def put(store: Store, *manifests: Manifest) -> None:
     """Store objects, each with a uid of its own."""
     for manifest in manifests:
         metadata = manifest["metadata"]
-        key = Key(PLACES[manifest["kind"]], metadata.get("namespace", ""), metadata["name"])
+        key = StoreKey(PLACES[manifest["kind"]], metadata.get("namespace", ""), metadata["name"])
         store.put(key, manifest | {"metadata": {"uid": f"uid-{store.revision}", **metadata}})
 
 
 def drop(store: Store, kind: str, name: str, namespace: str = "") -> None:
     """Delete an object."""
-    store.delete(Key(PLACES[kind], namespace, name))
+    store.delete(StoreKey(PLACES[kind], namespace, name))
 
 
 def named(kind: str, name: str, namespace: str = "", api_version: str = "v1", **body: Any) -> Manifest:
@@ -86,7 +86,7 @@ def _subject(text: str) -> Manifest:
     return {"kind": kind, "name": rest[0], "apiGroup": GROUP}
 
 
-def asks(verb: str, resource: str, user: User = ALICE, **more: str) -> Attributes:
+def asks(verb: str, resource: str, user: User = ALICE, **more: str) -> RequestAttributes:
     """A question about a resource of the core group, `pods/log` with its subresource."""
     plural, _, subresource = resource.partition("/")
-    return Attributes(user, verb, resource=plural, subresource=subresource, **more)
+    return RequestAttributes(user, verb, resource=plural, subresource=subresource, **more)

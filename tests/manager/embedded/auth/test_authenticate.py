@@ -3,10 +3,10 @@
 import pytest
 
 from manager.embedded.auth.authenticate import Authenticator
-from manager.embedded.auth.tokens import BadToken, Bound, Tokens
+from manager.embedded.auth.tokens import BadToken, BoundObject, Tokens
 from manager.embedded.meta.attributes import AUTHENTICATED, MASTERS, User
 from manager.embedded.meta.status import StatusError
-from manager.embedded.storage.store import Key, Store
+from manager.embedded.storage.store import Store, StoreKey
 from tests.manager.embedded.auth.stored import Clock, drop, named, put
 
 ADMIN = User("admin", groups=(MASTERS,))
@@ -25,7 +25,7 @@ class Desk:
 
     def token(self, seconds: int = 3600, **rest: object) -> str:
         """A token of the account."""
-        account = self.store.read(Key("serviceaccounts", "blue", "robot"))
+        account = self.store.read(StoreKey("serviceaccounts", "blue", "robot"))
         assert account is not None
         return self.tokens.issue(account, seconds=seconds, **{"audiences": ["https://kubernetes.default.svc"], **rest})  # type: ignore[arg-type]
 
@@ -108,7 +108,7 @@ def test_a_token_of_an_account_that_is_leaving_is_good_for_a_minute(desk: Desk) 
 def test_a_token_dies_with_what_it_is_bound_to(desk: Desk) -> None:
     """The token of a Pod ends with the Pod, and says which one it is."""
     put(desk.store, named("Pod", "p", "blue"))
-    token = desk.token(bound=Bound("pods", "p", "uid-101"))
+    token = desk.token(bound=BoundObject("pods", "p", "uid-101"))
     user, _ = desk.authenticator.identify(token)
     assert user.extra["authentication.kubernetes.io/pod-name"] == ("p",)
     drop(desk.store, "Pod", "p", "blue")
@@ -127,7 +127,7 @@ def test_a_token_for_others_is_none_for_the_server(desk: Desk) -> None:
 def test_a_token_of_another_key_is_none(desk: Desk) -> None:
     """Whoever has not this server's key makes no tokens, nor changes one."""
     other = Tokens(b"o" * 32, desk.store, desk.clock)
-    account = desk.store.read(Key("serviceaccounts", "blue", "robot"))
+    account = desk.store.read(StoreKey("serviceaccounts", "blue", "robot"))
     assert account is not None
     assert not desk.knows(other.issue(account, audiences=["https://kubernetes.default.svc"], seconds=600))
     head, claims, signature = desk.token().split(".")

@@ -6,9 +6,9 @@ from hypothesis import strategies as st
 
 from apis.meta import Manifest
 from manager.embedded.auth.escalation import check_escalation
-from manager.embedded.auth.rbac import GROUP, Authorizer
-from manager.embedded.auth.rule import Rule
-from manager.embedded.meta.attributes import AUTHENTICATED, MASTERS, Attributes, User
+from manager.embedded.auth.rbac import GROUP, RbacAuthorizer
+from manager.embedded.auth.rule import RbacRule
+from manager.embedded.meta.attributes import AUTHENTICATED, MASTERS, RequestAttributes, User
 from manager.embedded.meta.status import StatusError
 from manager.embedded.storage.store import Store
 from tests.manager.embedded.auth.stored import ALICE, binding, named, put, role, rule
@@ -21,9 +21,9 @@ def attempt(store: Store, new: Manifest, old: Manifest | None = None, user: User
     plural = new["kind"].lower() + "s"
     namespace = new["metadata"].get("namespace", "")
     name = new["metadata"]["name"] if old else ""
-    asked = Attributes(user, "update" if old else "create", GROUP, "v1", plural, namespace=namespace, name=name)
+    asked = RequestAttributes(user, "update" if old else "create", GROUP, "v1", plural, namespace=namespace, name=name)
     try:
-        check_escalation(asked, new, old, Authorizer(store))
+        check_escalation(asked, new, old, RbacAuthorizer(store))
     except StatusError as error:
         return error.message
     return ""
@@ -75,8 +75,8 @@ def test_masters_give_what_they_like(new: Manifest, old: Manifest | None) -> Non
 
 def test_other_kinds_are_no_matter() -> None:
     """A ConfigMap gives no rights."""
-    asked = Attributes(ALICE, "create", "", "v1", "configmaps", namespace="blue")
-    check_escalation(asked, named("ConfigMap", "c", "blue"), None, Authorizer(Store()))
+    asked = RequestAttributes(ALICE, "create", "", "v1", "configmaps", namespace="blue")
+    check_escalation(asked, named("ConfigMap", "c", "blue"), None, RbacAuthorizer(Store()))
 
 
 def test_the_garbage_collector_needs_no_rights() -> None:
@@ -95,18 +95,18 @@ def test_a_binding_to_a_role_that_is_missing_is_not_found() -> None:
 
 _WORDS = st.lists(st.sampled_from(["a", "b", "a/x", "*/x", "*"]), min_size=1, max_size=2).map(tuple)
 _NAMES = st.lists(st.sampled_from(["n", "m"]), max_size=2).map(tuple)
-_RULES = st.builds(Rule, _WORDS, _WORDS, _WORDS, _NAMES)
+_RULES = st.builds(RbacRule, _WORDS, _WORDS, _WORDS, _NAMES)
 
 
 @given(_RULES)
-def test_a_rule_covers_its_own_parts(one: Rule) -> None:
+def test_a_rule_covers_its_own_parts(one: RbacRule) -> None:
     """Nobody is refused what he has."""
     assert all(one.covers(part) for part in one.parts())
 
 
 @given(_RULES, _RULES, st.sampled_from(["a", "b"]), st.sampled_from(["", "x"]), st.sampled_from(["", "n", "o"]))
-def test_what_is_covered_gives_nothing_new(one: Rule, other: Rule, word: str, subresource: str, name: str) -> None:
+def test_what_is_covered_gives_nothing_new(one: RbacRule, other: RbacRule, word: str, subresource: str, name: str) -> None:
     """Whatever a covered rule allows, the covering one allows."""
-    asked = Attributes(ALICE, word, word, "v1", word, subresource, name=name)
+    asked = RequestAttributes(ALICE, word, word, "v1", word, subresource, name=name)
     if all(one.covers(part) for part in other.parts()) and other.allows(asked):
         assert one.allows(asked)

@@ -3,8 +3,8 @@
 import pytest
 
 from manager.embedded.auth.impersonation import Impersonation
-from manager.embedded.auth.rbac import Authorizer
-from manager.embedded.meta.attributes import AUTHENTICATED, Attributes, User
+from manager.embedded.auth.rbac import RbacAuthorizer
+from manager.embedded.meta.attributes import AUTHENTICATED, RequestAttributes, User
 from manager.embedded.meta.status import StatusError
 from manager.embedded.storage.store import Store
 from tests.manager.embedded.auth.stored import ALICE, asks, binding, put, role, rule
@@ -18,7 +18,7 @@ def impersonation(*rules: object) -> Impersonation:
     """Alice holds these rules in the whole cluster."""
     store = Store()
     put(store, role("r", *rules), binding("b", "ClusterRole/r", "User/alice"))  # type: ignore[arg-type]
-    return Impersonation(Authorizer(store))
+    return Impersonation(RbacAuthorizer(store))
 
 
 def refusal(subject: Impersonation, *headers: tuple[str, str]) -> str:
@@ -104,8 +104,8 @@ def test_an_associated_node_is_impersonated_by_its_own_account_alone() -> None:
         role("node", rule("nodes", "impersonate:associated-node", IDENTITY)),
         binding("node", "ClusterRole/node", "ServiceAccount/blue/agent"),
     )
-    subject = Impersonation(Authorizer(store))
-    asked = Attributes(agent, "list", resource="configmaps", namespace="blue")
+    subject = Impersonation(RbacAuthorizer(store))
+    asked = RequestAttributes(agent, "list", resource="configmaps", namespace="blue")
     acting = subject.acting(asked, [("Impersonate-User", "system:node:n1")])
     assert (acting.name, acting.groups) == ("system:node:n1", ("system:nodes", AUTHENTICATED))
     with pytest.raises(StatusError):

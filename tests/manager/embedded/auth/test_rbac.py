@@ -2,8 +2,8 @@
 
 import pytest
 
-from manager.embedded.auth.rbac import Authorizer
-from manager.embedded.meta.attributes import MASTERS, Attributes, User
+from manager.embedded.auth.rbac import RbacAuthorizer
+from manager.embedded.meta.attributes import MASTERS, RequestAttributes, User
 from manager.embedded.meta.status import StatusError
 from manager.embedded.storage.store import Store
 from tests.manager.embedded.auth.stored import ALICE, asks, binding, drop, put, role, rule
@@ -12,11 +12,11 @@ LOGS = {"nonResourceURLs": ["/logs/*"], "verbs": ["get"]}
 ROBOT = User("system:serviceaccount:blue:robot")
 
 
-def allowed(*rules: object, asked: Attributes) -> bool:
+def allowed(*rules: object, asked: RequestAttributes) -> bool:
     """Is it allowed to whom these rules are bound in the whole cluster?"""
     store = Store()
     put(store, role("r", *rules), binding("b", "ClusterRole/r", f"User/{asked.user.name}"))  # type: ignore[arg-type]
-    return Authorizer(store).decide(asked).allowed
+    return RbacAuthorizer(store).decide(asked).allowed
 
 
 @pytest.mark.parametrize(
@@ -38,14 +38,16 @@ def allowed(*rules: object, asked: Attributes) -> bool:
         pytest.param(rule("pods", "get", resourceNames=["a"]), asks("get", "pods", name="a"), True, id="a name"),
         pytest.param(rule("pods", "get", resourceNames=["a"]), asks("get", "pods", name="b"), False, id="another name"),
         pytest.param(rule("pods", "list", resourceNames=["a"]), asks("list", "pods"), False, id="a list has no name"),
-        pytest.param(LOGS, Attributes(ALICE, "get", path="/logs/a"), True, id="below a path"),
-        pytest.param(LOGS, Attributes(ALICE, "get", path="/logs"), False, id="above a path"),
-        pytest.param({"nonResourceURLs": ["*"], "verbs": ["get"]}, Attributes(ALICE, "get", path="/x"), True, id="any path"),
+        pytest.param(LOGS, RequestAttributes(ALICE, "get", path="/logs/a"), True, id="below a path"),
+        pytest.param(LOGS, RequestAttributes(ALICE, "get", path="/logs"), False, id="above a path"),
+        pytest.param(
+            {"nonResourceURLs": ["*"], "verbs": ["get"]}, RequestAttributes(ALICE, "get", path="/x"), True, id="any path"
+        ),
         pytest.param({"nonResourceURLs": ["*"], "verbs": ["*"]}, asks("get", "pods"), False, id="a path is no resource"),
-        pytest.param(rule("*", "*", "*"), Attributes(ALICE, "get", path="/x"), False, id="a resource is no path"),
+        pytest.param(rule("*", "*", "*"), RequestAttributes(ALICE, "get", path="/x"), False, id="a resource is no path"),
     ],
 )
-def test_a_rule_allows_what_it_says(granted: object, asked: Attributes, verdict: bool) -> None:
+def test_a_rule_allows_what_it_says(granted: object, asked: RequestAttributes, verdict: bool) -> None:
     """Verbs, groups, resources, names and paths are matched as the real server does."""
     assert allowed(granted, asked=asked) is verdict
 
@@ -67,14 +69,14 @@ def test_a_binding_means_its_subjects(subject: str, user: User, verdict: bool) -
     """Users, groups and ServiceAccounts, whose namespace a RoleBinding may leave out."""
     store = Store()
     put(store, role("r", rule("pods", "get"), namespace="blue"), binding("b", "Role/r", subject, namespace="blue"))
-    assert Authorizer(store).decide(asks("get", "pods", user, namespace="blue")).allowed is verdict
+    assert RbacAuthorizer(store).decide(asks("get", "pods", user, namespace="blue")).allowed is verdict
 
 
 def test_a_binding_in_a_namespace_gives_nothing_elsewhere() -> None:
     """A ClusterRole that a RoleBinding gives counts in its namespace alone."""
     store = Store()
     put(store, role("r", rule("pods", "get")), binding("b", "ClusterRole/r", "User/alice", namespace="blue"))
-    decide = Authorizer(store).decide
+    decide = RbacAuthorizer(store).decide
     assert decide(asks("get", "pods", namespace="blue")).allowed
     assert not decide(asks("get", "pods", namespace="red")).allowed
     assert not decide(asks("get", "pods")).allowed
@@ -88,7 +90,7 @@ def test_the_reason_names_the_binding() -> None:
         role("r", rule("pods", "get"), namespace="blue"),
         binding("b", "Role/r", "Group/crew", "User/alice", namespace="blue"),
     )
-    reason = Authorizer(store).decide(asks("get", "pods", namespace="blue")).reason
+    reason = RbacAuthorizer(store).decide(asks("get", "pods", namespace="blue")).reason
     assert reason == 'RBAC: allowed by RoleBinding "b/blue" of Role "r" to User "alice"'
 
 
@@ -97,7 +99,7 @@ def test_a_refusal_names_roles_that_are_missing() -> None:
     store = Store()
     put(store, binding("b", "ClusterRole/gone", "User/alice"), binding("c", "ClusterRole/gone", "User/alice"))
     with pytest.raises(StatusError) as refused:
-        Authorizer(store).require(asks("list", "configmaps", namespace="default"))
+        RbacAuthorizer(store).require(asks("list", "configmaps", namespace="default"))
     assert refused.value.message == (
         'configmaps is forbidden: User "alice" cannot list resource "configmaps" in API group "" in the namespace "default"'
         ': RBAC: clusterrole.rbac.authorization.k8s.io "gone" not found'
@@ -106,13 +108,13 @@ def test_a_refusal_names_roles_that_are_missing() -> None:
 
 def test_masters_may_everything() -> None:
     """Members of system:masters need no role."""
-    assert Authorizer(Store()).decide(asks("escalate", "anything", User("root", groups=(MASTERS,)))).allowed
+    assert RbacAuthorizer(Store()).decide(asks("escalate", "anything", User("root", groups=(MASTERS,)))).allowed
 
 
 def test_an_answer_follows_the_objects() -> None:
     """What is stored, changed or deleted counts from the next question on."""
     store = Store()
-    decide = Authorizer(store).decide
+    decide = RbacAuthorizer(store).decide
     asked = asks("get", "pods", namespace="blue")
     assert not decide(asked).allowed
     put(store, role("r", rule("pods", "get"), namespace="blue"), binding("b", "Role/r", "User/alice", namespace="blue"))
@@ -132,7 +134,7 @@ def test_an_answer_follows_the_objects() -> None:
             asks("get", "pods/log", name="x"),
             'pods "x" is forbidden: User "alice" cannot get resource "pods/log" in API group "" at the cluster scope',
         ),
-        (Attributes(ALICE, "get", path="/foo"), 'forbidden: User "alice" cannot get path "/foo"'),
+        (RequestAttributes(ALICE, "get", path="/foo"), 'forbidden: User "alice" cannot get path "/foo"'),
         (
             asks("list", "deployments", User('<a&"b'), group="apps", namespace="blue"),
             'deployments.apps is forbidden: User "&lt;a&amp;\\"b" cannot list resource "deployments" in API group "apps"'
@@ -140,15 +142,15 @@ def test_an_answer_follows_the_objects() -> None:
         ),
     ],
 )
-def test_a_refusal_is_worded_as_by_the_real_server(asked: Attributes, message: str) -> None:
+def test_a_refusal_is_worded_as_by_the_real_server(asked: RequestAttributes, message: str) -> None:
     """Scope, subresource and masked markup are those of Kubernetes."""
     with pytest.raises(StatusError) as refused:
-        Authorizer(Store()).require(asked)
+        RbacAuthorizer(Store()).require(asked)
     assert (refused.value.code, refused.value.message) == (403, message)
 
 
 def test_a_refusal_about_a_path_has_empty_details() -> None:
     """As the real server's: there is no resource to tell of."""
     with pytest.raises(StatusError) as refused:
-        Authorizer(Store()).require(Attributes(ALICE, "get", path="/foo"))
+        RbacAuthorizer(Store()).require(RequestAttributes(ALICE, "get", path="/foo"))
     assert refused.value.manifest()["details"] == {}

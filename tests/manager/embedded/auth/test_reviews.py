@@ -4,7 +4,7 @@ import pytest
 
 from apis.meta import Manifest
 from manager.embedded.auth.authenticate import Authenticator
-from manager.embedded.auth.rbac import Authorizer
+from manager.embedded.auth.rbac import RbacAuthorizer
 from manager.embedded.auth.reviews import Reviews
 from manager.embedded.auth.tokens import Tokens
 from manager.embedded.meta.attributes import AUTHENTICATED, MASTERS, User
@@ -24,7 +24,7 @@ def reviews() -> Reviews:
     put(store, named("ServiceAccount", "robot", "blue"))
     tokens = Tokens(b"k" * 32, store, clock)
     authenticator = Authenticator({"secret": User("admin", groups=(MASTERS,))}, tokens)
-    return Reviews(Authorizer(store), authenticator, tokens, store, clock)
+    return Reviews(RbacAuthorizer(store), authenticator, tokens, store, clock)
 
 
 def review(kind: str, group: str = "authorization.k8s.io", **spec: object) -> Manifest:

@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from manager.embedded.fieldmanager.fields import FieldSet, Malformed, key_element, readable, value_element
+from manager.embedded.fieldmanager.fields import BadFieldSet, FieldSet, key_element, readable, value_element
 
 Fields = dict[str, Any]
 
@@ -70,7 +70,7 @@ def test_unknown_kinds_of_elements_are_left_out() -> None:
 @pytest.mark.parametrize("fields", [{"plain": {}}, {"f:a": 1}, {"k:[": {}}, {"i:x": {}}, {"k:1": {}}])
 def test_what_is_no_set_is_refused(fields: Fields) -> None:
     """So that an entry with it is not taken."""
-    with pytest.raises(Malformed):
+    with pytest.raises(BadFieldSet):
         FieldSet.parse(fields)
 
 

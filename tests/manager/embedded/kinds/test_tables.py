@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from manager.embedded.kinds.tables import age, custom, duration
-from manager.embedded.meta.served import Column
+from manager.embedded.meta.served import TableColumn
 
 NOW = datetime(2026, 1, 1, tzinfo=UTC)
 
@@ -70,12 +70,12 @@ def test_what_has_no_time_has_no_age():
 def test_a_column_shows_values_of_its_type(type_: str, value: Any, cell: Any):
     """What does not fit is not shown."""
     obj = {"metadata": {"name": "x"}, "spec": {"a": value}}
-    assert custom([Column("Name"), Column("A", type_, ".spec.a")], obj, NOW) == ["x", cell]
+    assert custom([TableColumn("Name"), TableColumn("A", type_, ".spec.a")], obj, NOW) == ["x", cell]
 
 
 def test_a_column_shows_nothing_where_nothing_is():
     """And the first value where there are many."""
-    columns = [Column("A", "string", ".spec.a"), Column("B", "string", ".spec.b[*]")]
+    columns = [TableColumn("A", "string", ".spec.a"), TableColumn("B", "string", ".spec.b[*]")]
     assert custom(columns, {"metadata": {"name": "x"}, "spec": {"b": ["one", "two"]}}, NOW) == [None, "one"]
 
 

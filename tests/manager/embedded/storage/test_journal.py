@@ -13,21 +13,21 @@ import pytest
 import yaml
 
 from manager.embedded.storage.journal import FILE, InUse, Journal
-from manager.embedded.storage.store import Change, Key, Kind, Store
+from manager.embedded.storage.store import ChangeType, Store, StoreChange, StoreKey
 from tests.manager.embedded.calling import CONFIG_MAPS, config_map
 from tests.support.api import Api
 from tests.support.exchange import Broken
 from tests.support.tether import tethered
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 ROOT = Path(__file__).parents[4]
 WRITES = 15
 """So many writes at least are sent before a kill."""
 
 
-def key(name: str) -> Key:
+def key(name: str) -> StoreKey:
     """Where an object is."""
-    return Key("configmaps", "default", name)
+    return StoreKey("configmaps", "default", name)
 
 
 def test_what_was_committed_is_loaded(tmp_path: Path) -> None:
@@ -53,7 +53,7 @@ def test_a_failed_commit_leaves_nothing_behind(tmp_path: Path) -> None:
     """A transaction is written whole or not at all."""
     store, journal = Store(keeping=True), Journal(tmp_path)
     store.put(key("x"), config_map("x"))
-    broken = Change(Kind.ADDED, store.journal[0].stored, None)
+    broken = StoreChange(ChangeType.ADDED, store.journal[0].stored, None)
     broken.stored.raw = object()  # type: ignore[assignment]
     with pytest.raises(Exception, match="type"):
         journal.commit([broken])
@@ -94,7 +94,7 @@ class Process:
         self.process = subprocess.Popen(
             tethered(*command), cwd=ROOT, stdout=subprocess.DEVNULL, env=os.environ | {"PYTHONPATH": str(ROOT)}
         )
-        deadline = monotonic() + patient(30)
+        deadline = monotonic() + scaled(30)
         while not self.kubeconfig.exists():
             assert self.process.poll() is None
             assert monotonic() < deadline

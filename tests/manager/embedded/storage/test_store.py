@@ -5,14 +5,14 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from manager.embedded.meta.status import StatusError
-from manager.embedded.storage.store import FIRST, Change, Key, Kind, Store
+from manager.embedded.storage.store import FIRST, ChangeType, Store, StoreChange, StoreKey
 
 Put = tuple[str, str]
 
 
-def key(name: str, namespace: str = "a", resource: str = "configmaps") -> Key:
+def key(name: str, namespace: str = "a", resource: str = "configmaps") -> StoreKey:
     """Where an object is."""
-    return Key(resource, namespace, name)
+    return StoreKey(resource, namespace, name)
 
 
 def manifest(name: str, **more: object) -> dict[str, object]:
@@ -93,14 +93,14 @@ def test_a_store_can_forget() -> None:
 def test_listeners_hear_of_their_resource_until_they_stop() -> None:
     """A listener of one resource hears nothing of another, and nothing after its end."""
     store = Store()
-    heard: list[Change] = []
+    heard: list[StoreChange] = []
     stop = store.listen(heard.append, "configmaps")
     store.put(key("x"), manifest("x"))
     store.put(key("x", resource="secrets"), manifest("x"))
     store.delete(key("x"))
     stop()
     store.put(key("x"), manifest("x"))
-    assert [change.kind for change in heard] == [Kind.ADDED, Kind.DELETED]
+    assert [change.kind for change in heard] == [ChangeType.ADDED, ChangeType.DELETED]
 
 
 def test_a_restored_store_goes_on() -> None:
@@ -152,7 +152,7 @@ def test_changes_replayed_give_the_same(steps: list[Put]) -> None:
     changes = store.since(FIRST)
     assert [change.revision for change in changes] == list(range(FIRST + 1, store.revision + 1))
     for change in changes:
-        if change.kind is Kind.DELETED:
+        if change.kind is ChangeType.DELETED:
             del copy[change.stored.key.name]
         else:
             copy[change.stored.key.name] = change.stored.raw

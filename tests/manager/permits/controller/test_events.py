@@ -17,10 +17,10 @@ from apis.reasons import Reason
 from manager.kube.client import ApiCluster
 from manager.permits.controller.events import ACTOR_KIND_LABEL, ACTOR_LABEL, BY_PHASE, BY_REASON, actor_label, line, notice
 from manager.telemetry import log
-from manager.telemetry.events import NOTE_BOUND, Recorder, Type
+from manager.telemetry.events import NOTE_BOUND, EventType, Recorder
 from manager.telemetry.metrics import Metrics
 from manager.transport.client import Client
-from policy.permits.reasons import Why
+from policy.permits.reasons import TransitionReason
 from tests.realserver.access import Access
 from tests.support.api import Api
 from tests.support.controller import endpoint
@@ -56,21 +56,21 @@ def test_every_phase_is_told():
 @pytest.mark.parametrize(
     ("phase", "reason", "type_", "told"),
     [
-        (Phase.CREATED, "CreatedByUser", Type.NORMAL, Reason.CREATED),
-        (Phase.REQUESTED, Why.PENDING_REVIEW, Type.NORMAL, Reason.REVIEW_NEEDED),
-        (Phase.REQUESTED, Why.APPROVAL_RECORDED, Type.NORMAL, Reason.APPROVAL_RECORDED),
-        (Phase.REQUESTED, Why.GRANTS_CHANGED, Type.WARNING, Reason.REVIEW_NEEDED),
-        (Phase.APPROVED, "ApprovedByUser", Type.NORMAL, Reason.APPROVED),
-        (Phase.APPROVED, Why.ACTIVATION_BEGUN, Type.NORMAL, Reason.ACTIVATING),
-        (Phase.DENIED, Why.DENIED, Type.NORMAL, Reason.DENIED),
-        (Phase.ACTIVE, Why.ACTIVATED, Type.NORMAL, Reason.ACTIVATED),
-        (Phase.FAILED, "ResourceApplyFailed", Type.WARNING, Reason.FAILED),
-        (Phase.RETRYING, "RetryPermittedByUser", Type.NORMAL, Reason.RETRYING),
-        (Phase.EXPIRED, Why.EXPIRED, Type.NORMAL, Reason.EXPIRED),
-        (Phase.EXPIRED, Why.DEADLINE_EXCEEDED, Type.WARNING, Reason.EXPIRED),
+        (Phase.CREATED, "CreatedByUser", EventType.NORMAL, Reason.CREATED),
+        (Phase.REQUESTED, TransitionReason.PENDING_REVIEW, EventType.NORMAL, Reason.REVIEW_NEEDED),
+        (Phase.REQUESTED, TransitionReason.APPROVAL_RECORDED, EventType.NORMAL, Reason.APPROVAL_RECORDED),
+        (Phase.REQUESTED, TransitionReason.GRANTS_CHANGED, EventType.WARNING, Reason.REVIEW_NEEDED),
+        (Phase.APPROVED, "ApprovedByUser", EventType.NORMAL, Reason.APPROVED),
+        (Phase.APPROVED, TransitionReason.ACTIVATION_BEGUN, EventType.NORMAL, Reason.ACTIVATING),
+        (Phase.DENIED, TransitionReason.DENIED, EventType.NORMAL, Reason.DENIED),
+        (Phase.ACTIVE, TransitionReason.ACTIVATED, EventType.NORMAL, Reason.ACTIVATED),
+        (Phase.FAILED, "ResourceApplyFailed", EventType.WARNING, Reason.FAILED),
+        (Phase.RETRYING, "RetryPermittedByUser", EventType.NORMAL, Reason.RETRYING),
+        (Phase.EXPIRED, TransitionReason.EXPIRED, EventType.NORMAL, Reason.EXPIRED),
+        (Phase.EXPIRED, TransitionReason.DEADLINE_EXCEEDED, EventType.WARNING, Reason.EXPIRED),
     ],
 )
-def test_a_transition_is_told_as(phase: Phase, reason: str, type_: Type, told: Reason):
+def test_a_transition_is_told_as(phase: Phase, reason: str, type_: EventType, told: Reason):
     """The word is one of a few, and the exact reason is the action."""
     made = notice(PERMIT, transition(phase, reason))
     assert (made.type, made.reason, made.action) == (type_, told, reason)
@@ -81,14 +81,14 @@ def test_a_transition_is_told_as(phase: Phase, reason: str, type_: Type, told: R
 def test_only_reasons_that_say_more_than_the_phase_have_a_row_of_their_own():
     """A table that repeats the other one would go out of step with it."""
     usual = {(type_, reason) for type_, reason in BY_PHASE.values()}
-    assert all(told not in usual or told[0] == Type.WARNING for told in BY_REASON.values())
+    assert all(told not in usual or told[0] == EventType.WARNING for told in BY_REASON.values())
 
 
 def test_the_note_says_who_until_when_and_where_the_trail_stands():
     """The hash is what a cut tail is found by."""
-    made = notice(PERMIT, transition(Phase.ACTIVE, Why.ACTIVATED, SYSTEM, until="2026-03-01T12:30:00Z"))
+    made = notice(PERMIT, transition(Phase.ACTIVE, TransitionReason.ACTIVATED, SYSTEM, until="2026-03-01T12:30:00Z"))
     assert made.note == f"Active until 2026-03-01T12:30:00Z by the manager; transition 3 of the trail is {HASH}"
-    made = notice(PERMIT, transition(Phase.DENIED, Why.DENIED, message="not at night"))
+    made = notice(PERMIT, transition(Phase.DENIED, TransitionReason.DENIED, message="not at night"))
     assert made.note == f"Denied by User alice@example.com; transition 3 of the trail is {HASH}: not at night"
 
 
@@ -102,7 +102,9 @@ def test_the_hash_is_in_what_is_left_of_the_longest_note(name: str, message: str
 
 def test_the_line_of_the_log_has_it_too():
     """As it comes out of the chain that withholds what could be content."""
-    said = line(PERMIT, transition(Phase.ACTIVE, Why.ACTIVATED, SYSTEM, until="2026-03-01T12:30:00Z", digest="sha256:bb"))
+    said = line(
+        PERMIT, transition(Phase.ACTIVE, TransitionReason.ACTIVATED, SYSTEM, until="2026-03-01T12:30:00Z", digest="sha256:bb")
+    )
     before, out = structlog.get_config(), io.StringIO()
     log.configure(json=True, stream=out)
     try:
@@ -148,13 +150,15 @@ async def test_a_server_takes_the_event_with_its_labels(cluster: ApiCluster, api
     """Whoever watches one actor selects by them."""
     permit = PERMIT | {"metadata": PERMIT["metadata"] | {"namespace": namespace}}
     recorder = Recorder(cluster, Metrics(), instance="copyhold-0")
-    for reason in (Why.APPROVAL_RECORDED, Why.PENDING_REVIEW):
-        recorder.record(notice(permit, transition(Phase.REQUESTED, reason, ALICE if reason == Why.APPROVAL_RECORDED else SYSTEM)))
+    for reason in (TransitionReason.APPROVAL_RECORDED, TransitionReason.PENDING_REVIEW):
+        recorder.record(
+            notice(permit, transition(Phase.REQUESTED, reason, ALICE if reason == TransitionReason.APPROVAL_RECORDED else SYSTEM))
+        )
     await recorder.flush()
     listed = api.list(
         "events.k8s.io/v1", "Event", namespace=namespace, labelSelector=f"{ACTOR_LABEL}={actor_label(ALICE['name'])}"
     )
     [event] = listed.expect(200).body["items"]
-    assert (event["reason"], event["action"]) == (Reason.APPROVAL_RECORDED, Why.APPROVAL_RECORDED)
+    assert (event["reason"], event["action"]) == (Reason.APPROVAL_RECORDED, TransitionReason.APPROVAL_RECORDED)
     assert event["metadata"]["labels"][ACTOR_KIND_LABEL] == "User"
     assert HASH in event["note"]

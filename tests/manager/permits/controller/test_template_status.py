@@ -12,16 +12,16 @@ from hypothesis import strategies as st
 from apis.intent import Group
 from apis.meta import Manifest
 from apis.problems import Invalid, Unavailable
-from manager.controller.cache import State
-from manager.election.elector import Alone
+from manager.controller.cache import Cache
+from manager.election.elector import NoElection
 from manager.kube.interfaces import Cluster, Resource
 from manager.permits.controller import template_status as templates
-from manager.permits.controller.template_status import Templates, template_status, where
+from manager.permits.controller.template_status import PermitTemplateLoop, template_status, where
 from manager.permits.validation.template import KINDS, UNNAMED, judge, warnings
 from manager.render.pool import Renderer
 from tests.manager.permits.templates import GLOBAL, LOCAL, TARGET, everywhere, local
 from tests.support.objects import Objects
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 NOW = datetime(2026, 1, 1, tzinfo=UTC)
 RESOURCES = [Resource(kind.group, kind.version, kind.kind, kind.plural, namespaced=kind.namespaced) for kind in (LOCAL, GLOBAL)]
@@ -201,12 +201,12 @@ class Stand:
     """A loop over templates in memory."""
 
     def __init__(self, *stored: Manifest, check: Any = _fine) -> None:
-        self.cluster, self.state = Objects(*RESOURCES), State()
+        self.cluster, self.state = Objects(*RESOURCES), Cache()
         self.state.namespaces = dict(NAMESPACES)
         self.told: list[tuple[str, bool]] = []
         for each in stored:
             self.show(self.cluster.put(self.resource(each), each))
-        self.loop = Templates(cast(Cluster, self.cluster), self.state, Alone(), lambda: NOW, check, self.tell)
+        self.loop = PermitTemplateLoop(cast(Cluster, self.cluster), self.state, NoElection(), lambda: NOW, check, self.tell)
 
     @staticmethod
     def resource(template: Manifest) -> Resource:
@@ -229,7 +229,7 @@ class Stand:
     async def settle(self, done: Any) -> None:
         """Run until something holds."""
         working = asyncio.create_task(self.loop.run())
-        async with asyncio.timeout(patient(10)):
+        async with asyncio.timeout(scaled(10)):
             while not done():  # noqa: ASYNC110 - the objects in memory tell nobody of a change
                 await asyncio.sleep(0.001)
         working.cancel()
@@ -326,7 +326,7 @@ async def test_a_template_that_is_gone_is_forgotten() -> None:
 
 async def test_a_template_that_is_not_ready_is_looked_at_again(monkeypatch: pytest.MonkeyPatch) -> None:
     """A worker that was only slow does not make a template wait for an edit."""
-    monkeypatch.setattr(templates, "AGAIN", 0.001)
+    monkeypatch.setattr(templates, "REVALIDATE_DELAY", 0.001)
     tries: list[int] = []
 
     async def check(groups: Sequence[Group]) -> list[Invalid]:

@@ -12,9 +12,9 @@ from hypothesis import strategies as st
 from apis.copyhold.permitstatus import Phase
 from apis.kind import Kind
 from apis.meta import PARENT_EXTRA, Manifest
-from manager.permits.signing.verify import Part, check, key_ids
+from manager.permits.signing.verify import FindingPart, check, key_ids
 from policy.permits import manager_steps
-from policy.permits.reasons import Why
+from policy.permits.reasons import TransitionReason
 from policy.permits.snapshot import Snapshot
 from policy.permits.trail import hash_of, head
 from tests.manager.permits.lifecycle import ALICE, BOB, CAROL, MALLORY, Life, snapshot
@@ -26,14 +26,14 @@ def _adjusted(life: Life) -> Life:
     return life.ask("Approved", CAROL, request=life.status["request"] | {"duration": "10m"}).ask("Approved", BOB)
 
 
-def _sent_back(life: Life, why: Why = Why.PREVIEW_CHANGED) -> Life:
-    return life.begun().take(manager_steps.sent_back(life.status, why, "a target is there by now", snapshot(), life.now))
+def _sent_back(life: Life, why: TransitionReason = TransitionReason.PREVIEW_CHANGED) -> Life:
+    return life.begun().take(manager_steps.send_back(life.status, why, "a target is there by now", snapshot(), life.now))
 
 
 def _preflight(life: Life, *, auto: bool) -> Life:
     rendered = snapshot(auto=auto, required=1)
-    life.created().take(manager_steps.failed(life.status, "ResourceDryRunFailed", "no", life.now, rendered)).ask("Retrying", BOB)
-    return life.take(manager_steps.retried(life.status, life.now, rendered))
+    life.created().take(manager_steps.fail(life.status, "ResourceDryRunFailed", "no", life.now, rendered)).ask("Retrying", BOB)
+    return life.take(manager_steps.retry(life.status, life.now, rendered))
 
 
 HONEST: dict[str, Callable[[Life], Life]] = {
@@ -48,14 +48,14 @@ HONEST: dict[str, Callable[[Life], Life]] = {
     "begun": Life.begun,
     "active": Life.active,
     "active without end": lambda life: life.active(duration=None),
-    "active by its template": lambda life: life.auto().take(manager_steps.begun(life.status, life.now)),
+    "active by its template": lambda life: life.auto().take(manager_steps.begin(life.status, life.now)),
     "failed": Life.failed,
-    "retried": lambda life: life.failed().ask("Retrying", ALICE).take(manager_steps.retried(life.status, life.now)),
+    "retried": lambda life: life.failed().ask("Retrying", ALICE).take(manager_steps.retry(life.status, life.now)),
     "failed before its review": lambda life: _preflight(life, auto=False),
     "failed before its template approved": lambda life: _preflight(life, auto=True),
     "sent back": _sent_back,
     "approved again": lambda life: _sent_back(life).ask("Approved", CAROL).ask("Approved", BOB),
-    "expired": lambda life: life.active().take(manager_steps.expired(life.status, Why.EXPIRED, life.now)),
+    "expired": lambda life: life.active().take(manager_steps.expire(life.status, TransitionReason.EXPIRED, life.now)),
     "expired early": lambda life: life.active().ask("Expired", ALICE),
     "expired before it began": lambda life: life.created().ask("Expired", ALICE),
 }
@@ -170,11 +170,13 @@ def test_an_approval_from_before_the_review_began_anew_does_not_count():
     """Not even of the same digest: what would happen had changed, and nobody has looked at that."""
     life = Life().approved()
     before = life.status["review"]
-    life.take(manager_steps.begun(life.status, life.now))
-    life.take(manager_steps.sent_back(life.status, Why.PREVIEW_CHANGED, "a target is there by now", snapshot(), life.now))
+    life.take(manager_steps.begin(life.status, life.now))
+    life.take(
+        manager_steps.send_back(life.status, TransitionReason.PREVIEW_CHANGED, "a target is there by now", snapshot(), life.now)
+    )
     assert life.status["request"]["digest"] == before["digest"]
     life.status["review"] = before
-    assert life.found() == [(Part.APPROVALS, None)] * 2
+    assert life.found() == [(FindingPart.APPROVALS, None)] * 2
 
 
 def test_a_transition_that_was_made_without_a_key_is_found_first():
@@ -182,14 +184,14 @@ def test_a_transition_that_was_made_without_a_key_is_found_first():
     life = Life().requested(required=1)
     mallory = Life()
     mallory.permit = copy.deepcopy(life.permit)
-    mallory.ask("Approved", BOB).take(manager_steps.begun(mallory.status, mallory.now))
+    mallory.ask("Approved", BOB).take(manager_steps.begin(mallory.status, mallory.now))
     life.permit = mallory.permit
-    assert life.found() == [(Part.TRAIL, 2)]
+    assert life.found() == [(FindingPart.TRAIL, 2)]
     for link in life.status["transitions"][2:]:
         link["key"] = next(iter(life.public))
-    assert life.found() == [(Part.TRAIL, 2)]
+    assert life.found() == [(FindingPart.TRAIL, 2)]
     del life.status["transitions"][2]["signature"]
-    assert life.found() == [(Part.TRAIL, 2)]
+    assert life.found() == [(FindingPart.TRAIL, 2)]
 
 
 def test_a_status_of_an_earlier_time_shows_against_a_hash_that_was_noted():
@@ -200,7 +202,7 @@ def test_a_status_of_an_earlier_time_shows_against_a_hash_that_was_noted():
     noted = head(life.status)
     life.permit = earlier
     assert life.found() == []
-    assert life.found(known=noted) == [(Part.TRAIL, 6)]
+    assert life.found(known=noted) == [(FindingPart.TRAIL, 6)]
 
 
 @pytest.mark.parametrize("nothing", [None, {}, [], "Active"])
@@ -210,13 +212,16 @@ def test_a_permit_whose_status_was_lost_is_a_new_one(nothing: Any):
     noted = head(life.status)
     life.permit["status"] = nothing
     assert life.found() == []
-    assert life.found(known=noted) == [(Part.TRAIL, 0)]
+    assert life.found(known=noted) == [(FindingPart.TRAIL, 0)]
 
 
 def test_a_permit_of_another_cluster_is_not_proved():
     """Its keys are not ours."""
     life, other = Life().active(), Life()
-    assert [(finding.part, finding.index) for finding in check(life.permit, other.public)] == [(Part.SEAL, None), (Part.TRAIL, 0)]
+    assert [(finding.part, finding.index) for finding in check(life.permit, other.public)] == [
+        (FindingPart.SEAL, None),
+        (FindingPart.TRAIL, 0),
+    ]
 
 
 def test_a_seal_made_before_the_server_gave_the_name_is_right():
@@ -293,9 +298,11 @@ def test_what_a_server_stores_is_what_was_signed(api: Api, crds: tuple[Kind, ...
     rendered = snapshot(name="\U0001f511 <&>")
     target: Manifest = {"apiVersion": "v1", "kind": "ConfigMap", "data": {}, "more": [1.0, 0.1, -3, True, {"deep": {"": ""}}]}
     rendered.request["resources"][0]["targets"].append(target)
-    life.take(manager_steps.prepared(life.status, rendered, life.now)).ask("Approved", BOB, review={"message": "g\u00f6 <on>"})
-    life.ask("Approved", CAROL).take(manager_steps.begun(life.status, life.now)).take(
-        manager_steps.activated(life.status, life.now)
+    life.take(manager_steps.await_review(life.status, rendered, life.now)).ask(
+        "Approved", BOB, review={"message": "g\u00f6 <on>"}
+    )
+    life.ask("Approved", CAROL).take(manager_steps.begin(life.status, life.now)).take(
+        manager_steps.activate(life.status, life.now)
     )
     manager = api.as_user("manager", groups=["system:masters"], extra={PARENT_EXTRA: [life.permit["metadata"]["uid"]]})
     manager.merge_patch(life.permit, {"status": life.status}, subresource="status").expect(200)

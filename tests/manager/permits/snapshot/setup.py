@@ -13,8 +13,8 @@ from apis.meta import GROUP, Key, Manifest
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
 from manager.permits.snapshot.build import Prepared, prepare
-from manager.reconcile.index import Index
-from manager.reconcile.plan_context import Surroundings
+from manager.reconcile.index import TargetIndex
+from manager.reconcile.plan_context import PlanContext
 from manager.render.coercion import Schemas
 from manager.transport.client import Client
 from policy.account import Accounts
@@ -34,17 +34,17 @@ class Bench:
     """A cluster and what is around it, for the permits of one test."""
 
     cluster: ApiCluster
-    around: Surroundings
+    plan_ctx: PlanContext
 
     async def prepare(self, template: Manifest, permit: Manifest, accounts: Accounts = ACCOUNTS) -> Prepared:
         """Prepare, at NOW, over the namespaces that there are now."""
         await self.look()
-        return await prepare(self.cluster, replace(self.around, accounts=accounts), template, permit, NOW)
+        return await prepare(self.cluster, replace(self.plan_ctx, accounts=accounts), template, permit, NOW)
 
     async def look(self) -> None:
         """See the namespaces that there are now."""
         listing = await self.cluster.list(NAMESPACES, metadata=True)
-        self.around = replace(self.around, tenancy=tenancy((), listing.items))
+        self.plan_ctx = replace(self.plan_ctx, tenancy=tenancy((), listing.items))
 
 
 @asynccontextmanager
@@ -56,18 +56,18 @@ async def bench(access: Access) -> AsyncIterator[Bench]:
     async def nobody(_: str, __: Key) -> bool:
         return False
 
-    around = Surroundings(
-        world=cluster,
+    plan_ctx = PlanContext(
+        reader=cluster,
         renderer=renderer,
         schemas=Schemas(cluster.get_raw),
         tenancy=tenancy((), ()),
         accounts=ACCOUNTS,
-        index=Index(),
+        index=TargetIndex(),
         exists=lambda _: True,
         records_say=nobody,
     )
     try:
-        yield Bench(cluster, around)
+        yield Bench(cluster, plan_ctx)
     finally:
         await renderer.close()
         await client.close()

@@ -16,8 +16,8 @@ from apis.problems import Blocked, Invalid, Unavailable
 from apis.reasons import Reason
 from manager.kube.client import ApiCluster
 from manager.permits.snapshot import secrets
-from manager.permits.snapshot.build import Stuck, look_again, prepare
-from manager.permits.snapshot.compare import grown
+from manager.permits.snapshot.build import Stuck, prepare, recheck_snapshot
+from manager.permits.snapshot.compare import describe_growth
 from manager.permits.snapshot.dryrun import preview_again
 from policy.account import Accounts
 from tests.manager.permits.snapshot.setup import ACCOUNTS, NOW, UID, bench, everywhere, local, parent_of, permit, rows
@@ -130,7 +130,7 @@ async def test_preparing_needs_no_more_than_the_managers_own_rights(stage: Stage
         assert await secrets.keep(at.cluster, home, asked, prepared.clear) == prepared.snapshot.request["secret"]
         stored = parent_of(asked, prepared).object
         assert await secrets.read(at.cluster, home, stored) == list(prepared.clear)
-        assert (await look_again(at.cluster, at.around, stored, prepared.clear, NOW)).failure == ""
+        assert (await recheck_snapshot(at.cluster, at.plan_ctx, stored, prepared.clear, NOW)).failure == ""
         await secrets.drop(at.cluster, home, asked)
 
 
@@ -174,11 +174,11 @@ async def test_what_the_account_may_not_do_fails_the_preflight_and_leaves_the_sn
         assert "weak" in prepared.failure
         stage.grant(weak, rules, stage.home)
         stored = parent_of(asked, prepared).object
-        again = await look_again(at.cluster, at.around, stored, prepared.clear, NOW)
+        again = await recheck_snapshot(at.cluster, at.plan_ctx, stored, prepared.clear, NOW)
         assert (again.failure, [row["verb"] for row in again.snapshot.preview]) == ("", ["Create", "Create"])
         assert again.snapshot.digest == prepared.snapshot.digest
         stage.api.delete(ref("v1", "ServiceAccount", "weak", stage.home)).expect(200)
-        gone = await look_again(at.cluster, at.around, stored, prepared.clear, NOW)
+        gone = await recheck_snapshot(at.cluster, at.plan_ctx, stored, prepared.clear, NOW)
     assert f"ServiceAccount {stage.home}/weak is not there" in gone.failure
 
 
@@ -250,11 +250,11 @@ async def test_a_later_look_tells_what_has_grown(stage: Stage, server: Access) -
     async with bench(server) as at:
         prepared = await at.prepare(template, asked)
         parent = parent_of(asked, prepared)
-        same = await preview_again(at.cluster, at.around, parent, prepared.clear, NOW)
+        same = await preview_again(at.cluster, at.plan_ctx, parent, prepared.clear, NOW)
         stage.create(config_map("a", {"mine": "yes"}, stage.home))
-        other = await preview_again(at.cluster, at.around, parent, prepared.clear, NOW)
-    assert grown(prepared.snapshot.preview, same.rows) == ""
-    assert grown(prepared.snapshot.preview, other.rows) == f"ConfigMap {stage.home}/a: was absent, and is there now"
+        other = await preview_again(at.cluster, at.plan_ctx, parent, prepared.clear, NOW)
+    assert describe_growth(prepared.snapshot.preview, same.rows) == ""
+    assert describe_growth(prepared.snapshot.preview, other.rows) == f"ConfigMap {stage.home}/a: was absent, and is there now"
 
 
 @dataclass
@@ -278,7 +278,7 @@ async def test_a_server_that_does_not_answer_fails_no_permit(stage: Stage, serve
         await at.look()
         down = cast(ApiCluster, Down(at.cluster))
         with pytest.raises(Unavailable):
-            await prepare(down, at.around, template, permit(stage.home, template), NOW)
+            await prepare(down, at.plan_ctx, template, permit(stage.home, template), NOW)
 
 
 # Context and secrets.
@@ -518,7 +518,7 @@ async def test_what_another_permit_made_is_joined(stage: Stage, server: Access) 
 
     async with bench(server) as at:
         foreign = await at.prepare(template, permit(stage.home, template))
-        at.around = replace(at.around, records_say=recorded)
+        at.plan_ctx = replace(at.plan_ctx, records_say=recorded)
         kin = await at.prepare(template, permit(stage.home, template))
     assert rows(foreign) == {"a": "Conflict"}
     assert (rows(kin), kin.failure) == ({"a": "Patch"}, "")

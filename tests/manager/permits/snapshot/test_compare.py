@@ -5,7 +5,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from apis.meta import Manifest
-from manager.permits.snapshot.compare import grown
+from manager.permits.snapshot.compare import describe_growth
 
 
 def row(verb: str, *paths: str, name: str = "a", taken: tuple[str, ...] = ()) -> Manifest:
@@ -41,7 +41,7 @@ def row(verb: str, *paths: str, name: str = "a", taken: tuple[str, ...] = ()) ->
 )
 def test_only_more_than_what_was_seen_is_growth(before: Manifest, after: Manifest, words: str) -> None:
     """Row by row: what applying would do beyond what the reviewers were shown."""
-    assert grown([before], [after]) == words
+    assert describe_growth([before], [after]) == words
 
 
 ROWS = st.lists(
@@ -58,4 +58,4 @@ ROWS = st.lists(
 @given(ROWS)
 def test_nothing_grows_by_itself(found: list[Manifest]) -> None:
     """The same preview twice, in any order."""
-    assert grown(found, list(reversed(found))) == ""
+    assert describe_growth(found, list(reversed(found))) == ""

@@ -7,7 +7,7 @@ import pytest
 from apis.meta import Manifest, Ref
 from apis.problems import Blocked, Forbidden, Invalid, Problem
 from apis.reasons import Reason
-from manager.dryrun.preview import Change, Preview
+from manager.dryrun.preview import FieldChange, Preview
 from manager.permits.snapshot.dryrun import LONGEST, foreseen, row
 from policy.plan.decide import Decision, Verb
 from tests.support.build import item, want
@@ -18,7 +18,7 @@ def decided(verb: Verb, reason: Reason, message: str = "", *, condition: bool | 
     return Decision(item(want(**rules), condition=condition), verb, reason, message)
 
 
-CHANGED = Preview((Change(".data.a", "before", "after"),))
+CHANGED = Preview((FieldChange(".data.a", "before", "after"),))
 TAKEN = Preview(taken={".data.a": "kubectl"})
 
 

@@ -9,7 +9,7 @@ from apis.reasons import Reason
 from manager.dryrun.folder import Folder
 from manager.permits.snapshot.kinds import kinds_of
 from manager.permits.snapshot.placement import check_allowed, check_local, check_secrecy
-from manager.permits.snapshot.sources import Reading, blinded
+from manager.permits.snapshot.sources import GroupContext, mask_secrets
 from manager.render.documents import Document
 from policy.account import Accounts
 
@@ -79,7 +79,7 @@ def secret(**fields: object) -> Document:
     return Document({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "x"}, **fields}, "targets[0]")
 
 
-READING = Reading(Group("copies"), "resources[0] (copies)", {}, {})
+READING = GroupContext(Group("copies"), "resources[0] (copies)", {}, {})
 
 
 def test_values_may_differ_and_nothing_else() -> None:
@@ -113,7 +113,7 @@ def test_a_blinded_secret_has_the_same_keys_and_no_value() -> None:
         "data": {"a": "aHVzaA==", "b": "aHVzaA=="},
     }
     plain: Manifest = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "y"}, "data": {"a": "b"}}
-    blind, same = blinded({"x": [held, plain]})["x"]
+    blind, same = mask_secrets({"x": [held, plain]})["x"]
     assert same == plain
     assert blind["data"].keys() == held["data"].keys()
     assert not {"aHVzaA==", "hush"} & {*blind["data"].values(), *blind["metadata"]["annotations"].values()}

@@ -11,7 +11,7 @@ from apis.meta import PARENT_EXTRA, Manifest
 from apis.problems import Blocked, Stale
 from apis.reasons import Reason
 from manager.permits.snapshot import secrets
-from policy.ssa.masking import masked
+from policy.ssa.masking import mask_targets
 from tests.manager.permits.snapshot.setup import bench
 from tests.realserver.access import Access
 from tests.support.api import Api, ref
@@ -35,7 +35,7 @@ def permit(api: Api, namespace: str, crds: tuple[Kind, ...]) -> Manifest:
 
 def shown(permit: Manifest, *targets: Manifest) -> Manifest:
     """The permit with these targets, masked, in its snapshot."""
-    resources = [{"name": "x", "policy": {}, "targets": masked(targets)}]
+    resources = [{"name": "x", "policy": {}, "targets": mask_targets(targets)}]
     return {**permit, "status": {"request": {"resources": resources}}}
 
 

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 
 from apis.problems import Invalid
 from manager.permits.validation import params
-from manager.permits.validation.params import check_schema, checked
+from manager.permits.validation.params import check_schema, validate
 
 SCHEMA: dict[str, Any] = {
     "type": "object",
@@ -63,7 +63,7 @@ def of(**properties: Any) -> dict[str, Any]:
 )
 def test_parameters_that_fit_are_answered_with_their_defaults(schema: Any, given_params: Any, expected: Any) -> None:
     """What a template renders from is complete."""
-    assert checked(schema, given_params) == expected
+    assert validate(schema, given_params) == expected
 
 
 @pytest.mark.parametrize(
@@ -103,14 +103,14 @@ def test_parameters_that_fit_are_answered_with_their_defaults(schema: Any, given
 def test_a_parameter_that_does_not_fit_is_named(schema: Any, given_params: Any, message: str) -> None:
     """The message says which parameter is wrong, in the words of the API server."""
     with pytest.raises(Invalid) as refused:
-        checked(schema, given_params)
+        validate(schema, given_params)
     assert str(refused.value) == message
 
 
 def test_a_long_value_is_cut_and_the_reason_is_not() -> None:
     """What is wrong stands at the end of the message, so the value is cut out of the middle."""
     with pytest.raises(Invalid) as refused:
-        checked(SCHEMA, {"user": "a" * 5000 + "!"})
+        validate(SCHEMA, {"user": "a" * 5000 + "!"})
     assert len(str(refused.value)) <= params.LONGEST
     assert str(refused.value).startswith("params.user: Invalid value: ")
     assert str(refused.value).endswith("should match '^[a-z]+$'")
@@ -119,7 +119,7 @@ def test_a_long_value_is_cut_and_the_reason_is_not() -> None:
 def test_many_problems_are_counted() -> None:
     """A message is bounded, whatever is sent."""
     with pytest.raises(Invalid) as refused:
-        checked(SCHEMA, {"user": "a", **{f"x{number}": 1 for number in range(50)}})
+        validate(SCHEMA, {"user": "a", **{f"x{number}": 1 for number in range(50)}})
     assert str(refused.value).count("unknown parameter") == params.MOST
     assert str(refused.value).endswith("and 40 more")
 
@@ -274,15 +274,15 @@ def test_a_schema_is_bounded() -> None:
 def test_parameters_are_bounded() -> None:
     """What is nested without an end is not looked at."""
     free = {"type": "object", params.schema_keywords.PRESERVE: True}
-    assert checked(free, {"a": nested(60)}) == {"a": nested(60)}
+    assert validate(free, {"a": nested(60)}) == {"a": nested(60)}
     with pytest.raises(Invalid, match=r"^params: has more than 64 levels: make it flatter"):
-        checked(free, {"a": nested(100_000)})
+        validate(free, {"a": nested(100_000)})
 
 
 def test_parameters_for_a_wrong_schema_are_refused() -> None:
     """A template that was never judged does not let everything through."""
     with pytest.raises(Invalid, match=r"^spec\.paramSchema\.type"):
-        checked({"type": "strin"}, {"a": 1})
+        validate({"type": "strin"}, {"a": 1})
 
 
 JSON = st.recursive(
@@ -297,8 +297,8 @@ def test_what_was_accepted_is_accepted_as_it_was_answered(given_params: dict[str
     """Whatever is sent is refused as Invalid, or fits; and with its defaults it fits, unchanged."""
     before = repr(given_params)
     with contextlib.suppress(Invalid):
-        once = checked(SCHEMA, given_params)
-        assert checked(SCHEMA, once) == once
+        once = validate(SCHEMA, given_params)
+        assert validate(SCHEMA, once) == once
         assert set(once) <= set(SCHEMA["properties"])
     assert repr(given_params) == before
 

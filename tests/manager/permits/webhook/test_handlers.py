@@ -8,7 +8,7 @@ from datetime import UTC, datetime
 import pytest
 
 from apis.meta import GROUP, PARENT_EXTRA
-from manager.admission.certificates import Own
+from manager.admission.certificates import LocalCertificates
 from manager.admission.server import Server
 from manager.admission.webhooks import Url
 from manager.app.connect import endpoint
@@ -16,7 +16,7 @@ from manager.kube.client import ApiCluster
 from manager.permits.signing.keys import Keyring
 from manager.permits.webhook.handlers import handlers
 from manager.transport.client import Client
-from policy.permits.lifecycle import Step, created, failed, prepared
+from policy.permits.lifecycle import Transition, await_review, create, fail
 from policy.permits.snapshot import Snapshot
 from policy.permits.trail import append, seal_text, verify
 from tests.realserver.access import Access
@@ -53,7 +53,7 @@ class Manager:
         """A person who may do everything by RBAC."""
         return self.api.as_user(f"{name}-{self.namespace}", groups=MASTERS)
 
-    def wrote(self, permit: Manifest, stepped: tuple[Manifest, Step]) -> Manifest:
+    def wrote(self, permit: Manifest, stepped: tuple[Manifest, Transition]) -> Manifest:
         """The permit after a step of the manager."""
         uid = permit["metadata"]["uid"]
         status = append(stepped[0], uid, stepped[1], utc_now(), self.keyring.sign)
@@ -82,7 +82,7 @@ async def manager(
     cluster, renderer = ApiCluster(client), Shared()
     keyring = Keyring(cluster, namespace, utc_now)
     await keyring.refresh()
-    certificates = Own([HOST], utc_now)
+    certificates = LocalCertificates([HOST], utc_now)
     await certificates.refresh()
     serving = Server(handlers(cluster, renderer, keyring.sign, utc_now), certificates)
     place = Url(HOST, await serving.start(HOST, 0))
@@ -139,8 +139,8 @@ async def test_a_permit_goes_its_way(manager: Manager) -> None:
         forged["spec"]["requester"] = {"name": "carol", "type": "User"}
         permit = manager.person("alice").create(forged).expect(201).body
         assert permit["spec"]["requester"]["name"] == f"alice-{manager.namespace}"
-        permit = manager.wrote(permit, created(permit, utc_now()))
-        permit = manager.wrote(permit, prepared(permit["status"], snapshot(manager.namespace), utc_now()))
+        permit = manager.wrote(permit, create(permit, utc_now()))
+        permit = manager.wrote(permit, await_review(permit["status"], snapshot(manager.namespace), utc_now()))
         assert manager.whole(permit)
         assert manager.asked("alice", permit, "Approved").expect(403)
         first = manager.asked("bob", permit, "Approved", review={"message": "go"}).expect(200)
@@ -170,8 +170,8 @@ async def test_a_reviewer_shortens_what_is_asked_for(manager: Manager) -> None:
 
     def story() -> None:
         permit = manager.person("alice").create(permit_of(manager.namespace)).expect(201).body
-        permit = manager.wrote(permit, created(permit, utc_now()))
-        permit = manager.wrote(permit, prepared(permit["status"], snapshot(manager.namespace), utc_now()))
+        permit = manager.wrote(permit, create(permit, utc_now()))
+        permit = manager.wrote(permit, await_review(permit["status"], snapshot(manager.namespace), utc_now()))
         seen = permit["status"]["request"]["digest"]
         wish = {"request": {"duration": "10m", "resources": []}, "review": {"digest": seen}}
         body = manager.asked("bob", permit, "Approved", **wish).expect(200).body
@@ -188,12 +188,12 @@ async def test_a_permit_is_denied_and_another_retried(manager: Manager) -> None:
 
     def story() -> None:
         permit = manager.person("alice").create(permit_of(manager.namespace)).expect(201).body
-        permit = manager.wrote(permit, created(permit, utc_now()))
-        permit = manager.wrote(permit, prepared(permit["status"], snapshot(manager.namespace), utc_now()))
+        permit = manager.wrote(permit, create(permit, utc_now()))
+        permit = manager.wrote(permit, await_review(permit["status"], snapshot(manager.namespace), utc_now()))
         assert manager.asked("bob", permit, "Denied").expect(200).body["status"]["review"]["verdict"] == "Denied"
         other = manager.person("alice").create(permit_of(manager.namespace, "other")).expect(201).body
-        other = manager.wrote(other, created(other, utc_now()))
-        said = failed(other["status"], "ResourceDryRunFailed", "no", utc_now(), snapshot(manager.namespace))
+        other = manager.wrote(other, create(other, utc_now()))
+        said = fail(other["status"], "ResourceDryRunFailed", "no", utc_now(), snapshot(manager.namespace))
         other = manager.wrote(other, said)
         assert manager.asked("alice", other, "Retrying").expect(200).body["status"]["phase"] == "Retrying"
 

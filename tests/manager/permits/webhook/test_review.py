@@ -18,10 +18,10 @@ from apis.meta import PARENT_EXTRA, Manifest
 from apis.problems import Invalid, Unavailable
 from manager.permits.signing import ed25519
 from manager.permits.validation.template import KINDS, UNNAMED
-from manager.permits.webhook.review import Admission
+from manager.permits.webhook.review import PermitAdmission
 from policy.permits.actors import actor_of
 from policy.permits.errors import Refused
-from policy.permits.lifecycle import asked, created, prepared
+from policy.permits.lifecycle import apply_request, await_review, create
 from policy.permits.snapshot import Snapshot
 from policy.permits.trail import append, head, seal_text, verify
 from tests.manager.permits.templates import GLOBAL, LOCAL, everywhere, local, ready
@@ -57,7 +57,7 @@ async def fine(_: Sequence[Group]) -> list[Invalid]:
     return []
 
 
-def admission(*templates: Manifest, now: datetime = NOW, signing: Any = sign) -> Admission:
+def admission(*templates: Manifest, now: datetime = NOW, signing: Any = sign) -> PermitAdmission:
     """Admission in a cluster with these templates."""
 
     async def template_of(kind: str, namespace: str, name: str) -> Manifest | None:
@@ -65,7 +65,7 @@ def admission(*templates: Manifest, now: datetime = NOW, signing: Any = sign) ->
         found = ((one["kind"], one["metadata"].get("namespace", ""), one["metadata"]["name"]) for one in templates)
         return dict(zip(found, templates, strict=True)).get(wanted)
 
-    return Admission(template_of, fine, signing, lambda: now)
+    return PermitAdmission(template_of, fine, signing, lambda: now)
 
 
 def permit(user: Manifest | None = None, **spec: Any) -> Manifest:
@@ -302,7 +302,7 @@ async def test_a_template_that_cannot_be_read_allows_nothing() -> None:
         raise Unavailable("the API server does not answer")
 
     with pytest.raises(Unavailable):
-        await Admission(unreadable, fine, never, lambda: NOW).review(creating(ALICE, permit()))
+        await PermitAdmission(unreadable, fine, never, lambda: NOW).review(creating(ALICE, permit()))
 
 
 async def test_who_has_no_name_asks_for_nothing() -> None:
@@ -316,7 +316,7 @@ async def test_who_has_no_name_asks_for_nothing() -> None:
 def requested(user: Manifest = ALICE, required: int = 1, **approvals: Any) -> Manifest:
     """A stored permit of which the manager made the snapshot, that waits for its review."""
     stored = permit(user)
-    status, step = created(stored, NOW - timedelta(hours=1))
+    status, step = create(stored, NOW - timedelta(hours=1))
     status = append(status, "p-1", step, NOW - timedelta(hours=1), sign)
     request = {
         "template": {"kind": LOCAL.kind, "name": "reader", "uid": "t-1", "generation": 3},
@@ -326,7 +326,7 @@ def requested(user: Manifest = ALICE, required: int = 1, **approvals: Any) -> Ma
         "maxDuration": "8h",
         "resources": [{"name": "a", "policy": {"creation": "Owner"}, "targets": [{"apiVersion": "v1", "kind": "ConfigMap"}]}],
     }
-    status, step = prepared(status, Snapshot(request, preview=[{"kind": "ConfigMap", "name": "a", "verb": "Create"}]), NOW)
+    status, step = await_review(status, Snapshot(request, preview=[{"kind": "ConfigMap", "name": "a", "verb": "Create"}]), NOW)
     return stored | {"status": append(status, "p-1", step, NOW, sign)}
 
 
@@ -517,7 +517,7 @@ async def test_whatever_is_sent_only_what_is_taken_counts(sent: Manifest, user: 
     """The answer is that of the lifecycle to the accepted fields alone, and one signed step."""
     response = await admission().review(asking(user, OLD, deepcopy(sent)))
     try:
-        change = asked(OLD, taken(sent), actor_of(user), NOW)
+        change = apply_request(OLD, taken(sent), actor_of(user), NOW)
     except Refused as refused:
         assert refusal(response) == (refused.code, refused.message)  # noqa: PT017 - both must refuse alike
         return

@@ -18,12 +18,12 @@ from apis.kind import Kind
 from apis.meta import PARENT_EXTRA
 from apis.problems import Invalid
 from manager.admission.webhooks import PERMITS, TEMPLATES
-from manager.permits.webhook.review import Admission
-from policy.permits.lifecycle import created, prepared
+from manager.permits.webhook.review import PermitAdmission
+from policy.permits.lifecycle import await_review, create
 from policy.permits.snapshot import Snapshot
 from policy.permits.trail import append, seal_text, verify
 from tests.manager.permits.templates import LOCAL, local, ready
-from tests.support.admission import Outside, asked, ours, outside
+from tests.support.admission import ThreadedWebhook, asked, ours, outside
 from tests.support.api import Api, Manifest, ref
 
 KEY = Ed25519PrivateKey.generate()
@@ -62,9 +62,9 @@ async def _fine(_: Sequence[Group]) -> list[Invalid]:
 
 
 @pytest.fixture(scope="module")
-def manager() -> Iterator[Outside]:
+def manager() -> Iterator[ThreadedWebhook]:
     """The admission server, with the decisions behind it."""
-    decisions = Admission(_template_of, _fine, sign, lambda: datetime.now(UTC))
+    decisions = PermitAdmission(_template_of, _fine, sign, lambda: datetime.now(UTC))
     with outside() as server, ThreadPoolExecutor() as pool:
 
         def decided(decide: Callable[[Manifest], Any]) -> Callable[[Manifest], Manifest]:
@@ -97,7 +97,7 @@ class Desk:
     def reviewed(self, permit: Manifest) -> Manifest:
         """The permit as the manager prepares it for its review."""
         uid, now = permit["metadata"]["uid"], datetime.now(UTC)
-        status, step = created(permit, now)
+        status, step = create(permit, now)
         status = append(status, uid, step, now, sign)
         request = {
             "template": {"kind": LOCAL.kind, "name": "reader", "uid": "t-1", "generation": 3},
@@ -107,7 +107,7 @@ class Desk:
             "maxDuration": "8h",
             "resources": [{"name": "a", "policy": {"creation": "Owner"}, "targets": [{"apiVersion": "v1", "kind": "ConfigMap"}]}],
         }
-        status, step = prepared(status, Snapshot(request), now)
+        status, step = await_review(status, Snapshot(request), now)
         status = append(status, uid, step, now, sign)
         stored: Manifest = self.itself(permit).merge_patch(permit, {"status": status}, subresource="status").expect(200).body
         return stored
@@ -118,7 +118,7 @@ def desk(
     api: Api,
     crds: tuple[Kind, ...],
     policies: tuple[Manifest, ...],
-    manager: Outside,
+    manager: ThreadedWebhook,
     unique: Callable[[str], str],
     namespace: str,
 ) -> Iterator[Desk]:

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from manager.render.gotemplate.bounds import SOURCE, Budget
+from manager.render.gotemplate.bounds import SOURCE, ExecutionBudget
 from manager.render.gotemplate.errors import TemplateError
 from manager.render.gotemplate.template import parse
 
@@ -51,7 +51,7 @@ def test_a_text_is_refused_beyond_its_bounds(text: str, message: str) -> None:
 
 def test_the_budget_is_the_callers() -> None:
     """What is used of it is used."""
-    budget = Budget(steps=100, output=10)
+    budget = ExecutionBudget(steps=100, output=10)
     parse("small", "0123456789").execute(None, budget=budget)
     assert budget.output == 0
     with pytest.raises(TemplateError, match="output is too long"):

@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from manager.render.gotemplate.bounds import Budget
+from manager.render.gotemplate.bounds import ExecutionBudget
 from manager.render.gotemplate.errors import CallError, Exceeded
 from manager.render.gotemplate.formats import sprint, sprintf, sprintln
 from manager.render.gotemplate.value import Int64, Map, Uint8, strings, zero
@@ -52,22 +52,22 @@ INF, NAN = float("inf"), float("nan")
 )
 def test_a_pattern_is_filled_as_by_go(pattern: str, args: list[Any], text: str) -> None:
     """Verbs, flags, width, precision and indexes; what is wrong is written into the text."""
-    assert sprintf(pattern, args, Budget()) == text
+    assert sprintf(pattern, args, ExecutionBudget()) == text
 
 
 def test_spaces_stand_between_what_are_no_strings() -> None:
     """With `print`; with `println` they stand everywhere."""
-    assert sprint([1, 2, "a", 3, "b", "c", None, None], Budget()) == "1 2a3bc<nil> <nil>"
-    assert sprintln([1, "a", None], Budget()) == "1 a <nil>\n"
+    assert sprint([1, 2, "a", 3, "b", "c", None, None], ExecutionBudget()) == "1 2a3bc<nil> <nil>"
+    assert sprintln([1, "a", None], ExecutionBudget()) == "1 a <nil>\n"
 
 
 def test_an_address_is_refused() -> None:
     """It would be another one in each run."""
     with pytest.raises(CallError, match="a value has no address here"):
-        sprintf("%p", [[1]], Budget())
+        sprintf("%p", [[1]], ExecutionBudget())
 
 
 def test_what_a_pattern_makes_is_bounded() -> None:
     """By its size, before it is made."""
     with pytest.raises(Exceeded):
-        sprintf("%1000000d" * 100, list(range(100)), Budget())
+        sprintf("%1000000d" * 100, list(range(100)), ExecutionBudget())

@@ -5,7 +5,7 @@ from datetime import UTC, datetime
 import pytest
 
 from manager.render.gotemplate.errors import TemplateError
-from manager.render.gotemplate.function import Context, Function
+from manager.render.gotemplate.function import CallContext, TemplateFunction
 from manager.render.gotemplate.functions import FUNCTIONS
 from manager.render.gotemplate.template import parse
 
@@ -43,8 +43,8 @@ def test_a_function_answers_as_in_go(text: str, output: str) -> None:
 def test_a_function_is_given_the_time_and_randomness() -> None:
     """They are the caller's: the same ones give the same text."""
     functions = {
-        "year": Function("year", lambda context: context.now().year),
-        "dice": Function("dice", lambda context: context.bytes(1).hex()),
+        "year": TemplateFunction("year", lambda context: context.now().year),
+        "dice": TemplateFunction("dice", lambda context: context.bytes(1).hex()),
     }
     text = parse("test", "{{year}} {{dice}}", functions).execute(
         None, now=datetime(2026, 1, 2, tzinfo=UTC), random=lambda count: b"\x07" * count
@@ -58,7 +58,7 @@ def test_a_function_is_given_the_time_and_randomness() -> None:
 def test_without_them_such_a_function_fails(name: str, message: str) -> None:
     """In places where a template has to give the same text each time."""
     arguments = (1,) if name == "bytes" else ()
-    functions = {"f": Function("f", lambda context: getattr(context, name)(*arguments))}
+    functions = {"f": TemplateFunction("f", lambda context: getattr(context, name)(*arguments))}
     with pytest.raises(TemplateError, match=f"error calling f: {message} here"):
         parse("test", "{{f}}", functions).execute(None)
 
@@ -66,9 +66,9 @@ def test_without_them_such_a_function_fails(name: str, message: str) -> None:
 def test_a_function_that_breaks_is_an_error_of_the_template() -> None:
     """As Go makes one of a panic; the text of the exception, which may quote a value, is left out."""
 
-    def broken(context: Context, secret: str) -> int:
+    def broken(context: CallContext, secret: str) -> int:
         return int(secret)
 
     with pytest.raises(TemplateError) as failed:
-        parse("test", '{{f "hunter2"}}', {"f": Function("f", broken, ("string",))}).execute(None)
+        parse("test", '{{f "hunter2"}}', {"f": TemplateFunction("f", broken, ("string",))}).execute(None)
     assert failed.value.message.endswith("error calling f: it does not fit its arguments (ValueError)")

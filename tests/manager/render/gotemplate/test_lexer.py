@@ -2,7 +2,7 @@
 
 import pytest
 
-from manager.render.gotemplate.lexer import Kind, tokens
+from manager.render.gotemplate.lexer import TokenKind, tokens
 from manager.render.gotemplate.template import parse
 
 
@@ -34,36 +34,47 @@ def test_tokens_know_where_they_are() -> None:
     """The character from 0, the line from 1."""
     made = [(token.kind, token.at, token.text, token.line) for token in tokens('a\n{{ .é | f "x" }}')]
     assert made == [
-        (Kind.TEXT, 0, "a\n", 1),
-        (Kind.LEFT_DELIM, 2, "{{", 2),
-        (Kind.SPACE, 4, " ", 2),
-        (Kind.FIELD, 5, ".é", 2),
-        (Kind.SPACE, 7, " ", 2),
-        (Kind.PIPE, 8, "|", 2),
-        (Kind.SPACE, 9, " ", 2),
-        (Kind.IDENTIFIER, 10, "f", 2),
-        (Kind.SPACE, 11, " ", 2),
-        (Kind.STRING, 12, '"x"', 2),
-        (Kind.SPACE, 15, " ", 2),
-        (Kind.RIGHT_DELIM, 16, "}}", 2),
-        (Kind.EOF, 18, "EOF", 2),
+        (TokenKind.TEXT, 0, "a\n", 1),
+        (TokenKind.LEFT_DELIM, 2, "{{", 2),
+        (TokenKind.SPACE, 4, " ", 2),
+        (TokenKind.FIELD, 5, ".é", 2),
+        (TokenKind.SPACE, 7, " ", 2),
+        (TokenKind.PIPE, 8, "|", 2),
+        (TokenKind.SPACE, 9, " ", 2),
+        (TokenKind.IDENTIFIER, 10, "f", 2),
+        (TokenKind.SPACE, 11, " ", 2),
+        (TokenKind.STRING, 12, '"x"', 2),
+        (TokenKind.SPACE, 15, " ", 2),
+        (TokenKind.RIGHT_DELIM, 16, "}}", 2),
+        (TokenKind.EOF, 18, "EOF", 2),
     ]
 
 
 @pytest.mark.parametrize(
     ("text", "kinds"),
     [
-        ("{{$x := 1}}", [Kind.VARIABLE, Kind.SPACE, Kind.DECLARE, Kind.SPACE, Kind.NUMBER]),
-        ("{{$x,$y =.}}", [Kind.VARIABLE, Kind.CHAR, Kind.VARIABLE, Kind.SPACE, Kind.ASSIGN, Kind.DOT]),
-        ("{{if true}}", [Kind.IF, Kind.SPACE, Kind.BOOL]),
-        ("{{(1).a.b}}", [Kind.LEFT_PAREN, Kind.NUMBER, Kind.RIGHT_PAREN, Kind.FIELD, Kind.FIELD]),
+        ("{{$x := 1}}", [TokenKind.VARIABLE, TokenKind.SPACE, TokenKind.DECLARE, TokenKind.SPACE, TokenKind.NUMBER]),
+        (
+            "{{$x,$y =.}}",
+            [TokenKind.VARIABLE, TokenKind.CHAR, TokenKind.VARIABLE, TokenKind.SPACE, TokenKind.ASSIGN, TokenKind.DOT],
+        ),
+        ("{{if true}}", [TokenKind.IF, TokenKind.SPACE, TokenKind.BOOL]),
+        ("{{(1).a.b}}", [TokenKind.LEFT_PAREN, TokenKind.NUMBER, TokenKind.RIGHT_PAREN, TokenKind.FIELD, TokenKind.FIELD]),
         (
             "{{nil 'a' `b` 1+2i}}",
-            [Kind.NIL, Kind.SPACE, Kind.CHAR_CONSTANT, Kind.SPACE, Kind.RAW_STRING, Kind.SPACE, Kind.COMPLEX],
+            [
+                TokenKind.NIL,
+                TokenKind.SPACE,
+                TokenKind.CHAR_CONSTANT,
+                TokenKind.SPACE,
+                TokenKind.RAW_STRING,
+                TokenKind.SPACE,
+                TokenKind.COMPLEX,
+            ],
         ),
     ],
 )
-def test_words_within_actions_have_kinds(text: str, kinds: list[Kind]) -> None:
+def test_words_within_actions_have_kinds(text: str, kinds: list[TokenKind]) -> None:
     """Fields, variables, literals, keywords, and what stands between them."""
     assert [token.kind for token in tokens(text)[1:-2]] == kinds
 
@@ -88,4 +99,4 @@ def test_words_within_actions_have_kinds(text: str, kinds: list[Kind]) -> None:
 def test_what_cannot_be_read_is_the_last_token(text: str, message: str, line: int) -> None:
     """An error, with the line on which it began."""
     last = tokens(text)[-1]
-    assert (last.kind, last.text, last.line) == (Kind.ERROR, message, line)
+    assert (last.kind, last.text, last.line) == (TokenKind.ERROR, message, line)

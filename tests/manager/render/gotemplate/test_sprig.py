@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from manager.render.gotemplate.bounds import Budget
+from manager.render.gotemplate.bounds import ExecutionBudget
 from manager.render.gotemplate.errors import TemplateError
 from manager.render.gotemplate.functions import FUNCTIONS as BUILTIN
 from manager.render.gotemplate.sprig import ABSENT, FUNCTIONS
@@ -153,7 +153,7 @@ HOSTILE = {
 @pytest.mark.soak
 def test_a_hostile_template_ends(text: str) -> None:
     """With an error that has a position, long before the process around it is ended."""
-    budget = Budget()
+    budget = ExecutionBudget()
     assert refusal(text, budget=budget, now=NOON, random=Random(1).randbytes).startswith("template: test:1:")
 
 
@@ -181,9 +181,9 @@ def test_a_hostile_template_ends(text: str) -> None:
 )
 def test_what_takes_long_costs_more_steps(call: str, least: int) -> None:
     """A million steps are a few seconds whatever they are spent on, so that a loop ends with an error that names its line."""
-    budget = Budget()
+    budget = ExecutionBudget()
     rendered(f"{{{{ $x := {call} }}}}", budget=budget, now=NOON, random=Random(1).randbytes)
-    assert Budget().steps - budget.steps >= least
+    assert ExecutionBudget().steps - budget.steps >= least
 
 
 def test_a_template_of_common_size_stays_far_below_the_bounds() -> None:
@@ -193,17 +193,17 @@ def test_a_template_of_common_size_stays_far_below_the_bounds() -> None:
         "{{ dict `name` $n `labels` (merge (dict `a` `b`) $.labels) | toJson | indent 2 | quote }}"
         "{{ default `x` $.none }}{{ end }}"
     )
-    budget = Budget()
+    budget = ExecutionBudget()
     rendered(text, {"name": "Some-Name", "labels": {"app": "web"}}, budget=budget)
-    assert budget.steps > Budget().steps // 2
+    assert budget.steps > ExecutionBudget().steps // 2
 
 
 def test_a_long_text_may_be_searched_line_by_line() -> None:
     """100 KB of 2,500 lines: what a manifest may well be."""
-    budget, text = Budget(), ("x" * 39 + "\n") * 2500
+    budget, text = ExecutionBudget(), ("x" * 39 + "\n") * 2500
     assert rendered('{{ regexReplaceAll "(?m)^ *#.*$" .s "" | len }}', {"s": text}, budget=budget) == "100000"
     assert rendered('{{ regexFindAll "x+\\n" .s -1 | len }}', {"s": text}, budget=budget) == "2500"
-    assert budget.steps > Budget().steps // 2
+    assert budget.steps > ExecutionBudget().steps // 2
 
 
 def test_an_error_is_text_even_where_it_quotes_bytes_that_are_none() -> None:

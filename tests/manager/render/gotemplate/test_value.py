@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from manager.render.gotemplate.bounds import Budget
+from manager.render.gotemplate.bounds import ExecutionBudget
 from manager.render.gotemplate.errors import Exceeded
 from manager.render.gotemplate.value import (
     MISSING,
@@ -98,7 +98,7 @@ def test_nil_has_many_types() -> None:
 )
 def test_a_value_is_printed_as_by_go(value: Any, printed: str) -> None:
     """Maps in the order of their keys."""
-    assert text(value, Budget()) == printed
+    assert text(value, ExecutionBudget()) == printed
 
 
 @pytest.mark.parametrize(
@@ -148,9 +148,9 @@ def test_what_is_printed_is_bounded() -> None:
     loop: list[Any] = []
     loop.append(loop)
     with pytest.raises(Exceeded, match="nested more than 100 levels deep"):
-        text(loop, Budget())
+        text(loop, ExecutionBudget())
     shared: list[Any] = ["x"]
     for _ in range(40):
         shared = [shared, shared]
     with pytest.raises(Exceeded, match="too many steps"):
-        text(shared, Budget())
+        text(shared, ExecutionBudget())

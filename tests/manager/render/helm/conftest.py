@@ -11,8 +11,8 @@ from typing import Any
 
 import pytest
 
-from manager.render.helm.charts import Chart, Charts, Release
-from manager.transport.pki import authority, issued, serving
+from manager.render.helm.charts import ChartRef, Charts, Release
+from manager.transport.pki import authority, issue, serving
 from tests.helm.assets import find as find_3
 from tests.helm4.assets import find as find_4
 from tests.support.charts import Host, Registry, Repository, served
@@ -79,7 +79,7 @@ def tls(folder: Path, tmp_path_factory: pytest.TempPathFactory, monkeypatch: pyt
     """A certificate of loopback that pulls trust."""
     now = datetime.now(UTC)
     ca = authority("authority of the registry", now, timedelta(days=1))
-    pair = issued(ca, "registry", ["localhost", "127.0.0.1"], now, timedelta(days=1))
+    pair = issue(ca, "registry", ["localhost", "127.0.0.1"], now, timedelta(days=1))
     file = tmp_path_factory.mktemp("trust") / "ca.pem"
     file.write_text(ca.certificate)
     monkeypatch.setenv("SSL_CERT_FILE", str(file))
@@ -98,7 +98,7 @@ def hello(host: Host) -> Callable[..., Release]:
 
     def release(**given: Any) -> Release:
         of_release = {key: given.pop(key) for key in ("values", "sets", "major", "withheld", "namespace") if key in given}
-        chart = Chart(**{"url": f"http://127.0.0.1:{host.port}", "name": "hello", "version": "1.0.0", **given})
+        chart = ChartRef(**{"url": f"http://127.0.0.1:{host.port}", "name": "hello", "version": "1.0.0", **given})
         return Release(**{"chart": chart, "name": "web", "namespace": "shop", **of_release})
 
     return release

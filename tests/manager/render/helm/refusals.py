@@ -5,7 +5,7 @@ import json
 import pytest
 
 from apis.reasons import Reason
-from manager.render.helm.charts import Chart, Charts, RepositoryUnreachable
+from manager.render.helm.charts import ChartRef, Charts, RepositoryUnreachable
 from tests.support.charts import Login
 
 RIGHT = Login()
@@ -18,7 +18,7 @@ def dockerconfig(host: str, login: Login = RIGHT) -> bytes:
     return json.dumps({"auths": {host: {"auth": login.encoded}}}).encode()
 
 
-async def refused(charts: Charts, asked: Chart) -> RepositoryUnreachable:
+async def refused(charts: Charts, asked: ChartRef) -> RepositoryUnreachable:
     """The problem that keeps a chart from being pulled; it shows neither credentials nor bodies."""
     with pytest.raises(RepositoryUnreachable) as caught:
         await charts.check(asked)

@@ -9,11 +9,11 @@ from hypothesis import given
 from hypothesis.strategies import binary
 
 from manager.render.helm.pull.archive import leaves
-from manager.render.helm.pull.errors import Unfit
-from manager.render.helm.pull.job import Limits
+from manager.render.helm.pull.errors import InvalidChart
+from manager.render.helm.pull.job import PullLimits
 from tests.support.charts import chart
 
-LIMITS = Limits(unpacked=1024 * 1024)
+LIMITS = PullLimits(unpacked=1024 * 1024)
 
 
 def schema(text: str | bytes, path: str = "values.schema.json") -> bytes:
@@ -70,7 +70,7 @@ def test_charts_in_charts_have_a_depth() -> None:
     packed = chart()
     for _ in range(12):
         packed = chart(files={"charts/sub-1.0.0.tgz": packed})
-    with pytest.raises(Unfit, match="deeper than is looked at"):
+    with pytest.raises(InvalidChart, match="deeper than is looked at"):
         leaves(packed, LIMITS)
 
 
@@ -81,7 +81,7 @@ def test_a_sparse_file_is_refused() -> None:
     packed = io.BytesIO()
     with tarfile.open(fileobj=packed, mode="w", format=tarfile.GNU_FORMAT) as archive:
         archive.addfile(entry)
-    with pytest.raises(Unfit):
+    with pytest.raises(InvalidChart):
         leaves(compress(packed.getvalue()), LIMITS)
 
 
@@ -92,7 +92,7 @@ def test_a_header_that_promises_much_is_refused() -> None:
     packed = io.BytesIO()
     with tarfile.open(fileobj=packed, mode="w", format=tarfile.PAX_FORMAT) as archive:
         archive.addfile(entry)
-    with pytest.raises(Unfit, match="unpacks to more than 1048576 bytes"):
+    with pytest.raises(InvalidChart, match="unpacks to more than 1048576 bytes"):
         leaves(compress(packed.getvalue()), LIMITS)
 
 
@@ -102,5 +102,5 @@ def test_whatever_comes_is_an_answer(text: bytes) -> None:
     for packed in (text, compress(text), chart()[:20] + text):
         try:
             leaves(packed, LIMITS)
-        except Unfit:
+        except InvalidChart:
             continue

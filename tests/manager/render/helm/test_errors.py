@@ -2,9 +2,9 @@
 
 import pytest
 
-from manager.render.helm.binary import MESSAGE, Limits, explained
+from manager.render.helm.binary import MESSAGE, HelmLimits, summarize_error
 
-LIMITS = Limits()
+LIMITS = HelmLimits()
 
 
 @pytest.mark.parametrize(
@@ -23,17 +23,17 @@ LIMITS = Limits()
 )
 def test_what_helm_says_is_one_clean_line(said: str, withheld: tuple[str, ...], expected: str) -> None:
     """Without warnings, and without what came from Secrets."""
-    assert explained(1, said, withheld, LIMITS) == expected
+    assert summarize_error(1, said, withheld, LIMITS) == expected
 
 
 def test_what_helm_says_is_cut() -> None:
     """A status has no room for more."""
-    assert len(explained(1, "Error: " + "x" * 5000, (), LIMITS)) == MESSAGE
+    assert len(summarize_error(1, "Error: " + "x" * 5000, (), LIMITS)) == MESSAGE
 
 
 @pytest.mark.parametrize(("code", "how"), [(2, "ended with code 2"), (-9, "was ended by signal 9")])
 def test_an_end_that_helm_did_not_choose_is_about_its_bounds(code: int, how: str) -> None:
     """A dump of its memory is nobody's business."""
-    told = explained(code, "goroutine 1 [running]: hunter-two", (), LIMITS)
+    told = summarize_error(code, "goroutine 1 [running]: hunter-two", (), LIMITS)
     assert how in told
     assert "hunter-two" not in told

@@ -10,7 +10,7 @@ import pytest
 import yaml
 
 from apis.problems import Problem
-from manager.render.helm.charts import Chart, Charts, Release
+from manager.render.helm.charts import ChartRef, Charts, Release
 from tests.support.charts import Answer, Host, Registry, Repository, chart, served
 from tests.support.helm import Helm
 
@@ -35,7 +35,7 @@ WANTED = (
 TEMPLATES = {"a.yaml": "kind: A\nmetadata: {name: '{{ .Chart.Version }}'}\n"}
 
 
-async def ours(charts: Charts, asked: Chart) -> str:
+async def ours(charts: Charts, asked: ChartRef) -> str:
     """The version that we take; empty when we take none."""
     try:
         text = await charts.render(Release(asked, "web", "shop"))
@@ -65,7 +65,7 @@ async def test_the_version_that_helm_takes_from_a_repository(
         repository.add(chart(version=version if version != "broken" else "0.0.1", templates=TEMPLATES), version=version)
     url = f"http://127.0.0.1:{host.port}"
     expected = await theirs(helm, "hello", "--repo", url, *(["--version", wanted] if wanted else []))
-    assert await ours(charts, Chart(url, "hello", wanted)) == expected
+    assert await ours(charts, ChartRef(url, "hello", wanted)) == expected
 
 
 async def test_what_helm_asks_for_where_a_repository_has_a_query(charts: Charts, helm: Helm) -> None:
@@ -75,7 +75,7 @@ async def test_what_helm_asks_for_where_a_repository_has_a_query(charts: Charts,
     with served(lambda request: Answer(body=answers[request.path])) as host:
         url = f"http://127.0.0.1:{host.port}/team?sig=a%2Bb"
         assert await theirs(helm, "hello", "--repo", url) == "1.0.0"
-        assert await ours(charts, Chart(url, "hello")) == "1.0.0"
+        assert await ours(charts, ChartRef(url, "hello")) == "1.0.0"
     assert host.asked == [*answers, *answers]
 
 
@@ -92,4 +92,4 @@ async def test_the_version_that_helm_takes_from_a_registry(
         url = f"oci://localhost:{host.port}/team"
         options = ["--insecure-skip-tls-verify", *(["--version", wanted] if wanted else [])]
         expected = await theirs(helm, f"{url}/hello", *options)
-        assert await ours(charts, Chart(url, "hello", wanted)) == expected
+        assert await ours(charts, ChartRef(url, "hello", wanted)) == expected

@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 
 from apis.problems import Invalid, Problem
-from manager.render.helm.charts import Chart, Charts, Release
+from manager.render.helm.charts import ChartRef, Charts, Release
 from manager.render.helm.pull import job as pulling
 from tests.manager.render.helm.refusals import RIGHT, WRONG, refused
 from tests.support.charts import Answer, Host, Login, Repository, chart, served
@@ -27,7 +27,7 @@ async def test_a_login_reaches_the_repository(charts: Charts) -> None:
     repository = Repository(RIGHT)
     repository.add(chart())
     with served(repository) as host:
-        await charts.check(Chart(f"http://127.0.0.1:{host.port}/", "hello", "1.0.0", RIGHT.username, RIGHT.password))
+        await charts.check(ChartRef(f"http://127.0.0.1:{host.port}/", "hello", "1.0.0", RIGHT.username, RIGHT.password))
     assert host.seen == [RIGHT.header, RIGHT.header]
 
 
@@ -39,7 +39,7 @@ async def test_a_wrong_login_is_unauthorized(charts: Charts, login: Login, said:
     repository = Repository(RIGHT)
     repository.add(chart())
     with served(repository) as host:
-        asked = Chart(f"http://127.0.0.1:{host.port}", "hello", "1.0.0", login.username, login.password)
+        asked = ChartRef(f"http://127.0.0.1:{host.port}", "hello", "1.0.0", login.username, login.password)
         problem = await refused(charts, asked)
     assert f"unauthorized (401): the repository {said}" in problem.message
 
@@ -50,7 +50,7 @@ async def test_a_login_is_for_the_repository_alone(charts: Charts, host: Host, r
     elsewhere.add(chart())
     with served(elsewhere) as other:
         repository.add(chart(), url=f"http://127.0.0.1:{other.port}/charts/hello-1.0.0.tgz")
-        await charts.check(Chart(f"http://127.0.0.1:{host.port}", "hello", "1.0.0", RIGHT.username, RIGHT.password))
+        await charts.check(ChartRef(f"http://127.0.0.1:{host.port}", "hello", "1.0.0", RIGHT.username, RIGHT.password))
     assert host.seen == [RIGHT.header]
     assert other.seen == [None]
 
@@ -63,7 +63,7 @@ async def test_a_redirect_to_another_host_loses_the_login(charts: Charts, host: 
         repository.add(chart())
         there = f"http://127.0.0.1:{other.port}/charts/hello-1.0.0.tgz"
         repository.special["/charts/hello-1.0.0.tgz"] = lambda _: Answer(302, headers={"Location": there})
-        await charts.check(Chart(f"http://127.0.0.1:{host.port}", "hello", "1.0.0", RIGHT.username, RIGHT.password))
+        await charts.check(ChartRef(f"http://127.0.0.1:{host.port}", "hello", "1.0.0", RIGHT.username, RIGHT.password))
     assert other.seen == [None]
 
 
@@ -76,7 +76,7 @@ async def test_a_redirect_to_tls_keeps_the_login(charts: Charts, tls: SSLContext
         def there(request: Any) -> str:
             return f"https://127.0.0.1:{secure.port}{request.path}"
 
-        await charts.check(Chart(f"http://127.0.0.1:{plain.port}", "hello", "1.0.0", RIGHT.username, RIGHT.password))
+        await charts.check(ChartRef(f"http://127.0.0.1:{plain.port}", "hello", "1.0.0", RIGHT.username, RIGHT.password))
     assert secure.seen == [RIGHT.header, RIGHT.header]
 
 
@@ -133,7 +133,7 @@ async def test_what_is_neither_version_nor_constraint_is_the_authors_mistake(
 async def test_a_url_that_cannot_be_pulled_from_is_the_authors_mistake(charts: Charts, url: str, said: str) -> None:
     """It is named without what may be secret in it."""
     with pytest.raises(Invalid, match=said) as caught:
-        await charts.check(Chart(url, "hello", "1.0.0"))
+        await charts.check(ChartRef(url, "hello", "1.0.0"))
     assert "word-of-mouth" not in caught.value.message
 
 
@@ -178,8 +178,8 @@ async def test_the_query_of_a_repository_goes_to_what_is_relative_to_it(charts: 
     answers = {"/team/index.yaml?sig=a%2Bb": index, "/team/hello-1.0.0.tgz?sig=a%2Bb": chart()}
     with served(lambda request: Answer(body=answers[request.path])) as host:
         url = f"http://127.0.0.1:{host.port}/team?sig=a%2Bb"
-        await charts.check(Chart(url, "hello", "1.0.0"))
-        problem = await refused(charts, Chart(url, "hello", "2.0.0"))
+        await charts.check(ChartRef(url, "hello", "1.0.0"))
+        problem = await refused(charts, ChartRef(url, "hello", "2.0.0"))
     assert "sig" not in problem.message
     assert host.asked == [*answers, "/team/index.yaml?sig=a%2Bb"]
 
@@ -202,7 +202,7 @@ async def test_a_server_that_is_silent_has_a_bound(start: Start, repository: Rep
 
     repository.special["/index.yaml"] = silent
     try:
-        problem = await refused(start(pulls=pulling.Limits(wall=1)), hello().chart)
+        problem = await refused(start(pulls=pulling.PullLimits(wall=1)), hello().chart)
     finally:
         over.set()
     assert "not there within 1 s" in problem.message
@@ -267,8 +267,8 @@ async def test_another_login_is_another_pull(charts: Charts) -> None:
     repository.add(chart())
     with served(repository) as host:
         url = f"http://127.0.0.1:{host.port}"
-        await charts.check(Chart(url, "hello", "1.0.0", RIGHT.username, RIGHT.password))
-        await refused(charts, Chart(url, "hello", "1.0.0"))
+        await charts.check(ChartRef(url, "hello", "1.0.0", RIGHT.username, RIGHT.password))
+        await refused(charts, ChartRef(url, "hello", "1.0.0"))
 
 
 async def test_what_was_pulled_is_for_us_alone(charts: Charts, repository: Repository, hello: Hello, folder: Path) -> None:
@@ -314,7 +314,7 @@ async def test_no_credential_is_an_argument_of_a_process(charts: Charts, monkeyp
     repository = Repository(RIGHT)
     repository.add(chart())
     with served(repository) as host:
-        asked = Chart(f"http://127.0.0.1:{host.port}", "hello", "1.0.0", RIGHT.username, RIGHT.password)
+        asked = ChartRef(f"http://127.0.0.1:{host.port}", "hello", "1.0.0", RIGHT.username, RIGHT.password)
         await charts.render(Release(asked, "web", "shop", values="greeting: word-of-mouth"))
     assert len(started) > 1
     assert not any(part in text for text in started for part in (RIGHT.password, RIGHT.encoded, "word-of-mouth"))

@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 
-from manager.render.helm.charts import Chart, Charts, Release
+from manager.render.helm.charts import ChartRef, Charts, Release
 from manager.render.helm.pull.__main__ import answer
-from manager.render.helm.pull.job import Job
+from manager.render.helm.pull.job import PullJob
 from tests.manager.render.helm.refusals import RIGHT, refused
 from tests.support.charts import Answer, Host, Registry, Repository, chart, served
 
@@ -26,14 +26,14 @@ SCHEMES = pytest.mark.parametrize("scheme", ["http", "https", "oci"])
 @pytest.mark.parametrize("host", ["127.0.0.1", "localhost", "[::1]", "2130706433", "[::ffff:127.0.0.1]"])
 async def test_a_loopback_address_is_not_reached(start: Start, scheme: str, host: str) -> None:
     """Unless it is allowed; the message names the address and the flag."""
-    problem = await refused(start(allowed=[]), Chart(f"{scheme}://{host}:1/charts", "hello", "1.0.0"))
+    problem = await refused(start(allowed=[]), ChartRef(f"{scheme}://{host}:1/charts", "hello", "1.0.0"))
     assert "a loopback address" in problem.message
     assert "--chart-address" in problem.message
 
 
 async def test_an_api_server_is_not_reached(start: Start) -> None:
     """The process that pulls is given the addresses of the API servers."""
-    problem = await refused(start(allowed=[], servers=["127.0.0.2"]), Chart("https://127.0.0.2:1/charts", "hello", "1.0.0"))
+    problem = await refused(start(allowed=[], servers=["127.0.0.2"]), ChartRef("https://127.0.0.2:1/charts", "hello", "1.0.0"))
     assert "the address of an API server" in problem.message
 
 
@@ -52,7 +52,7 @@ def dialled(monkeypatch: pytest.MonkeyPatch) -> list[tuple[Any, ...]]:
 
 def failure(url: str, folder: Path) -> str:
     """Pull in this process, where `dialled` replaces the connection, and return the error message."""
-    return str(answer(Job(url, "hello", "1.0.0", str(folder / "chart.tgz"), servers=("192.0.2.7",)))["unreachable"])
+    return str(answer(PullJob(url, "hello", "1.0.0", str(folder / "chart.tgz"), servers=("192.0.2.7",)))["unreachable"])
 
 
 @SCHEMES
@@ -76,7 +76,9 @@ def test_a_refused_address_is_not_dialled(dialled: list[Any], tmp_path: Path, sc
 @SCHEMES
 def test_the_stand_in_sees_every_connection(dialled: list[Any], tmp_path: Path, scheme: str) -> None:
     """An allowed address reaches the stand-in, so a broken guard would reach it too."""
-    found = answer(Job(f"{scheme}://127.0.0.1:1/charts", "hello", "1.0.0", str(tmp_path / "chart.tgz"), allowed=("127.0.0.1",)))
+    found = answer(
+        PullJob(f"{scheme}://127.0.0.1:1/charts", "hello", "1.0.0", str(tmp_path / "chart.tgz"), allowed=("127.0.0.1",))
+    )
     assert "cannot be reached" in found["unreachable"]
     assert dialled == [("127.0.0.1", 1)]
 
@@ -109,7 +111,7 @@ async def test_a_redirect_never_leaves_tls(charts: Charts, registry_host: Serve,
     repository.special["/index.yaml"] = lambda _: Answer(302, headers={"Location": "http://localhost:1/"})
     with served(repository, tls) as host:
         problem = await refused(
-            charts, Chart(f"https://localhost:{host.port}", "hello", "1.0.0", *(RIGHT.username, RIGHT.password))
+            charts, ChartRef(f"https://localhost:{host.port}", "hello", "1.0.0", *(RIGHT.username, RIGHT.password))
         )
     assert "redirects from HTTPS to something else" in problem.message
 
@@ -120,6 +122,6 @@ async def test_a_certificate_that_is_not_trusted_is_told(
     """And nothing is sent."""
     monkeypatch.delenv("SSL_CERT_FILE")
     with registry_host(Registry(RIGHT)) as host:
-        problem = await refused(charts, Chart(f"oci://localhost:{host.port}/team", "hello", "1.0.0"))
+        problem = await refused(charts, ChartRef(f"oci://localhost:{host.port}/team", "hello", "1.0.0"))
     assert "cannot be trusted" in problem.message
     assert host.asked == []

@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from apis.problems import Invalid
-from manager.render.helm.charts import Chart, Charts, Release
+from manager.render.helm.charts import ChartRef, Charts, Release
 from tests.manager.render.helm.refusals import RIGHT, dockerconfig, refused
 from tests.support.charts import Answer, Registry, Repository, chart
 
@@ -20,7 +20,7 @@ async def test_a_chart_comes_from_a_registry(charts: Charts, registry_host: Serv
     registry = Registry(RIGHT, bearer=bearer)
     registry.add(chart())
     with registry_host(registry) as host:
-        asked = Chart(f"oci://localhost:{host.port}/team", "hello", "1.0.0", RIGHT.username, RIGHT.password)
+        asked = ChartRef(f"oci://localhost:{host.port}/team", "hello", "1.0.0", RIGHT.username, RIGHT.password)
         assert "greeting" in await charts.render(Release(asked, "web", "shop"))
 
 
@@ -31,7 +31,7 @@ async def test_a_dockerconfigjson_is_a_login(charts: Charts, registry_host: Serv
     registry.add(chart())
     with registry_host(registry) as host:
         config = dockerconfig(scope.format(port=host.port))
-        await charts.check(Chart(f"oci://localhost:{host.port}/team", "hello", "1.0.0", docker_config=config))
+        await charts.check(ChartRef(f"oci://localhost:{host.port}/team", "hello", "1.0.0", docker_config=config))
 
 
 @pytest.mark.parametrize("config", [b"", dockerconfig("ghcr.io"), b"{}", b"no json", b'{"auths": {"localhost": {}}}'])
@@ -43,7 +43,7 @@ async def test_a_registry_that_wants_another_login_says_so(
     registry = Registry(RIGHT, bearer=bearer)
     registry.add(chart())
     with registry_host(registry) as host:
-        problem = await refused(charts, Chart(f"oci://localhost:{host.port}/team", "hello", "1.0.0", docker_config=config))
+        problem = await refused(charts, ChartRef(f"oci://localhost:{host.port}/team", "hello", "1.0.0", docker_config=config))
     assert "unauthorized (401)" in problem.message or ".dockerconfigjson of the credentials" in problem.message
 
 
@@ -66,7 +66,7 @@ async def test_a_challenge_is_read_in_every_form(charts: Charts, registry_host: 
         return answer
 
     with registry_host(handle) as host:
-        await charts.check(Chart(f"oci://localhost:{host.port}/team", "hello", "1.0.0", RIGHT.username, RIGHT.password))
+        await charts.check(ChartRef(f"oci://localhost:{host.port}/team", "hello", "1.0.0", RIGHT.username, RIGHT.password))
     assert "/token?service=registry&scope=repository%3Ateam%2Fhello%3Apull" in host.asked
 
 
@@ -75,7 +75,7 @@ async def test_a_registry_without_a_login_gives_its_tokens_to_all(charts: Charts
     registry = Registry(bearer=True)
     registry.add(chart())
     with registry_host(registry) as host:
-        await charts.check(Chart(f"oci://localhost:{host.port}/team", "hello", "1.0.0"))
+        await charts.check(ChartRef(f"oci://localhost:{host.port}/team", "hello", "1.0.0"))
 
 
 @pytest.mark.parametrize(("version", "tag"), [("", "1.10.0"), ("^1.2", "1.10.0"), ("1.3.0+build.7", "1.3.0_build.7")])
@@ -85,7 +85,7 @@ async def test_a_version_is_a_tag(charts: Charts, registry_host: Serve, version:
     for each in ("1.2.0", "1.10.0", "1.3.0_build.7", "2.0.0-rc.1", "latest"):
         registry.add(chart(version=each.replace("_", "+")), tag=each)
     with registry_host(registry) as host:
-        await charts.check(Chart(f"oci://localhost:{host.port}/team", "hello", version))
+        await charts.check(ChartRef(f"oci://localhost:{host.port}/team", "hello", version))
     assert any(path.endswith(f"/manifests/{tag}") for path in host.asked)
 
 
@@ -94,7 +94,7 @@ async def test_the_url_of_a_registry_may_end_with_the_charts_name(charts: Charts
     registry = Registry()
     registry.add(chart())
     with registry_host(registry) as host:
-        await charts.check(Chart(f"oci://localhost:{host.port}/team/hello", "hello", "1.0.0"))
+        await charts.check(ChartRef(f"oci://localhost:{host.port}/team/hello", "hello", "1.0.0"))
 
 
 async def test_a_repository_may_be_an_index_of_a_registry(
@@ -113,4 +113,4 @@ async def test_an_image_is_no_chart(charts: Charts, registry_host: Serve) -> Non
     registry = Registry()
     registry.add(b"layer", kind="application/vnd.oci.image.layer.v1.tar")
     with registry_host(registry) as host, pytest.raises(Invalid, match="is not a chart"):
-        await charts.check(Chart(f"oci://localhost:{host.port}/team", "hello", "1.0.0"))
+        await charts.check(ChartRef(f"oci://localhost:{host.port}/team", "hello", "1.0.0"))

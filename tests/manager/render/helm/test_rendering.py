@@ -9,12 +9,12 @@ import yaml
 
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
-from manager.render.helm.binary import Limits
+from manager.render.helm.binary import HelmLimits
 from manager.render.helm.charts import Charts, Release
 from manager.render.helm.pull import job as pulling
 from tests.manager.render.helm.conftest import MAJORS
 from tests.support.charts import Answer, Host, Repository, chart, served
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 Hello = Callable[..., Release]
 
@@ -157,7 +157,7 @@ ENDLESS = "{{ range until 100000 }}{{ range until 100000 }}{{ range until 100000
         pytest.param(RECURSION, "exceeded maximum template depth|memory", id="recursion"),
         pytest.param(MEMORY, "the chart may need more than 268435456 bytes of memory", id="memory"),
         pytest.param(OUTPUT, "helm prints more than 1048576 bytes", id="output"),
-        pytest.param(ENDLESS, f"helm did not come to an end within {patient(2)} s|memory|CPU", id="endless"),
+        pytest.param(ENDLESS, f"helm did not come to an end within {scaled(2)} s|memory|CPU", id="endless"),
     ],
 )
 @pytest.mark.soak
@@ -165,7 +165,7 @@ async def test_a_hostile_chart_ends_within_its_bounds(
     start: Callable[..., Charts], repository: Repository, hello: Hello, template: str, said: str, major: int
 ) -> None:
     """Whatever a template tries, the answer is a message, and the next chart renders."""
-    limits = Limits(wall=patient(2 if template == ENDLESS else 15), cpu=5, data=256 * 1024 * 1024, output=1024 * 1024)
+    limits = HelmLimits(wall=scaled(2 if template == ENDLESS else 15), cpu=5, data=256 * 1024 * 1024, output=1024 * 1024)
     charts = start(limits=limits)
     repository.add(chart(templates={"a.yaml": f"a: |\n  {template}\n"}))
     repository.add(chart(version="2.0.0"), version="2.0.0")
@@ -255,7 +255,7 @@ async def test_an_archive_is_looked_through_before_helm_has_it(
 ) -> None:
     """A small archive that unpacks to much, or to nothing sensible, is refused."""
     repository.add(archive)
-    charts = start(pulls=pulling.Limits(unpacked=2 * 1024 * 1024, entries=50))
+    charts = start(pulls=pulling.PullLimits(unpacked=2 * 1024 * 1024, entries=50))
     with pytest.raises(Invalid, match=said):
         await charts.render(hello())
 
@@ -264,4 +264,4 @@ async def test_an_archive_has_a_bound(start: Callable[..., Charts], repository: 
     """What is sent beyond it is not read."""
     repository.add(chart(files={"noise": bytes(range(256)) * 16}))
     with pytest.raises(Invalid, match="sends more than 100 bytes"):
-        await start(pulls=pulling.Limits(archive=100)).render(hello())
+        await start(pulls=pulling.PullLimits(archive=100)).render(hello())

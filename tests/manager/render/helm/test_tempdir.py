@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from manager.render.helm.tempdir import Folder
+from manager.render.helm.tempdir import TempDir
 
 OTHER = """
 import sys, tempfile
@@ -40,7 +40,7 @@ def test_what_a_killed_process_has_left_is_removed_by_the_next(
     process.kill()
     process.wait()
     assert (left / "1.tgz").exists()
-    folder = Folder()
+    folder = TempDir()
     assert list(tmp_path.iterdir()) == [folder.path]
     folder.remove()
     folder.remove()
@@ -51,5 +51,5 @@ def test_what_a_living_process_has_stays(other: tuple["subprocess.Popen[str]", P
     """However many begin beside it."""
     _, theirs = other
     for _ in range(2):
-        Folder().remove()
+        TempDir().remove()
     assert (theirs / "1.tgz").read_text() == "pulled"

@@ -6,7 +6,7 @@ from apis.intent import Family
 from apis.kind import EVERY, NATIVE
 from apis.meta import Manifest
 from apis.stakater import LEGACY, V1
-from manager.admission.webhooks import EVERYWHERE, Reach, Url
+from manager.admission.webhooks import EVERYWHERE, Url, WebhookScope
 from manager.stakater.admission.handlers import handlers
 from manager.stakater.admission.hooks import configurations
 from policy.account import Accounts
@@ -24,7 +24,7 @@ PUBLISHED = [
 ]
 
 
-def hooks(families: frozenset[Family] = EVERY, reach: Reach = EVERYWHERE) -> dict[str, Manifest]:
+def hooks(families: frozenset[Family] = EVERY, reach: WebhookScope = EVERYWHERE) -> dict[str, Manifest]:
     """All webhooks by their names."""
     made = configurations(families, PLACE, "CA", reach)
     return {hook["name"]: hook for configuration in made for hook in configuration["webhooks"]}
@@ -66,9 +66,9 @@ def test_every_webhook_has_a_handler() -> None:
 
 def test_a_reach_narrows_every_webhook() -> None:
     """To objects with its labels, beside those by which a webhook selects anyway; or to namespaces."""
-    for name, hook in hooks(reach=Reach("x", labels=(("test", "mine"),))).items():
+    for name, hook in hooks(reach=WebhookScope("x", labels=(("test", "mine"),))).items():
         own = {"copyhold.dev/strict": "true"} if name.startswith("drift") else {}
         assert hook["objectSelector"] == {"matchLabels": {**own, "test": "mine"}}
-    for hook in hooks(reach=Reach("x", ("a",))).values():
+    for hook in hooks(reach=WebhookScope("x", ("a",))).values():
         assert hook["rules"][0]["scope"] == "Namespaced"
         assert hook["namespaceSelector"]["matchExpressions"][0]["values"] == ["a"]

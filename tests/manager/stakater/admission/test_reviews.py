@@ -9,8 +9,8 @@ from apis.meta import Manifest
 from apis.stakater import LEGACY, V1
 from manager.controller.handlers import resource_of
 from manager.kube.interfaces import Resource
-from manager.stakater.admission.instances import Instances
-from manager.stakater.admission.templates import Templates
+from manager.stakater.admission.instances import InstanceWebhook
+from manager.stakater.admission.templates import TemplateWebhook
 from tests.support.objects import Objects
 
 MTO_TENANTS = Resource(LEGACY, "v1beta3", "Tenant", "tenants", namespaced=False)
@@ -70,7 +70,7 @@ async def test_an_instance_is_judged_by_its_template(
     """A refusal names the instance, the field and the remedy."""
     reads = world(group, stored(group, "there"), stored(group, "other"), stored(group, "going", finalizers=["x/y"], **GOING))
     request = {"object": instance(group, new[0], **new[1]), "oldObject": instance(group, old[0], **old[1]) if old else None}
-    answer = await Instances(reads, kind(group, "TemplateInstance")).review(request)
+    answer = await InstanceWebhook(reads, kind(group, "TemplateInstance")).review(request)
     assert answer["allowed"] is (says == "")
     if says:
         assert answer["status"]["message"].startswith("TemplateInstance team/app: ")
@@ -81,7 +81,9 @@ async def test_an_instance_is_judged_by_its_template(
 async def test_an_edit_of_an_instance_whose_template_is_gone_is_refused() -> None:
     """What it says could not be carried out."""
     new = instance(V1, "gone") | {"spec": {"template": "gone", "sync": True}}
-    answer = await Instances(world(V1), kind(V1, "TemplateInstance")).review({"object": new, "oldObject": instance(V1, "gone")})
+    answer = await InstanceWebhook(world(V1), kind(V1, "TemplateInstance")).review(
+        {"object": new, "oldObject": instance(V1, "gone")}
+    )
     assert "there is no Template gone" in answer["status"]["message"]
 
 
@@ -89,7 +91,7 @@ async def test_the_referrers_of_a_template_are_named_and_many_are_counted() -> N
     """Ten of them are enough to begin with."""
     template = stored(V1, "app")
     reads = world(V1, template, *(instance(V1, "app", f"i{number:02}") for number in range(12)), instance(V1, "other", "x"))
-    answer = await Templates(reads, kind(V1, "Template")).review({"oldObject": template})
+    answer = await TemplateWebhook(reads, kind(V1, "Template")).review({"oldObject": template})
     message = answer["status"]["message"]
     assert "TemplateInstance team/i00, TemplateInstance team/i01" in message
     assert "and 2 more" in message
@@ -99,10 +101,10 @@ async def test_the_referrers_of_a_template_are_named_and_many_are_counted() -> N
 async def test_a_template_that_nobody_names_goes_and_so_does_one_that_is_going() -> None:
     """The second request to delete it asks for nothing new."""
     of = kind(V1, "Template")
-    assert (await Templates(world(V1), of).review({"oldObject": stored(V1, "app")}))["allowed"]
+    assert (await TemplateWebhook(world(V1), of).review({"oldObject": stored(V1, "app")}))["allowed"]
     named = world(V1, instance(V1, "app"))
-    assert (await Templates(named, of).review({"oldObject": stored(V1, "app", **GOING)}))["allowed"]
-    assert not (await Templates(named, of).review({"oldObject": stored(V1, "app")}))["allowed"]
+    assert (await TemplateWebhook(named, of).review({"oldObject": stored(V1, "app", **GOING)}))["allowed"]
+    assert not (await TemplateWebhook(named, of).review({"oldObject": stored(V1, "app")}))["allowed"]
 
 
 async def test_a_tenant_holds_a_template_of_the_legacy_group() -> None:
@@ -110,7 +112,9 @@ async def test_a_tenant_holds_a_template_of_the_legacy_group() -> None:
     spec = {"templateInstances": [{"spec": {"template": "app", "sync": True}, "selector": {}}]}
     tenant = {"apiVersion": MTO_TENANTS.api_version, "kind": "Tenant", "metadata": {"name": "red", "uid": "red"}, "spec": spec}
     of = kind(LEGACY, "Template")
-    answer = await Templates(world(LEGACY, tenant, tenants=True), of).review({"oldObject": stored(LEGACY, "app")})
+    answer = await TemplateWebhook(world(LEGACY, tenant, tenants=True), of).review({"oldObject": stored(LEGACY, "app")})
     assert "Tenant red" in answer["status"]["message"]
-    assert (await Templates(world(LEGACY, tenant, tenants=True), of).review({"oldObject": stored(LEGACY, "other")}))["allowed"]
-    assert (await Templates(world(LEGACY), of).review({"oldObject": stored(LEGACY, "app")}))["allowed"]
+    assert (await TemplateWebhook(world(LEGACY, tenant, tenants=True), of).review({"oldObject": stored(LEGACY, "other")}))[
+        "allowed"
+    ]
+    assert (await TemplateWebhook(world(LEGACY), of).review({"oldObject": stored(LEGACY, "app")}))["allowed"]

@@ -7,7 +7,7 @@ import pytest
 from apis.problems import Blocked, Forbidden, Problem, Unavailable
 from apis.reasons import Reason
 from apis.stakater import LEGACY, V1
-from manager.reconcile.rendered import Made, Mapped
+from manager.reconcile.rendered import MappedObject, RenderedInstance
 from tests.support.v1rendering import CONFIG_MAPS, Bench, config, manifests
 
 
@@ -29,7 +29,7 @@ async def test_a_copy_has_the_name_type_and_content_of_its_original(bench: Bench
         ("settings", "other"): {""},
     }
     for answer in answers:
-        assert isinstance(answer, Made)
+        assert isinstance(answer, RenderedInstance)
         secret, settings = manifests(answer)
         assert secret["type"] == "t/x"
         assert secret["data"] == {"token": base64.b64encode(b"t0ken").decode()}
@@ -39,7 +39,7 @@ async def test_a_copy_has_the_name_type_and_content_of_its_original(bench: Bench
             "resourceMappings.secrets[0]",
             "resourceMappings.configMaps[0]",
         ]
-        assert answer.mapped == (Mapped("Secret", "pull"), Mapped("ConfigMap", "settings"))
+        assert answer.mapped == (MappedObject("Secret", "pull"), MappedObject("ConfigMap", "settings"))
 
 
 @pytest.mark.parametrize(
@@ -89,8 +89,8 @@ async def test_no_object_is_copied_onto_itself(bench: Bench) -> None:
     bench.secret("dev/pull")
     bench.template(resourceMappings={"secrets": [{"name": "pull", "namespace": "dev"}]})
     home, away = await bench.made("dev", "other", kind="ClusterTemplateInstance")
-    assert isinstance(home, Made)
-    assert isinstance(away, Made)
+    assert isinstance(home, RenderedInstance)
+    assert isinstance(away, RenderedInstance)
     assert (home.documents, home.mapped) == ([], ())
     assert len(away.documents) == 1
 

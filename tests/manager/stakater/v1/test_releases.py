@@ -7,7 +7,7 @@ import pytest
 from apis.meta import Manifest
 from apis.problems import Blocked, Invalid, Problem, Unavailable
 from apis.reasons import Reason
-from manager.render.helm.chart import Chart, Release
+from manager.render.helm.chart import ChartRef, Release
 from tests.support.v1rendering import Bench, config, manifests
 
 REPOSITORY = {"name": "redis", "repoUrl": "https://charts.example.com", "version": "14.6.${PATCH}"}
@@ -25,7 +25,7 @@ async def test_a_chart_is_rendered_with_values_settings_and_credentials(bench: B
     assert [document.source for document in found.documents] == ["helm[0] line 1"]
     (release,) = bench.helm.asked
     assert release == Release(
-        Chart("https://charts.example.com", "redis", "14.6.0", "u", "p"),
+        ChartRef("https://charts.example.com", "redis", "14.6.0", "u", "p"),
         "redis",
         "dev",
         '{"redisPort":"63,79"}',
@@ -46,7 +46,7 @@ async def test_a_release_is_called_like_its_template_and_needs_no_credentials(be
     """Nothing is read then, and the latest version is asked for."""
     bench.template("redis", helm={"chart": {"repository": {"name": "redis", "repoUrl": "https://charts.example.com"}}})
     await bench.one(template="redis")
-    assert bench.helm.asked == [Release(Chart("https://charts.example.com", "redis"), "redis", "dev")]
+    assert bench.helm.asked == [Release(ChartRef("https://charts.example.com", "redis"), "redis", "dev")]
     assert bench.world.reads == []
 
 
@@ -134,7 +134,7 @@ async def test_hooks_of_other_times_are_no_objects(bench: Bench) -> None:
 
 async def test_without_helm_the_remedy_is_told(bench: Bench) -> None:
     """A manager without charts still renders everything else."""
-    bench.around = replace(bench.around, charts=None)
+    bench.plan_ctx = replace(bench.plan_ctx, charts=None)
     bench.template(helm={"chart": {"repository": REPOSITORY}})
     bench.template("plain", manifests=[config()])
     problem = await bench.problem()

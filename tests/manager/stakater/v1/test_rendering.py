@@ -6,7 +6,7 @@ from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.stakater import LEGACY
 from manager.kube.interfaces import Resource
-from manager.reconcile.rendered import Made
+from manager.reconcile.rendered import RenderedInstance
 from tests.support.v1rendering import CONFIG_MAPS, Bench, config, manifests
 
 
@@ -36,8 +36,8 @@ async def test_each_namespace_is_rendered_on_its_own(bench: Bench) -> None:
     dev, build, beta = await bench.made("dev", "build", "beta", kind="ClusterTemplateInstance")
     assert isinstance(dev, Blocked)
     assert str(dev).startswith("Template limits, resources.manifests: [0].data.t: ${TENANT} has no value, since namespace dev")
-    assert isinstance(build, Made)
-    assert isinstance(beta, Made)
+    assert isinstance(build, RenderedInstance)
+    assert isinstance(beta, RenderedInstance)
     assert manifests(build) == [config("x-build", a=1, t="alpha")]
     assert manifests(beta) == [config("x-beta", a=1, t="beta")]
     assert build.documents[0].scalars == (("data", "a"),)
@@ -128,7 +128,8 @@ async def test_all_sources_are_combined_and_written_in_their_manner(bench: Bench
     )
     found = await bench.one()
     assert [
-        (one.manifest["metadata"]["name"], (one.manner.owner or {})["kind"], one.manner.retain) for one in found.documents
+        (one.manifest["metadata"]["name"], (one.write_options.owner or {})["kind"], one.write_options.retain)
+        for one in found.documents
     ] == [
         ("m", "TemplateInstance", True),
         ("reader", "Template", True),

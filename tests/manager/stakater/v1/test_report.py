@@ -10,9 +10,9 @@ from apis.meta import Manifest
 from apis.problems import Blocked, Invalid, Problem, Unavailable
 from apis.reasons import Reason
 from apis.record import SHARED, Record
-from manager.reconcile.plan_context import Trouble
-from manager.reconcile.rendered import Made, Mapped
-from manager.reconcile.status import Standing
+from manager.reconcile.plan_context import UnitProblem
+from manager.reconcile.rendered import MappedObject, RenderedInstance
+from manager.reconcile.status import StatusInput
 from manager.render.documents import Document
 from manager.stakater.v1.report import report
 from tests.support.build import record, want
@@ -24,9 +24,9 @@ UNMAPPED = Blocked(Reason.MAPPING_FAILED, "Secret platform/pull is not there: cr
 HELD = Blocked(Reason.ACCOUNT_MISSING, "no account acts for this parent")
 
 
-def made(*manifests: Manifest, **rest: Any) -> Made:
+def made(*manifests: Manifest, **rest: Any) -> RenderedInstance:
     """What a namespace's share came to."""
-    return Made(template(), tuple(Document(one, f"manifests[{n}]") for n, one in enumerate(manifests)), **rest)
+    return RenderedInstance(template(), tuple(Document(one, f"manifests[{n}]") for n, one in enumerate(manifests)), **rest)
 
 
 def config(name: str = "settings", **data: str) -> Manifest:
@@ -44,10 +44,10 @@ def ill(name: str = "settings", unit: str = "build", **known: Any) -> Record:
     return target(name, unit, ok=False, reason=Reason.FORBIDDEN, message="may not patch", **known)
 
 
-def stand(parent: Parent, *records: Record, **rest: Any) -> Standing:
+def stand(parent: Parent, *records: Record, **rest: Any) -> StatusInput:
     """How an instance with these records stands; its units were rendered unless it is said otherwise."""
     rest.setdefault("made", {unit: made() for unit in rest.get("units") or ()})
-    return Standing(parent=parent, records={one.key: one for one in records}, now=NOW, **rest)
+    return StatusInput(parent=parent, records={one.key: one for one in records}, now=NOW, **rest)
 
 
 def of(parent: Parent, status: Manifest) -> Parent:
@@ -78,23 +78,25 @@ HOME = frozenset({"build"})
         pytest.param(stand(single(), units=HOME), ("Deployed", ""), id="nothing to apply"),
         pytest.param(stand(single(), target(), units=HOME, working=True), ("", ""), id="the first pass works"),
         pytest.param(
-            stand(single(), units=HOME, troubles=(Trouble("build", UNRESOLVED),)),
+            stand(single(), units=HOME, problems=(UnitProblem("build", UNRESOLVED),)),
             ("Failed", "ErrorReplaceParameters"),
             id="stage",
         ),
         pytest.param(
-            stand(single(), target(), units=HOME, troubles=(Trouble("build", UNMAPPED),)),
+            stand(single(), target(), units=HOME, problems=(UnitProblem("build", UNMAPPED),)),
             ("Failed", "ErrorMappingResources"),
             id="a single source",
         ),
         pytest.param(stand(single(), target("a"), ill("b"), units=HOME), ("Failed", "ApplyFailed"), id="a target"),
         pytest.param(
-            stand(single(), target("a"), ill(), units=HOME, made={"build": made(mapped=(Mapped("ConfigMap", "settings"),))}),
+            stand(
+                single(), target("a"), ill(), units=HOME, made={"build": made(mapped=(MappedObject("ConfigMap", "settings"),))}
+            ),
             ("Failed", "ErrorMappingResources"),
             id="a copy that is read and cannot be written",
         ),
         pytest.param(
-            stand(single(), ill("a"), ill(), units=HOME, made={"build": made(mapped=(Mapped("ConfigMap", "settings"),))}),
+            stand(single(), ill("a"), ill(), units=HOME, made={"build": made(mapped=(MappedObject("ConfigMap", "settings"),))}),
             ("Failed", "ApplyFailed"),
             id="a copy and something else",
         ),
@@ -104,14 +106,14 @@ HOME = frozenset({"build"})
         pytest.param(stand(single(), hold=HELD), ("Failed", "AccountMissing"), id="held"),
     ],
 )
-def test_the_word_of_an_instance(standing: Standing, expected: tuple[str, str]) -> None:
+def test_the_word_of_an_instance(standing: StatusInput, expected: tuple[str, str]) -> None:
     """Deployed, Failed, or nothing while nothing is known; and why, in one word."""
     assert word(report(standing)) == expected
 
 
 def test_a_failure_says_why_in_a_sentence() -> None:
     """The message is that of the problem; the conditions say the same."""
-    status = report(stand(single(), units=HOME, troubles=(Trouble("build", UNRESOLVED),)))
+    status = report(stand(single(), units=HOME, problems=(UnitProblem("build", UNRESOLVED),)))
     assert status["message"] == "parameter CPU does not exist in template limits"
     assert conditions(status) == {
         "Ready": ("False", "Failed"),
@@ -154,7 +156,7 @@ def test_a_wrong_spec_leaves_what_was_deployed() -> None:
 
 def test_with_sync_a_deployed_instance_can_fail() -> None:
     """It says so, and keeps what it showed of the last success."""
-    status = report(stand(single(status=DEPLOYED, sync=True), units=HOME, made={}, troubles=(Trouble("build", UNRESOLVED),)))
+    status = report(stand(single(status=DEPLOYED, sync=True), units=HOME, made={}, problems=(UnitProblem("build", UNRESOLVED),)))
     assert word(status) == ("Failed", "ErrorReplaceParameters")
     assert status["templateManifests"] == "{}"
 
@@ -171,10 +173,10 @@ def test_what_was_rendered_is_shown() -> None:
 def test_copies_are_told_one_by_one() -> None:
     """What could not be read, what could not be written, and what is there."""
     copies = (
-        Mapped("Secret", "gone", UNMAPPED),
-        Mapped("Secret", "refused"),
-        Mapped("ConfigMap", "there"),
-        Mapped("ConfigMap", "later"),
+        MappedObject("Secret", "gone", UNMAPPED),
+        MappedObject("Secret", "refused"),
+        MappedObject("ConfigMap", "there"),
+        MappedObject("ConfigMap", "later"),
     )
     records = (ill("refused", kind="Secret"), target("there"))
     status = report(stand(single(), *records, units=HOME, made={"build": made(mapped=copies)}))
@@ -203,7 +205,7 @@ def test_no_value_of_a_secret_is_told() -> None:
 BOTH = frozenset({"blue", "red"})
 
 
-def both(**given: Made) -> dict[str, Made]:
+def both(**given: RenderedInstance) -> dict[str, RenderedInstance]:
     """Two namespaces, each with a ConfigMap of its own."""
     return {"blue": made(config(a="blue")), "red": made(config(a="red")), **given}
 
@@ -228,8 +230,8 @@ def test_every_namespace_has_an_entry() -> None:
 
 def test_a_failure_in_one_namespace_hides_no_success_elsewhere() -> None:
     """Of a source, and of a target."""
-    troubles = (Trouble("red", UNMAPPED),)
-    status = report(stand(spread(), target("x", "blue"), units=BOTH, made=both(), troubles=troubles))
+    problems = (UnitProblem("red", UNMAPPED),)
+    status = report(stand(spread(), target("x", "blue"), units=BOTH, made=both(), problems=problems))
     assert {space: word(one) for space, one in status["deployedNamespaces"].items()} == {
         "blue": ("Deployed", ""),
         "red": ("Failed", "ErrorMappingResources"),
@@ -290,8 +292,8 @@ def test_nothing_is_forgotten_before_the_namespaces_are_known() -> None:
 
 def test_copies_are_told_by_namespace_and_name() -> None:
     """Outer key namespace, inner key object."""
-    copies = (Mapped("Secret", "pull"),)
-    shares = {"blue": made(mapped=copies), "red": made(mapped=(Mapped("Secret", "pull", UNMAPPED),))}
+    copies = (MappedObject("Secret", "pull"),)
+    shares = {"blue": made(mapped=copies), "red": made(mapped=(MappedObject("Secret", "pull", UNMAPPED),))}
     status = report(stand(spread(), target("pull", "blue", kind="Secret"), units=BOTH, made=shares))
     assert status["mappedSecrets"] == {
         "blue": {"pull": {"status": "Deployed"}},
@@ -317,13 +319,15 @@ def test_manifests_and_mappings_have_hashes_of_their_own() -> None:
     "rest",
     [
         pytest.param({}, id="success"),
-        pytest.param({"troubles": (Trouble("build", UNMAPPED),)}, id="failure"),
+        pytest.param({"troubles": (UnitProblem("build", UNMAPPED),)}, id="failure"),
         pytest.param({"hold": HELD}, id="held"),
     ],
 )
 def test_a_second_pass_writes_the_same_status(parent: Parent, rest: dict[str, Any]) -> None:
     """Nothing differs, so memory writes nothing, also a day later."""
-    share = {"build": made(config(a="1"), mapped=(Mapped("Secret", "gone", UNMAPPED), Mapped("ConfigMap", "settings")))}
+    share = {
+        "build": made(config(a="1"), mapped=(MappedObject("Secret", "gone", UNMAPPED), MappedObject("ConfigMap", "settings")))
+    }
     standing = stand(parent, target(), units=HOME, made=share, **rest)
     once = report(standing)
     assert report(replace(standing, parent=of(parent, once), now="2027-01-01T00:00:00Z")) == once
@@ -332,7 +336,7 @@ def test_a_second_pass_writes_the_same_status(parent: Parent, rest: dict[str, An
 @pytest.mark.parametrize("parent", [single(), spread()], ids=["one", "many"])
 def test_while_a_pass_tries_again_the_status_stays_as_it_was(parent: Parent) -> None:
     """A copy that failed does not come and go with every attempt."""
-    share = {"build": made(mapped=(Mapped("ConfigMap", "settings"),))}
+    share = {"build": made(mapped=(MappedObject("ConfigMap", "settings"),))}
     standing = stand(parent, ill(), units=HOME, made=share)
     once = report(standing)
     again = replace(standing, parent=of(parent, once), records={ill().key: ill(pending=True)}, working=True)
@@ -349,5 +353,5 @@ def test_what_the_original_has_left_in_a_status_is_no_hindrance() -> None:
 def test_problems_of_any_kind_have_their_own_reason() -> None:
     """No text is parsed to learn what is wrong."""
     problems: list[Problem] = [UNRESOLVED, UNMAPPED, HELD, Unavailable("t")]
-    told = [report(stand(single(), units=HOME, troubles=(Trouble("build", problem),)))["reason"] for problem in problems]
+    told = [report(stand(single(), units=HOME, problems=(UnitProblem("build", problem),)))["reason"] for problem in problems]
     assert told == [str(problem.reason) for problem in problems]

@@ -11,15 +11,15 @@ from apis.kind import Parent, find
 from apis.meta import Manifest, Ref
 from apis.stakater import LEGACY, V1
 from manager.controller import status_loop
-from manager.controller.cache import State
-from manager.election.elector import Alone
+from manager.controller.cache import Cache
+from manager.election.elector import NoElection
 from manager.kube.interfaces import Cluster, Resource
-from manager.reconcile.plan_context import Surroundings
-from manager.stakater.finalizers import wanted
-from manager.stakater.v1.templates import NAMED, Templates, blocked
+from manager.reconcile.plan_context import PlanContext
+from manager.stakater.finalizers import desired_finalizers
+from manager.stakater.v1.templates import MAX_LISTED_USERS, V1TemplateLoop, blocked_message
 from tests.support.instances import single, spread, template
 from tests.support.objects import Objects
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 FINALIZER = {V1: "templates.stakater.com/template", LEGACY: "tenantoperator.stakater.com/template"}
 RESOURCES = {group: Resource(group, "v1alpha1", "Template", "templates", namespaced=False) for group in FINALIZER}
@@ -45,20 +45,20 @@ def leaving(group: str = V1, *finalizers: str) -> Manifest:
 )
 def test_the_finalizers_that_a_template_should_have(found: Manifest, used: bool, expected: list[str] | None) -> None:
     """Ours stands until nothing names it; others' are left alone."""
-    assert wanted(found, "f", used=used) == expected
+    assert desired_finalizers(found, "f", used=used) == expected
 
 
 def test_a_template_that_has_it_is_left_alone() -> None:
     """No write."""
     found = template()
     found["metadata"]["finalizers"] = ["f"]
-    assert wanted(found, "f", used=False) is None
+    assert desired_finalizers(found, "f", used=False) is None
 
 
 def test_what_holds_a_template_is_named_and_counted() -> None:
     """The first instances by name, and the remedy."""
-    users = [single(f"i{n:02}") for n in range(NAMED + 3)]
-    text = blocked(Ref.of(template()).key, users)
+    users = [single(f"i{n:02}") for n in range(MAX_LISTED_USERS + 3)]
+    text = blocked_message(Ref.of(template()).key, users)
     assert text.startswith("Template.templates.stakater.com limits is still used by TemplateInstance build/i00, TemplateInstance")
     assert text.endswith("TemplateInstance build/i09 and 3 more: delete them, or have them name another Template")
 
@@ -71,13 +71,13 @@ class Stand:
 
     def __init__(self) -> None:
         self.cluster = Objects(*RESOURCES.values())
-        self.state = State()
-        self.loop = Templates(
+        self.state = Cache()
+        self.loop = V1TemplateLoop(
             cast(Cluster, self.cluster),
             self.state,
-            Alone(),
+            NoElection(),
             lambda: datetime.now(UTC),
-            cast(Callable[[], Surroundings], None),
+            cast(Callable[[], PlanContext], None),
             lambda _template, _failed, _seconds: None,
         )
 
@@ -104,7 +104,7 @@ class Stand:
 
     async def settle(self) -> None:
         """Until there is nothing to do."""
-        await asyncio.wait_for(self.loop.still(), patient(5))
+        await asyncio.wait_for(self.loop.still(), scaled(5))
 
 
 @pytest.fixture

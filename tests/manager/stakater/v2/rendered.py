@@ -15,14 +15,14 @@ from apis.problems import Problem
 from apis.stakater.v2templateinstance import KIND
 from manager.dryrun.folder import Folder, Found
 from manager.kube.interfaces import Actor
-from manager.reconcile.index import Index
-from manager.reconcile.plan_context import Surroundings
-from manager.reconcile.rendered import Made
+from manager.reconcile.index import TargetIndex
+from manager.reconcile.plan_context import PlanContext
+from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Inputs, Source
 from manager.render.coercion import Schemas
-from manager.render.helm.charts import Chart, Release
+from manager.render.helm.charts import ChartRef, Release
 from manager.render.pool import Renderer
-from manager.stakater.rendering import made
+from manager.stakater.rendering import render_instances
 from policy.account import Accounts
 from policy.tenancy import select, tenancy
 
@@ -81,7 +81,7 @@ class Recorder:
     text: str | None = None
     problem: Problem | None = None
     releases: list[Release] = field(default_factory=list)
-    checked: list[Chart] = field(default_factory=list)
+    checked: list[ChartRef] = field(default_factory=list)
 
     async def render(self, release: Release) -> str:
         """A ConfigMap of the release's name."""
@@ -91,7 +91,7 @@ class Recorder:
         shown = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": release.name}, "data": {"values": release.values}}
         return self.text if self.text is not None else orjson.dumps(shown).decode()
 
-    async def check(self, chart: Chart) -> None:
+    async def check(self, chart: ChartRef) -> None:
         """Note that it was asked for."""
         self.checked.append(chart)
         if self.problem is not None:
@@ -112,7 +112,7 @@ class Bench:
         """The objects, with the namespaces that they live in."""
         return Folder(Found(manifest, manifest["metadata"]["name"]) for manifest in self.objects)
 
-    def around(self, *templates: Manifest) -> Surroundings:
+    def plan_ctx(self, *templates: Manifest) -> PlanContext:
         """What a pass sees."""
         world = self.world
         spaces = {item["metadata"]["name"]: item for item in self.objects if item["kind"] == "Namespace"}
@@ -125,34 +125,34 @@ class Bench:
         async def no_schema(_: str) -> bytes:
             return b"{}"
 
-        return Surroundings(
-            world=world,
+        return PlanContext(
+            reader=world,
             renderer=self.renderer,
             schemas=Schemas(no_schema),
             tenancy=tenancy((), spaces.values()),
             accounts=Accounts(families={Family.V2: Identity("platform", "templates")}),
-            index=Index(),
+            index=TargetIndex(),
             exists=lambda _: True,
             records_say=nobody,
             templates=lambda ref: known.get(ref.key),
             charts=self.charts,
         )
 
-    async def made(self, template: Manifest | None, parent: Parent) -> Made | Problem:
+    async def made(self, template: Manifest | None, parent: Parent) -> RenderedInstance | Problem:
         """What the instance comes to, or the problem of the stage that failed."""
-        around = self.around(*([template] if template else []))
+        plan_ctx = self.plan_ctx(*([template] if template else []))
         intent = parent.intent()
         actor = Actor(Identity("platform", "templates"), parent.uid)
-        inputs = Inputs(around.world, around.renderer, parent, intent, around.tenancy, actor)
-        unit = select(replace(intent, scope=replace(intent.scope, home="")), around.tenancy).units[parent.namespace]
-        (answer,) = await made(around, inputs, intent, [(unit, intent.groups[0])], NOW)
+        inputs = Inputs(plan_ctx.reader, plan_ctx.renderer, parent, intent, plan_ctx.tenancy, actor)
+        unit = select(replace(intent, scope=replace(intent.scope, home="")), plan_ctx.tenancy).units[parent.namespace]
+        (answer,) = await render_instances(plan_ctx, inputs, intent, [(unit, intent.groups[0])], NOW)
         self.sources = inputs.sources
         return answer
 
     async def manifests(self, template: Manifest, parent: Parent) -> list[Manifest]:
         """The documents of an instance that renders, without the marks of their owner."""
         answer = await self.made(template, parent)
-        assert isinstance(answer, Made), answer
+        assert isinstance(answer, RenderedInstance), answer
         return [_bare(document.manifest) for document in answer.documents]
 
     async def problem(self, template: Manifest | None, parent: Parent) -> Problem:

@@ -9,7 +9,7 @@ from apis.meta import Manifest
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from manager.render.helm.archives import RepositoryUnreachable
-from manager.render.helm.chart import Chart
+from manager.render.helm.chart import ChartRef
 from manager.render.helm.charts import Charts
 from tests.manager.render.helm.conftest import LOOPBACK, helm_programs
 from tests.manager.stakater.v2.rendered import Bench, Recorder, helm, instance, secret, template
@@ -21,7 +21,7 @@ Make = Callable[..., Bench]
 AUTH = {"auth": {"secretRef": {"name": "creds"}}}
 VALUES = "replicaCount: {{ .parameters.replicas }}\nhost: {{ .instance.name }}.example.com\n"
 REPLICAS = {"name": "replicas", "type": "number", "value": "2"}
-NGINX = Chart("https://charts.example.com", "nginx", "18.1.0")
+NGINX = ChartRef("https://charts.example.com", "nginx", "18.1.0")
 
 
 @pytest.fixture

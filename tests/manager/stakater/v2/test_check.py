@@ -10,9 +10,9 @@ from apis.meta import Manifest
 from apis.problems import Unavailable
 from manager.render.helm.archives import RepositoryUnreachable
 from manager.render.pool import Renderer
-from manager.stakater.v2.check import check
+from manager.stakater.v2.check import check_template
 from policy.account import Accounts
-from policy.stakater.v2template import Verdict
+from policy.stakater.v2template import TemplateVerdict
 from tests.manager.stakater.v2.rendered import NOW, Bench, Recorder, helm, secret, template
 
 Make = Callable[..., Bench]
@@ -22,43 +22,45 @@ OPEN = {"name": "name"}
 AUTH = {"auth": {"secretRef": {"name": "creds"}}}
 
 
-async def verdict(bench: Bench, given: Manifest) -> Verdict:
+async def verdict(bench: Bench, given: Manifest) -> TemplateVerdict:
     """What is found."""
-    return await check(bench.around(), given, NOW)
+    return await check_template(bench.plan_ctx(), given, NOW)
 
 
 @pytest.mark.parametrize(
     ("given", "expected"),
     [
-        pytest.param(template(POD, NAME), Verdict(dry_run=""), id="it renders (B1)"),
+        pytest.param(template(POD, NAME), TemplateVerdict(dry_run=""), id="it renders (B1)"),
         pytest.param(
-            template(POD, OPEN, {"name": "port", "value": 1}), Verdict(open_parameters=("name",)), id="one is open (B4)"
+            template(POD, OPEN, {"name": "port", "value": 1}), TemplateVerdict(open_parameters=("name",)), id="one is open (B4)"
         ),
         pytest.param(
-            template("{{ if }}", OPEN), Verdict(invalid="template: gotemplate:1: missing value for if"), id="it does not parse"
+            template("{{ if }}", OPEN),
+            TemplateVerdict(invalid="template: gotemplate:1: missing value for if"),
+            id="it does not parse",
         ),
         pytest.param(
             template("{{ .parameters.nope }}", NAME),
-            Verdict(
+            TemplateVerdict(
                 dry_run='template: gotemplate:1:14: executing "gotemplate" at <.parameters.nope>: map has no entry for key "nope"'
             ),
             id="nobody declares it",
         ),
         pytest.param(
             template("a: {{ .parameters.name }}", NAME),
-            Verdict(dry_run="gotemplate[0] line 1: apiVersion and kind have to be strings that are not empty"),
+            TemplateVerdict(dry_run="gotemplate[0] line 1: apiVersion and kind have to be strings that are not empty"),
             id="no manifest",
         ),
         pytest.param(
             template(POD, {**NAME, "type": "number"}),
-            Verdict(invalid='parameter "name" type mismatch: expected number, got "x"', structural=True),
+            TemplateVerdict(invalid='parameter "name" type mismatch: expected number, got "x"', structural=True),
             id="a literal of another type",
         ),
-        pytest.param(template(POD, {**NAME, "required": True}), Verdict(dry_run=""), id="required, with a literal"),
+        pytest.param(template(POD, {**NAME, "required": True}), TemplateVerdict(dry_run=""), id="required, with a literal"),
     ],
 )
 async def test_a_go_template_is_parsed_and_rendered_where_its_literals_are_enough(
-    bench: Make, given: Manifest, expected: Verdict
+    bench: Make, given: Manifest, expected: TemplateVerdict
 ) -> None:
     """Specification 4.6; an instance of a dry run has every label that the text asks for."""
     assert await verdict(bench(), given) == expected
@@ -88,49 +90,51 @@ VALUES = "name: {{ .parameters.name }}"
         pytest.param(
             template(None, NAME, helm=helm(valuesTemplate=VALUES)),
             Recorder(),
-            Verdict(source="", dry_run=""),
+            TemplateVerdict(source="", dry_run=""),
             (1, ["name: x"]),
             id="pulled and rendered",
         ),
         pytest.param(
             template(None, OPEN, helm=helm(valuesTemplate=VALUES)),
             Recorder(),
-            Verdict(source="", open_parameters=("name",)),
+            TemplateVerdict(source="", open_parameters=("name",)),
             (1, []),
             id="a parameter is open: pulled alone",
         ),
         pytest.param(
             template(None, NAME, helm=helm(valuesTemplate="- {{ .parameters.name }}")),
             Recorder(),
-            Verdict(invalid="helm.valuesTemplate: it has to be a YAML mapping, and is a list: give the values their names"),
+            TemplateVerdict(
+                invalid="helm.valuesTemplate: it has to be a YAML mapping, and is a list: give the values their names"
+            ),
             (0, []),
             id="values that are no mapping: not even pulled",
         ),
         pytest.param(
             template(None, OPEN, helm=helm(valuesTemplate="{{ if }}")),
             Recorder(),
-            Verdict(invalid="template: helm.valuesTemplate:1: missing value for if"),
+            TemplateVerdict(invalid="template: helm.valuesTemplate:1: missing value for if"),
             (0, []),
             id="values that do not parse",
         ),
         pytest.param(
             template(None, helm=helm()),
             Recorder(problem=RepositoryUnreachable("failed to pull chart nginx 18.1.0: no answer")),
-            Verdict(source="source access failed: failed to pull chart nginx 18.1.0: no answer"),
+            TemplateVerdict(source="source access failed: failed to pull chart nginx 18.1.0: no answer"),
             (1, []),
             id="nobody answers",
         ),
         pytest.param(
             template(None, helm=helm()),
             Recorder(text="a: 1"),
-            Verdict(source="", dry_run="helm[0] line 1: apiVersion and kind have to be strings that are not empty"),
+            TemplateVerdict(source="", dry_run="helm[0] line 1: apiVersion and kind have to be strings that are not empty"),
             (1, [""]),
             id="what it renders are no manifests",
         ),
     ],
 )
 async def test_a_chart_is_pulled_and_rendered(
-    bench: Make, given: Manifest, charts: Recorder, expected: Verdict, asked: tuple[int, list[str]]
+    bench: Make, given: Manifest, charts: Recorder, expected: TemplateVerdict, asked: tuple[int, list[str]]
 ) -> None:
     """Specification 4.7: values, pull, render, in this order."""
     assert await verdict(bench(charts=charts), given) == expected
@@ -151,10 +155,10 @@ async def test_credentials_are_read_as_the_account_of_the_family(bench: Make) ->
     recorder = Recorder()
     used = bench(secret("creds", "foo", username="u", password="p"), charts=recorder)
     given = template(None, helm=helm(repository=AUTH))
-    assert (await check(used.around(), given, NOW)).source == ""
+    assert (await check_template(used.plan_ctx(), given, NOW)).source == ""
     assert recorder.checked[0].password == "p"
-    nobody = replace(used.around(), accounts=Accounts())
-    assert "--template-v2-service-account NAMESPACE/NAME" in ((await check(nobody, given, NOW)).source or "")
+    nobody = replace(used.plan_ctx(), accounts=Accounts())
+    assert "--template-v2-service-account NAMESPACE/NAME" in ((await check_template(nobody, given, NOW)).source or "")
 
 
 async def test_credentials_of_the_manager_are_not_sent_anywhere(bench: Make) -> None:

@@ -11,13 +11,13 @@ from apis.meta import Key, Manifest
 from apis.problems import Blocked, Gone, Invalid, Problem, Stale, Unavailable
 from apis.reasons import Reason
 from manager.kube.interfaces import Applied, Cluster
-from manager.reconcile.context import Desk, Wait
+from manager.reconcile.context import ReconcileContext, Wait
 from manager.reconcile.live import resource_of
-from manager.reconcile.plan_context import Trouble
+from manager.reconcile.plan_context import UnitProblem
 from manager.reconcile.planner import Proposal
-from manager.stakater.v2.dryrun import Verdict, rehearse
+from manager.stakater.v2.dryrun import DryRunVerdict, dry_run
 from policy.plan.decide import Decision, Verb, decide
-from policy.plan.order import Plan, ordered
+from policy.plan.order import Plan, in_apply_order
 from policy.ssa.payload import Desired
 from tests.support.build import INSTANCE, SHARED_MANAGER, hold, item, live, record, want
 
@@ -50,18 +50,18 @@ def create(name: str, **more: Any) -> Decision:
 
 async def rehearsed(
     *decisions: Decision, refusals: Mapping[str, Problem] | None = None, proposal: Proposal | None = None
-) -> tuple[Verdict, list[str]]:
+) -> tuple[DryRunVerdict, list[str]]:
     """The verdict on a plan, and what was tried."""
     cluster = Answers(refusals or {})
-    desk = Desk(
+    desk = ReconcileContext(
         cast(Cluster, cluster),
-        around=lambda _parent: cast(Any, None),
+        plan_ctx=lambda _parent: cast(Any, None),
         now=lambda: datetime(2026, 1, 1, tzinfo=UTC),
         monotonic=lambda: 0.0,
         dependencies=lambda _parent: ({}, {}),
     )
-    plan = Plan(INSTANCE, ordered(decisions))
-    return await rehearse(desk, plan, proposal or Proposal(plan)), sorted(cluster.asked)
+    plan = Plan(INSTANCE, in_apply_order(decisions))
+    return await dry_run(desk, plan, proposal or Proposal(plan)), sorted(cluster.asked)
 
 
 async def test_what_the_server_would_take_is_applied() -> None:
@@ -69,7 +69,7 @@ async def test_what_the_server_would_take_is_applied() -> None:
     same = target("same")
     kept = decide(item(same, live(hold(house=SHARED_MANAGER)), record(same)), INSTANCE)
     verdict, asked = await rehearsed(create("a"), create("b"), kept)
-    assert verdict == Verdict()
+    assert verdict == DryRunVerdict()
     assert asked == ["a", "b"]
 
 
@@ -92,7 +92,7 @@ async def test_one_refusal_is_enough(problem: Problem, class_: type[Problem]) ->
 async def test_what_moved_meanwhile_is_no_refusal() -> None:
     """It is read, decided and tried again."""
     verdict, _ = await rehearsed(create("a"), create("b"), refusals={"b": Stale("it is there already")})
-    assert verdict == Verdict(stale=frozenset({Key("", "ConfigMap", "solar-dev", "b")}))
+    assert verdict == DryRunVerdict(stale=frozenset({Key("", "ConfigMap", "solar-dev", "b")}))
 
 
 async def test_a_conflict_is_known_without_a_dry_run_and_waits_for_the_object() -> None:
@@ -116,7 +116,7 @@ async def test_nothing_is_tried_in_a_namespace_that_the_same_rendering_creates()
     """It would be refused, and come true a moment later."""
     space = create("new", kind="Namespace", namespace="", body={})
     verdict, asked = await rehearsed(space, create("inner", namespace="new"), create("outer"))
-    assert verdict == Verdict()
+    assert verdict == DryRunVerdict()
     assert asked == ["new", "outer"]
 
 
@@ -138,7 +138,7 @@ async def test_a_kind_that_the_same_rendering_defines_comes_later(defined: str, 
     made = create("defs", kind="CustomResourceDefinition", namespace="", api=api, body=definition("example.com", defined))
     problem = Blocked(Reason.KIND_UNKNOWN, "Widget is not served")
     of = want("w", kind="Widget", api="example.com/v1")
-    proposal = Proposal(Plan(INSTANCE, (made,)), troubles=(Trouble("solar-dev", problem, "gotemplate[1]", of.ref),))
+    proposal = Proposal(Plan(INSTANCE, (made,)), problems=(UnitProblem("solar-dev", problem, "gotemplate[1]", of.ref),))
     verdict, _ = await rehearsed(made, proposal=proposal)
     assert verdict.later == ((problem,) if later else ())
     assert verdict.refused == (() if later else (problem,))

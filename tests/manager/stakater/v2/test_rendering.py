@@ -5,11 +5,11 @@ from typing import Any
 
 import pytest
 
-from apis.intent import Manner
+from apis.intent import WriteOptions
 from apis.meta import Manifest
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
-from manager.reconcile.rendered import Made, Resolved
+from manager.reconcile.rendered import RenderedInstance, ResolvedParameter
 from tests.manager.stakater.v2.rendered import Bench, config_map, instance, namespace, secret, template
 
 Make = Callable[..., Bench]
@@ -47,10 +47,10 @@ async def test_documents_bear_their_owner_and_how_they_are_written(bench: Make) 
     """The Template's mode decides whether they are guarded, its ignoreFields what others may change."""
     sync = {"mode": "strict", "ignoreFields": ["data.a"]}
     made = await bench().made(template(CONFIG, {"name": "name", "value": "x"}, sync=sync), instance())
-    assert isinstance(made, Made)
+    assert isinstance(made, RenderedInstance)
     (document,) = made.documents
     assert document.source == "gotemplate[0] line 1"
-    assert document.manner == Manner(take=True, ignore=("data.a",))
+    assert document.write_options == WriteOptions(take=True, ignore=("data.a",))
     metadata = document.manifest["metadata"]
     assert metadata["labels"] == {
         "templates.v2.stakater.com/instance-uid": "i-1",
@@ -66,8 +66,8 @@ async def test_what_was_resolved_is_told_with_its_source(bench: Make) -> None:
     made = await bench(secret("db", name="x")).made(
         template(CONFIG, {"name": "name"}, {"name": "port", "value": "80"}), instance(SECRET_NAME)
     )
-    assert isinstance(made, Made)
-    assert made.parameters == (Resolved("name", "x", SECRET_NAME["valueFrom"]), Resolved("port", "80"))
+    assert isinstance(made, RenderedInstance)
+    assert made.parameters == (ResolvedParameter("name", "x", SECRET_NAME["valueFrom"]), ResolvedParameter("port", "80"))
     assert made.template["metadata"]["generation"] == 3
 
 
@@ -164,8 +164,8 @@ async def test_a_secret_that_a_template_refuses_is_not_quoted(bench: Make) -> No
 async def test_targets_that_may_hold_a_secret_say_so(bench: Make, parameter: Manifest, secret_: bool) -> None:
     """What the API server says of them is not repeated."""
     made = await bench(secret("db", name="x")).made(template(CONFIG, {"name": "name"}), instance(parameter))
-    assert isinstance(made, Made)
-    assert [document.manner.secret for document in made.documents] == [secret_]
+    assert isinstance(made, RenderedInstance)
+    assert [document.write_options.secret for document in made.documents] == [secret_]
 
 
 # valueFrom
@@ -180,7 +180,7 @@ def reference(**source: Any) -> Manifest:
 async def resolved(bench: Bench, parameter: Manifest, **declared: Any) -> Any:
     """What it comes to."""
     made = await bench.made(template("", {"name": "name", **declared}), instance(parameter))
-    assert isinstance(made, Made), made
+    assert isinstance(made, RenderedInstance), made
     return made.parameters[0].value
 
 
@@ -378,7 +378,7 @@ async def test_a_kind_that_is_not_served_is_told_although_a_default_stands_in(be
     source = {"apiVersion": version, "kind": "ConfigMap", "namespace": "team-a", "name": "texts", "jsonPath": ".data.a"}
     parent = instance({"name": "name", "defaultValue": "d", "valueFrom": {"objectFieldRef": source}})
     answer = await bench().made(template("", {"name": "name"}), parent)
-    assert isinstance(answer, Made), answer
+    assert isinstance(answer, RenderedInstance), answer
     assert ([one.value for one in answer.parameters], answer.unserved) == (["d"], unserved)
 
 

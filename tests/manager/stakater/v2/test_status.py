@@ -10,16 +10,16 @@ from apis.meta import Manifest
 from apis.problems import Blocked
 from apis.reasons import Reason
 from apis.stakater.v2templateinstance import KIND
-from manager.reconcile.inventory import Memory
-from manager.reconcile.rendered import Made, Resolved
-from manager.reconcile.state import Tenure
-from manager.stakater.v2.outputs import Lookback, parameters_of
-from manager.stakater.v2.report import resolved, status_of
-from policy.stakater.v2status import Course, failure_of
+from manager.reconcile.inventory import Inventory
+from manager.reconcile.rendered import RenderedInstance, ResolvedParameter
+from manager.reconcile.state import ParentState
+from manager.stakater.v2.outputs import OutputValues, parameters_of
+from manager.stakater.v2.report import build_status, resolved_parameters
+from policy.stakater.v2status import Summary, failure_of
 from tests.support.build import record
 
 NOW = "2026-09-01T10:00:00Z"
-GOOD = Course(generation=4, now=NOW, clean=True, count=1)
+GOOD = Summary(generation=4, now=NOW, clean=True, count=1)
 BAD = replace(GOOD, clean=False, failure=failure_of(Blocked(Reason.TEMPLATE_NOT_FOUND, "it is not there")))
 SOURCE = {"secretKeyRef": {"name": "db", "key": "password"}}
 
@@ -30,23 +30,27 @@ def template(*parameters: Manifest) -> Manifest:
     return {"metadata": metadata, "spec": {"parameters": list(parameters)}}
 
 
-MADE = Made(
+MADE = RenderedInstance(
     template({"name": "shown", "exposeInStatus": True}, {"name": "hidden"}, {"name": "read", "exposeInStatus": False}),
-    parameters=[Resolved("shown", ["a", 1]), Resolved("hidden", "x"), Resolved("read", "s3cret", SOURCE)],
+    parameters=[
+        ResolvedParameter("shown", ["a", 1]),
+        ResolvedParameter("hidden", "x"),
+        ResolvedParameter("read", "s3cret", SOURCE),
+    ],
 )
 
 
-def tenure(**status: Any) -> Tenure:
+def parent_state(**status: Any) -> ParentState:
     """An instance with this status, which has one object."""
     metadata = {"name": "mine", "namespace": "team", "uid": "u", "generation": 4}
     manifest = {"apiVersion": KIND.api_version, "kind": KIND.kind, "metadata": metadata, "spec": {}, "status": status}
     one = record()
-    return Tenure(Parent(KIND, manifest), cast(Memory, None), {one.key: one})
+    return ParentState(Parent(KIND, manifest), cast(Inventory, None), {one.key: one})
 
 
 def test_the_source_of_a_value_is_shown_and_the_value_where_the_template_asks_for_it() -> None:
     """So that a Secret is never shown by accident; lists are JSON."""
-    assert resolved(MADE) == [
+    assert resolved_parameters(MADE) == [
         {"name": "shown", "value": '["a",1]'},
         {"name": "hidden"},
         {"name": "read", "valueFrom": SOURCE},
@@ -55,7 +59,7 @@ def test_the_source_of_a_value_is_shown_and_the_value_where_the_template_asks_fo
 
 def test_a_good_pass_says_what_it_used_and_when_all_was_first_applied() -> None:
     """And which generation that was."""
-    status = status_of(tenure(), GOOD, ["/v1/ConfigMap"], MADE, Lookback({"ip": {"a": "1"}}, ()))
+    status = build_status(parent_state(), GOOD, ["/v1/ConfigMap"], MADE, OutputValues({"ip": {"a": "1"}}, ()))
     assert status["observedGeneration"] == 4
     assert status["phase"] == "Ready"
     assert status["firstAppliedAt"] == NOW
@@ -70,27 +74,31 @@ def test_a_good_pass_says_what_it_used_and_when_all_was_first_applied() -> None:
 )
 def test_what_a_failed_pass_did_not_come_to_stays_as_it_was(field: str) -> None:
     """A failure takes nothing away from what was told before."""
-    before = status_of(tenure(), GOOD, ["/v1/ConfigMap"], MADE, Lookback({"ip": {"a": "1"}}, ()))
-    after = status_of(tenure(**before), replace(BAD, generation=5), ["/v1/ConfigMap"], None, None)
+    before = build_status(parent_state(), GOOD, ["/v1/ConfigMap"], MADE, OutputValues({"ip": {"a": "1"}}, ()))
+    after = build_status(parent_state(**before), replace(BAD, generation=5), ["/v1/ConfigMap"], None, None)
     assert after[field] == before[field]
     assert after["phase"] == "Failed"
 
 
 def test_an_instance_that_never_succeeded_has_observed_no_generation() -> None:
     """It is that of the last success."""
-    status = status_of(tenure(), BAD, [], None, None)
+    status = build_status(parent_state(), BAD, [], None, None)
     assert "observedGeneration" not in status
     assert "firstAppliedAt" not in status
 
 
 def test_a_pass_that_is_not_clean_freezes_nothing() -> None:
     """Something is still on its way out."""
-    assert "firstAppliedAt" not in status_of(tenure(), replace(GOOD, clean=False), [], MADE, None)
+    assert "firstAppliedAt" not in build_status(parent_state(), replace(GOOD, clean=False), [], MADE, None)
 
 
 def test_outputs_of_a_frozen_instance_know_what_the_status_shows() -> None:
     """Also on the very pass that freezes it, so that what works at first works afterwards."""
-    parent = tenure(resolvedParameters=[{"name": "shown", "value": "old"}, {"name": "hidden"}]).parent
-    assert parameters_of(MADE, parent, resolved(MADE), frozen=False) == {"shown": ["a", 1], "hidden": "x", "read": "s3cret"}
-    assert parameters_of(MADE, parent, resolved(MADE), frozen=True) == {"shown": '["a",1]'}
+    parent = parent_state(resolvedParameters=[{"name": "shown", "value": "old"}, {"name": "hidden"}]).parent
+    assert parameters_of(MADE, parent, resolved_parameters(MADE), frozen=False) == {
+        "shown": ["a", 1],
+        "hidden": "x",
+        "read": "s3cret",
+    }
+    assert parameters_of(MADE, parent, resolved_parameters(MADE), frozen=True) == {"shown": '["a",1]'}
     assert parameters_of(None, parent, (), frozen=True) == {"shown": "old"}

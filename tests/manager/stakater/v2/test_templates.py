@@ -12,19 +12,19 @@ from apis.meta import Key, Manifest, Ref
 from apis.problems import Unavailable
 from apis.stakater.v2template import KIND
 from apis.stakater.v2templateinstance import KIND as INSTANCE
-from manager.controller.cache import State
-from manager.election.elector import Alone
+from manager.controller.cache import Cache
+from manager.election.elector import NoElection
 from manager.kube.interfaces import Cluster, Resource
-from manager.reconcile.plan_context import Surroundings
+from manager.reconcile.plan_context import PlanContext
 from manager.stakater.v2 import templates
-from manager.stakater.v2.templates import AGAIN, Templates
-from policy.stakater.v2template import Verdict
+from manager.stakater.v2.templates import REVALIDATE_DELAY, V2TemplateLoop
+from policy.stakater.v2template import TemplateVerdict
 from tests.support.objects import Objects
-from tests.support.timeouts import patient
+from tests.support.timeouts import scaled
 
 RESOURCE = Resource(KIND.group, KIND.version, KIND.kind, KIND.plural, namespaced=True)
 FINALIZER = "templates.v2.stakater.com/finalizer"
-UNREACHABLE = Verdict(source="source access failed: failed to pull chart")
+UNREACHABLE = TemplateVerdict(source="source access failed: failed to pull chart")
 
 
 def template(**metadata: object) -> Manifest:
@@ -45,19 +45,19 @@ class Stand:
 
     def __init__(self) -> None:
         self.cluster = Objects(RESOURCE)
-        self.state = State()
+        self.state = Cache()
         self.now = datetime(2026, 9, 1, 10, tzinfo=UTC)
-        self.verdict: Verdict | Exception = Verdict(dry_run="")
+        self.verdict: TemplateVerdict | Exception = TemplateVerdict(dry_run="")
         self.judged = 0
-        around = cast(Callable[[], Surroundings], lambda: None)
+        plan_ctx = cast(Callable[[], PlanContext], lambda: None)
         self.told: list[tuple[str, bool]] = []
-        self.keeper = Templates(cast(Cluster, self.cluster), self.state, Alone(), lambda: self.now, around, self.tell)
+        self.keeper = V2TemplateLoop(cast(Cluster, self.cluster), self.state, NoElection(), lambda: self.now, plan_ctx, self.tell)
 
     def tell(self, template: Key, failed: bool, _seconds: float) -> None:
         """What a metric would count."""
         self.told.append((template.name, failed))
 
-    async def check(self, _around: object, _template: Manifest, _now: datetime) -> Verdict:
+    async def check(self, _plan_ctx: object, _template: Manifest, _now: datetime) -> TemplateVerdict:
         """In place of the real check."""
         self.judged += 1
         if isinstance(self.verdict, Exception):
@@ -75,7 +75,7 @@ class Stand:
         while before != (before := self.cluster.objects(RESOURCE)):
             self.state.library = {Ref.of(each).key: each for each in before}
             self.keeper.changed(Ref.of(template()).key)
-            await asyncio.wait_for(self.keeper.still(), patient(5))
+            await asyncio.wait_for(self.keeper.still(), scaled(5))
 
     @property
     def stored(self) -> Manifest:
@@ -122,8 +122,8 @@ async def test_a_repository_that_does_not_answer_is_asked_again_after_its_time(s
     await stand.put(template())
     assert stand.stored["status"]["phase"] == "Error"
     assert stand.judged == 1
-    stand.verdict = Verdict(source="", dry_run="")
-    stand.now += timedelta(seconds=AGAIN)
+    stand.verdict = TemplateVerdict(source="", dry_run="")
+    stand.now += timedelta(seconds=REVALIDATE_DELAY)
     await stand.settle()
     assert stand.judged == 2
     assert stand.stored["status"]["phase"] == "Valid"
@@ -169,6 +169,6 @@ async def test_a_defect_at_one_template_stalls_no_other(stand: Stand) -> None:
     """It is logged, and the next one is looked at."""
     stand.verdict = ZeroDivisionError("a defect")
     await stand.put(template())
-    stand.verdict = Verdict(dry_run="")
+    stand.verdict = TemplateVerdict(dry_run="")
     await stand.settle()
     assert stand.stored["status"]["phase"] == "Valid"

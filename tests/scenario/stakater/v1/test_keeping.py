@@ -6,7 +6,7 @@ import pytest
 
 from manager.kube.interfaces import Event, Resource
 from tests.support.api import Manifest, ref
-from tests.support.lagging_watches import Withholding
+from tests.support.lagging_watches import LaggingWatches
 from tests.support.stage import config_map
 from tests.support.templates import LEGACY, V1, TemplateStage, labelled
 
@@ -81,7 +81,7 @@ def test_case_a28_each_namespace_keeps_the_text_of_its_first_day(stage: Template
 
 def test_what_is_deployed_is_frozen_before_a_watch_has_told_of_it(stage: TemplateStage) -> None:
     """What the manager has written itself it knows: an edit that comes right after finds the namespace frozen."""
-    running = stage.wrapped_manager(partial(Withholding, unseen=_with_a_status))
+    running = stage.wrapped_manager(partial(LaggingWatches, unseen=_with_a_status))
     early = stage.namespace("early", mark=stage.mark)
     template = stage.template("settings", SETTINGS)
     many = stage.cluster_instance("settings", template, labelled(mark=stage.mark))

@@ -2,10 +2,10 @@
 
 import pytest
 
-from policy.stakater.v1status import Word
+from policy.stakater.v1status import V1State
 from tests.scenario.stakater.v1.test_leaving import SETTINGS, at, role
 from tests.support.api import ref
-from tests.support.interleaving import Meddling
+from tests.support.interleaving import Interleaved
 from tests.support.templates import TemplateStage, labelled
 
 SHARING = pytest.mark.parametrize("shared", [False, True], ids=["each its own", "and what all have"])
@@ -17,7 +17,7 @@ def test_a_namespace_that_changes_while_it_is_given_its_share_is_deployed(stage:
     space = stage.namespace("here", mark=stage.mark)
     template = stage.template("settings", SETTINGS, *([role(stage)] if shared else []))
     many = stage.cluster_instance("settings", template, labelled(mark=stage.mark))
-    meddling = Meddling(
+    meddling = Interleaved(
         stage,
         lambda call: call.verb == "create" and call.resource.plural == "targetrecords",
         lambda: meddling.label(space, {"changed": "yes"}),
@@ -35,13 +35,13 @@ def test_a_namespace_is_pending_until_it_has_its_share(stage: TemplateStage, sha
     spaces = [*(stage.namespace(word, mark=stage.mark) for word in "abc"), stage.namespace("joins")]
     template = stage.template("settings", SETTINGS, *([role(stage)] if shared else []))
     many = stage.cluster_instance("settings", template, labelled(mark=stage.mark))
-    meddling = Meddling(stage, lambda call: call.creates, lambda: meddling.label(spaces[-1], {"mark": stage.mark}))
+    meddling = Interleaved(stage, lambda call: call.creates, lambda: meddling.label(spaces[-1], {"mark": stage.mark}))
     meddling.start()
     stage.becomes(many, lambda live: {live["status"]["deployedNamespaces"][space]["status"] for space in spaces} == {"Deployed"})
     meddling.manager.idle()
 
     def said_before(space: str) -> set[str]:
         statuses = meddling.statuses_before(lambda call: call.creates and call.namespace == space)
-        return {status.get("deployedNamespaces", {}).get(space, {}).get("status", Word.PENDING) for status in statuses}
+        return {status.get("deployedNamespaces", {}).get(space, {}).get("status", V1State.PENDING) for status in statuses}
 
-    assert {word for space in spaces for word in said_before(space)} == {Word.PENDING}
+    assert {word for space in spaces for word in said_before(space)} == {V1State.PENDING}

@@ -10,7 +10,7 @@ import pytest
 from apis.meta import PARENT_PREFIX
 from manager.controller.controller import Controller
 from tests.support.api import Manifest, eventually, ref
-from tests.support.controller import Running
+from tests.support.controller import RunningController
 from tests.support.stage import config_map
 from tests.support.templates import TemplateStage, labelled
 
@@ -65,7 +65,7 @@ def test_a_change_over_many_namespaces_writes_what_it_means_and_no_more(
     assert running.writes_since(mark) == []
 
 
-def _leave(stage: TemplateStage, running: Running, many: Manifest, leaver: str, stayers: list[str]) -> None:
+def _leave(stage: TemplateStage, running: RunningController, many: Manifest, leaver: str, stayers: list[str]) -> None:
     """A namespace is relabelled. What others have there stays, and so does every object elsewhere, unwritten."""
     theirs = stage.create(config_map("theirs", {"a": "1"}, leaver))
     other = stage.cluster_instance("other", stage.template("other", config_map("other")), labelled(other=stage.mark), sync=True)
@@ -123,7 +123,7 @@ def _all(stage: TemplateStage, kind: str, many: Manifest, data: Mapping[str, str
     return all(item["data"] == data for item in _items(stage, kind, many))
 
 
-def _written(running: Running, mark: int) -> dict[str, int]:
+def _written(running: RunningController, mark: int) -> dict[str, int]:
     """How many writes of each kind the manager has sent, once it is idle, but for what it writes down."""
     kinds = Counter(_plural(sent.path) for sent in running.writes_since(mark))
     return {kind: count for kind, count in kinds.items() if kind not in OURS}

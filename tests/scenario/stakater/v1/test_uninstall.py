@@ -6,7 +6,7 @@ import pytest
 
 from manager.install import uninstall
 from manager.install.release import whoami
-from manager.install.uninstall import Failure
+from manager.install.uninstall import UninstallFailure
 from tests.realserver.access import Access
 from tests.support.api import Manifest, ref
 from tests.support.ownership import holders, marks
@@ -15,10 +15,10 @@ from tests.support.stage import config_map
 from tests.support.templates import TemplateStage, labelled
 
 
-def keep(server: Access, stage: TemplateStage) -> list[Failure]:
+def keep(server: Access, stage: TemplateStage) -> list[UninstallFailure]:
     """Drain the parents of this stage and keep their targets."""
 
-    async def work() -> list[Failure]:
+    async def work() -> list[UninstallFailure]:
         cluster = connect(server)
         try:
             return await uninstall.keep(

@@ -8,7 +8,7 @@ from hypothesis import Phase, given, note, settings
 from hypothesis import strategies as st
 
 from tests.support.api import Manifest, eventually, ref
-from tests.support.controller import Running
+from tests.support.controller import RunningController
 from tests.support.stage import config_map
 from tests.support.templates import LEGACY, V1, TemplateStage, labelled
 
@@ -33,7 +33,7 @@ class Tale:
     """One instance of many, what was done to its surroundings, and what shall be there at the end."""
 
     stage: TemplateStage
-    running: Running
+    running: RunningController
     group: str
     synced: bool
     word: str = field(default_factory=lambda: f"tale{next(NUMBERS)}")

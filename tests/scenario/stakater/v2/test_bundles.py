@@ -7,7 +7,7 @@ import pytest
 
 from manager.kube.interfaces import NAMESPACES, Event, Resource
 from tests.support.api import ref
-from tests.support.lagging_watches import Unseen, Withholding
+from tests.support.lagging_watches import LaggingWatches, Unseen
 from tests.support.templates import TemplateStage
 from tests.support.v2 import becomes, config, documents, entries, settings
 
@@ -26,7 +26,7 @@ def _nothing(_resource: Resource, _event: Event) -> bool:
 @pytest.mark.parametrize("unseen", [_nothing, _a_namespace_that_was_made], ids=["that is seen", "that no watch has shown yet"])
 def test_a_namespace_and_what_is_in_it_come_and_go_with_one_render(stage: TemplateStage, unseen: Unseen) -> None:
     """Nothing can be rehearsed in a namespace that is not there yet: it is made first. And nothing in it is left behind."""
-    stage.wrapped_manager(partial(Withholding, unseen=unseen))
+    stage.wrapped_manager(partial(LaggingWatches, unseen=unseen))
     space = stage.name("made")
     text = documents(f"apiVersion: v1\nkind: Namespace\nmetadata: {{name: {space}}}\n", settings("inner", namespace=space))
     template = stage.v2_template("app", stage.home, text, sync=REVERT)

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.support.api import Manifest, eventually, ref
-from tests.support.denying_policy import Refusing
+from tests.support.denying_policy import DenyingPolicy
 from tests.support.stage import config_map
 from tests.support.templates import OUTPUT_FINALIZER, V2, TemplateStage
 from tests.support.v2 import becomes, config, documents, edit, entries, message, nudge, settings
@@ -103,7 +103,7 @@ def test_case_b29_an_orphan_whose_deletion_is_refused_fails_the_instance_until_i
     )
     instance = stage.v2_instance("app", template, stage.home)
     stage.phase(instance)
-    refusing = Refusing(stage)
+    refusing = DenyingPolicy(stage)
     refusing.keep(leftover)
     edit(stage, template, gotemplate=settings("current-config"))
     live = becomes(stage, instance, {"Applied": ("True", "Success"), "Ready": ("False", "DisposalFailed")})

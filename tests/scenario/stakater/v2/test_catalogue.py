@@ -17,7 +17,7 @@ from tests.support.rendering import Shared
 from tests.support.templates import TemplateStage
 from tests.support.templatesweep import Place, places, sweep, tell
 from tests.support.v2catalogue import CATALOGUE
-from tests.support.v2scenario import Row, Tale
+from tests.support.v2scenario import Row, V2Scenario
 
 
 @pytest.fixture
@@ -44,7 +44,7 @@ def test_each_failure_mode_does_what_the_documents_say(
     async def once() -> None:
         renderer = Shared()
         try:
-            await tell(partial(Tale, row), place, families_access, renderer, Once(0, kill_after))
+            await tell(partial(V2Scenario, row), place, families_access, renderer, Once(0, kill_after))
         finally:
             await renderer.close()
 
@@ -67,7 +67,7 @@ def test_whatever_one_request_meets_all_failure_modes_end_the_same(
     lanes: list[Place], families_access: Access, fault: Fault, writes_only: bool
 ) -> None:
     """At the requests of every row: the world ends up the same, and a further run is silent."""
-    tellers = [partial(Tale, row) for row in CATALOGUE]
+    tellers = [partial(V2Scenario, row) for row in CATALOGUE]
     with Runner(loop_factory=uvloop.new_event_loop) as runner:
         struck = runner.run(sweep(tellers, lanes, families_access, fault, writes_only=writes_only))
     assert struck > len(CATALOGUE)
