@@ -26,7 +26,8 @@ from apis.problems import Problem
 from manager.controller.cache import Cache
 from manager.controller.handlers import EventHandlers, relevant_fields, resource_of
 from manager.controller.triggers import Triggers, namespace_of
-from manager.kube.interfaces import NAMESPACES, Cluster, Event, Listing, Resource
+from manager.kube.interfaces import Cluster, Event, Listing, Resource
+from manager.kube.resources import CRDS, NAMESPACES
 from manager.kube.watch import Replace, follow
 from manager.kube.watch import WatchState as Follows
 from manager.reconcile.context import Wait
@@ -41,7 +42,6 @@ SYNC_BOUND = 10.0
 SETTLE = 0.005
 """Seconds within which changes of namespaces and tenants are judged together."""
 
-CRDS = Resource("apiextensions.k8s.io", "v1", "CustomResourceDefinition", "customresourcedefinitions", namespaced=False)
 POLICIES = Resource(
     "admissionregistration.k8s.io", "v1", "ValidatingAdmissionPolicy", "validatingadmissionpolicies", namespaced=False
 )

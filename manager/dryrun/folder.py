@@ -37,8 +37,6 @@ LARGEST = 64 * 1024 * 1024
 VERSION = "2"
 """The resourceVersion of an object that has none: a server never gives less, and `1` means "create only"."""
 
-NAMESPACE = Resource("", "v1", "Namespace", "namespaces", False, VERBS)
-
 
 @dataclass(frozen=True, slots=True)
 class Found:

@@ -14,11 +14,11 @@ from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from apis.record import Record
 from manager.controller.cache import Cache
-from manager.dryrun.folder import NAMESPACE
 from manager.dryrun.preview import Previewer
 from manager.inspect.plan_report import PlannedTarget, PlanReport, PlanState
 from manager.inspect.unknown_fields import unknown_fields, unknown_template_fields
 from manager.kube.interfaces import Cluster, ClusterReader
+from manager.kube.resources import NAMESPACES
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.inventory import Inventory
 from manager.reconcile.plan_context import PlanContext, PlanRequest
@@ -80,7 +80,7 @@ async def gather(reader: ClusterReader) -> Cache:
         elif kind.family is not Family.NATIVE:
             cache.library.update({Ref.of(manifest).key: manifest for manifest in await _all(reader, kind)})
     cache.tenants = {tenant["metadata"]["name"]: tenant for tenant in await _all(reader, TENANT)}
-    spaces = (await reader.list(NAMESPACE, metadata=True)).items
+    spaces = (await reader.list(NAMESPACES, metadata=True)).items
     cache.namespaces = {space["metadata"]["name"]: space for space in spaces}
     cache.changed()
     return cache

@@ -20,12 +20,11 @@ from manager.admission.sync import keep
 from manager.admission.sync import remove as remove_policies
 from manager.kube.client import ApiCluster
 from manager.kube.dynamic import DynamicClient
-from manager.kube.interfaces import Resource
+from manager.kube.resources import CRDS
 
 MANAGER = f"{GROUP}/install"
 """The field manager of our CustomResourceDefinitions."""
 
-CRD = Resource("apiextensions.k8s.io", "v1", "CustomResourceDefinition", "customresourcedefinitions", False)
 READY_TIMEOUT = 60.0
 """Seconds that a server may take until it serves a new kind and obeys a new policy: a real one takes about two."""
 
@@ -74,9 +73,9 @@ async def remove(cluster: ApiCluster, installed: Installed) -> None:
     if installed.policies:
         await remove_policies(cluster)
     for name in installed.definitions:
-        live = await cluster.get(CRD, "", name, metadata=True)
+        live = await cluster.get(CRDS, "", name, metadata=True)
         if live is not None:
-            await cluster.delete(CRD, "", name, uid=live["metadata"]["uid"], resource_version="")
+            await cluster.delete(CRDS, "", name, uid=live["metadata"]["uid"], resource_version="")
     cluster.doubt()
 
 
@@ -94,11 +93,11 @@ async def temporary_install(
 
 async def _defined(cluster: ApiCluster, kind: Kind, *, update: bool) -> bool:
     """Write the definition if it is missing or to be updated; answers whether it was missing."""
-    live = await cluster.get(CRD, "", kind.crd_name, metadata=True)
+    live = await cluster.get(CRDS, "", kind.crd_name, metadata=True)
     if live is not None and not update:
         return False
     body = orjson.dumps(crd(kind))
-    return (await cluster.apply(CRD, "", kind.crd_name, body, manager=MANAGER, force=True)).created
+    return (await cluster.apply(CRDS, "", kind.crd_name, body, manager=MANAGER, force=True)).created
 
 
 async def _served(cluster: ApiCluster, kind: Kind) -> bool:

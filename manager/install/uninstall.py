@@ -26,6 +26,7 @@ from manager.election.group import served_by
 from manager.install.release import MAX_ATTEMPTS, Administrator, free, parents_of
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
+from manager.kube.resources import DEPLOYMENTS, LEASES
 from manager.reconcile.inventory import API_VERSION, KIND, RECORD_OF, Inventory, sweep
 from manager.reconcile.live import resource_of
 from manager.reconcile.recover import recover
@@ -48,8 +49,6 @@ MAX_CONCURRENT_RELEASES = 16
 OWNING = frozenset({Family.V1, Family.LEGACY})
 """The families whose instances own what they make, and what their original has made, of which nothing is on record."""
 
-LEASE = Resource("coordination.k8s.io", "v1", "Lease", "leases", True)
-DEPLOYMENT = Resource("apps", "v1", "Deployment", "deployments", True)
 
 Tell = Callable[[str], None]
 Only = Callable[[Parent], bool]
@@ -78,7 +77,7 @@ class UninstallFailure:
 
 async def managers(cluster: ApiCluster, namespace: str, now: datetime, families: frozenset[Family] = NATIVE) -> list[str]:
     """The replicas whose Leases in the manager's namespace are alive, and which serve one of the families."""
-    leases = (await cluster.list(LEASE, namespace)).items
+    leases = (await cluster.list(LEASES, namespace)).items
     return alive((lease for lease in leases if served_by(lease) & families), now)
 
 
@@ -103,7 +102,7 @@ async def stop(cluster: ApiCluster, namespace: str, name: str, tell: Tell, secon
     """
     started = monotonic()
     try:
-        await cluster.merge_patch(DEPLOYMENT, namespace, name, {"spec": {"replicas": 0}})
+        await cluster.merge_patch(DEPLOYMENTS, namespace, name, {"spec": {"replicas": 0}})
         while monotonic() - started < seconds:
             replicas = await _replicas(cluster, namespace, name)
             running = await managers(cluster, namespace, datetime.now(UTC))
@@ -117,7 +116,7 @@ async def stop(cluster: ApiCluster, namespace: str, name: str, tell: Tell, secon
 
 async def _replicas(cluster: ApiCluster, namespace: str, name: str) -> int:
     """How many replicas a Deployment still has, as its controller says. Raises Gone when it does not exist."""
-    found = await cluster.get(DEPLOYMENT, namespace, name)
+    found = await cluster.get(DEPLOYMENTS, namespace, name)
     if found is None:
         raise Gone(f"Deployment {namespace}/{name} does not exist")
     replicas: int = (found.get("status") or {}).get("replicas") or 0

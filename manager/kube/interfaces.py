@@ -41,9 +41,6 @@ class Resource:
         return f"{root}{place}/{self.plural}" + (f"/{name}" if name else "") + (f"/{subresource}" if subresource else "")
 
 
-NAMESPACES = Resource("", "v1", "Namespace", "namespaces", namespaced=False)
-
-
 @dataclass(frozen=True, slots=True)
 class Actor:
     """On whose behalf a request is sent: the ServiceAccount of a parent, and the parent's UID as proof of the manager."""

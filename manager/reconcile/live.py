@@ -8,7 +8,8 @@ from apis.meta import Key, Manifest, Ref
 from apis.problems import Blocked, Forbidden, Gone, Problem
 from apis.reasons import Reason
 from apis.record import Record
-from manager.kube.interfaces import NAMESPACES, Actor, ClusterReader, Resource
+from manager.kube.interfaces import Actor, ClusterReader, Resource
+from manager.kube.resources import NAMESPACES
 from manager.reconcile.index import TargetIndex
 from policy.ssa.ownership import Holding, Live, observe
 from policy.ssa.payload import Desired

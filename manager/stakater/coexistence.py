@@ -15,10 +15,8 @@ from apis.meta import Manifest
 from apis.problems import Blocked, Forbidden
 from apis.reasons import Reason
 from manager.election.group import PART_OF
-from manager.kube.interfaces import Cluster, Resource
-
-DEPLOYMENTS = Resource("apps", "v1", "Deployment", "deployments", namespaced=True)
-LEASES = Resource("coordination.k8s.io", "v1", "Lease", "leases", namespaced=True)
+from manager.kube.interfaces import Cluster
+from manager.kube.resources import DEPLOYMENTS, LEASES
 
 NAMES = {
     Family.V1: "template-operator-manager",

@@ -16,7 +16,8 @@ from apis.meta import Manifest
 from apis.problems import Gone, Invalid
 from apis.reasons import Reason
 from manager.kube.interfaces import ClusterReader
-from manager.permits.signing.keys import CONFIG_MAPS, NAME, public_keys
+from manager.kube.resources import CONFIG_MAPS
+from manager.permits.signing.keys import NAME, public_keys
 from manager.render.text import Unreadable, documents
 
 LARGEST = 16_000_000

@@ -29,7 +29,8 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from apis.meta import Manifest
 from apis.problems import Blocked, Gone, Stale
 from apis.reasons import Reason
-from manager.kube.interfaces import Cluster, Resource
+from manager.kube.interfaces import Cluster
+from manager.kube.resources import CONFIG_MAPS, SECRETS
 from manager.permits.signing import ed25519
 from policy.kube.timestamps import format_time
 
@@ -43,8 +44,6 @@ ATTEMPTS = 5
 STRANGE_BOUND = 1000
 """Ids of unknown keys that are remembered, before they are forgotten all at once."""
 
-SECRETS = Resource("", "v1", "Secret", "secrets", namespaced=True)
-CONFIG_MAPS = Resource("", "v1", "ConfigMap", "configmaps", namespaced=True)
 
 log = structlog.get_logger()
 

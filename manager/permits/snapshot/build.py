@@ -21,7 +21,8 @@ from apis.kind import Parent
 from apis.meta import Manifest
 from apis.problems import Blocked, Invalid, Problem, Stale, Unavailable
 from apis.reasons import Reason
-from manager.kube.interfaces import Actor, Cluster, Resource
+from manager.kube.interfaces import Actor, Cluster
+from manager.kube.resources import SERVICE_ACCOUNTS
 from manager.permits.snapshot import grants as permissions
 from manager.permits.snapshot import secrets
 from manager.permits.snapshot.dryrun import DryRunResult, dry_run, preview_again
@@ -37,7 +38,6 @@ from policy.permits.snapshot import Snapshot
 from policy.plan.placement import check_document
 from policy.ssa.masking import mask_targets
 
-_ACCOUNT = Resource("", "v1", "ServiceAccount", "serviceaccounts", namespaced=True)
 _OWN_WORDS = frozenset({Reason.SECRET_IN_PLAIN_TARGET, Reason.SNAPSHOT_TOO_LARGE})
 """Reasons that a condition says as they are."""
 
@@ -74,7 +74,7 @@ async def prepare(cluster: Cluster, plan_ctx: PlanContext, template: Manifest, p
         terms = case.terms
     with _step(Reason.IMPERSONATION_FAILED):
         identity = case.account(plan_ctx.accounts)
-    with _step(Reason.IMPERSONATION_FAILED, [Source(_ACCOUNT, identity.namespace, identity.name, "")]):
+    with _step(Reason.IMPERSONATION_FAILED, [Source(SERVICE_ACCOUNTS, identity.namespace, identity.name, "")]):
         await _check_there(plan_ctx, identity, f"create it, or name another in {case.account_field}")
     reader = SourceReader(plan_ctx, case, case.actor(identity))
     with _step(Reason.TEMPLATE_CONTEXT_FAILED, reader.sources):
@@ -132,7 +132,7 @@ def _step(reason: Reason, sources: Collection[Source] = ()) -> Iterator[None]:
 
 async def _check_there(plan_ctx: PlanContext, identity: Identity, remedy: str) -> None:
     """RBAC asks for names alone: rights are there although the account is not, and nobody would answer for what it does."""
-    found = await plan_ctx.reader.get(_ACCOUNT, identity.namespace, identity.name, metadata=True)
+    found = await plan_ctx.reader.get(SERVICE_ACCOUNTS, identity.namespace, identity.name, metadata=True)
     if found is None:
         message = f"ServiceAccount {identity.namespace}/{identity.name} is not there: {remedy}"
         raise Blocked(Reason.ACCOUNT_MISSING, message)

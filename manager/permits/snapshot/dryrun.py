@@ -24,7 +24,8 @@ from apis.meta import Key, Manifest, Ref
 from apis.problems import Blocked, Forbidden, Gone, Problem, Stale, Unavailable
 from apis.reasons import Reason
 from manager.dryrun.preview import DryRun, Preview
-from manager.kube.interfaces import NAMESPACES, Cluster
+from manager.kube.interfaces import Cluster
+from manager.kube.resources import NAMESPACES
 from manager.permits.snapshot.kinds import kinds_of
 from manager.permits.snapshot.layout import with_targets
 from manager.reconcile.plan_context import PlanContext, PlanRequest

@@ -13,6 +13,7 @@ from apis.meta import GROUP, Manifest
 from apis.problems import Blocked, Gone, Stale
 from apis.reasons import Reason
 from manager.kube.interfaces import Cluster, ClusterReader, Resource
+from manager.kube.resources import SECRETS
 from manager.permits.snapshot.layout import has_secrets, targets_of
 from policy.ssa.masking import matches
 
@@ -21,7 +22,6 @@ PERMIT_LABEL = f"{GROUP}/permit"
 
 FIELD = "targets"
 
-_SECRET = Resource("", "v1", "Secret", "secrets", namespaced=True)
 _PERMIT = Resource(KIND.group, KIND.version, KIND.kind, KIND.plural, KIND.namespaced)
 
 
@@ -52,13 +52,13 @@ async def keep(cluster: Cluster, namespace: str, permit: Manifest, targets: Sequ
         "immutable": True,
         "data": {FIELD: base64.b64encode(orjson.dumps(wanted)).decode()},
     }
-    there = await cluster.get(_SECRET, namespace, name)
+    there = await cluster.get(SECRETS, namespace, name)
     if there is not None and _content(there) == wanted and there.get("immutable") is True:
         return name
     if there is not None:
         await _check_unused(cluster, permit)
         await _delete(cluster, there)
-    await cluster.create(_SECRET, namespace, manifest)
+    await cluster.create(SECRETS, namespace, manifest)
     return name
 
 
@@ -71,7 +71,7 @@ async def read(reader: ClusterReader, namespace: str, permit: Manifest) -> list[
     if not has_secrets(shown):
         return shown
     name = name_of(permit)
-    secret = await reader.get(_SECRET, namespace, name)
+    secret = await reader.get(SECRETS, namespace, name)
     if secret is None:
         raise _broken(permit, f"Secret {namespace}/{name}, which holds the clear values of its snapshot, is not there")
     targets = _content(secret)
@@ -82,7 +82,7 @@ async def read(reader: ClusterReader, namespace: str, permit: Manifest) -> list[
 
 async def drop(cluster: Cluster, namespace: str, permit: Manifest) -> None:
     """Remove the clear values of a permit; nothing happens where there are none."""
-    there = await cluster.get(_SECRET, namespace, name_of(permit), metadata=True)
+    there = await cluster.get(SECRETS, namespace, name_of(permit), metadata=True)
     if there is not None:
         await _delete(cluster, there)
 
@@ -92,7 +92,7 @@ async def sweep(cluster: Cluster, namespace: str, living: Collection[str]) -> in
 
     One that is not known may have been made meanwhile: it is asked for before its values go.
     """
-    listing = await cluster.list(_SECRET, namespace, labels=PERMIT_LABEL, metadata=True)
+    listing = await cluster.list(SECRETS, namespace, labels=PERMIT_LABEL, metadata=True)
     strays = [item for item in listing.items if item["metadata"]["labels"][PERMIT_LABEL] not in living]
     gone = [item for item in strays if not await _lives(cluster, item)]
     for secret in gone:
@@ -134,7 +134,7 @@ async def _delete(cluster: Cluster, secret: Manifest) -> None:
     metadata = secret["metadata"]
     try:
         await cluster.delete(
-            _SECRET, metadata["namespace"], metadata["name"], uid=metadata["uid"], resource_version=metadata["resourceVersion"]
+            SECRETS, metadata["namespace"], metadata["name"], uid=metadata["uid"], resource_version=metadata["resourceVersion"]
         )
     except (Gone, Stale):
         return  # somebody else was faster

@@ -6,7 +6,8 @@ from apis.stakater.v2template import KIND as TEMPLATE
 from apis.stakater.v2templateinstance import KIND as INSTANCE
 from apis.stakater.v2templateinstance import template_of
 from manager.admission.responses import ALLOWED, deny
-from manager.kube.interfaces import NAMESPACES, ClusterReader
+from manager.kube.interfaces import ClusterReader
+from manager.kube.resources import NAMESPACES
 from policy.stakater.drift import OwningInstance, RequestedChange, claim, denial
 
 

@@ -10,9 +10,10 @@ from apis.meta import Ref
 from apis.problems import Forbidden, Gone, Invalid
 from manager.app.connect import endpoint
 from manager.embedded.cluster import Embedded
-from manager.install.installer import CRD, Installed, install, remove
+from manager.install.installer import Installed, install, remove
 from manager.kube.client import ApiCluster
 from manager.kube.dynamic import DynamicClient
+from manager.kube.resources import CRDS
 from manager.transport.client import Client
 
 TENANT = {"apiVersion": "copyhold.dev/v1alpha1", "kind": "Tenant", "metadata": {"name": "solar"}}
@@ -38,20 +39,20 @@ async def test_what_is_there_stays_and_what_was_brought_goes(cluster: ApiCluster
     await remove(cluster, second)
     assert await DynamicClient(cluster).read(Ref.of(TENANT)) is not None
     await remove(cluster, first)
-    assert (await cluster.list(CRD)).items == []
+    assert (await cluster.list(CRDS)).items == []
 
 
 async def test_families_are_brought_when_they_are_asked_for(cluster: ApiCluster) -> None:
     """Beside the native kinds, without which nothing works; what was there stays."""
     await install(cluster, namespace="copyhold-system")
-    assert await cluster.get(CRD, "", "templates.templates.v2.stakater.com") is None
+    assert await cluster.get(CRDS, "", "templates.templates.v2.stakater.com") is None
     second = await install(cluster, namespace="copyhold-system", families=frozenset({Family.V2}))
     assert second.definitions == tuple(kind.crd_name for kind in kinds(frozenset({Family.V2})))
     template = {"gotemplate": "{}"}
     manifest = {"apiVersion": "templates.v2.stakater.com/v2alpha1", "kind": "Template", "spec": template}
     await DynamicClient(cluster).apply(manifest | {"metadata": {"name": "x", "namespace": "default"}})
     await remove(cluster, second)
-    left = {item["metadata"]["name"] for item in (await cluster.list(CRD)).items}
+    left = {item["metadata"]["name"] for item in (await cluster.list(CRDS)).items}
     assert left == {kind.crd_name for kind in kinds(NATIVE)}
 
 
@@ -64,7 +65,7 @@ async def test_an_older_definition_is_brought_up_to_date_only_when_asked(cluster
     await DynamicClient(cluster).edit(edit | {"metadata": {"name": name}, "spec": names})
     for update, expected in ((False, ["older"]), (True, None)):
         await install(cluster, namespace="copyhold-system", update=update)
-        live = await cluster.get(CRD, "", name)
+        live = await cluster.get(CRDS, "", name)
         assert live is not None
         found = live["spec"]["names"].get("shortNames")
         assert (found == ["older"]) is (expected is not None)

@@ -10,7 +10,8 @@ from apis.intent import Identity
 from apis.meta import Key, Manifest
 from apis.problems import Blocked, Forbidden, Gone, Problem, Unavailable
 from apis.reasons import Reason
-from manager.kube.interfaces import NAMESPACES, Actor, ClusterReader, Resource
+from manager.kube.interfaces import Actor, ClusterReader, Resource
+from manager.kube.resources import NAMESPACES
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.live import LiveReader, resource_of
 from policy.ssa.ownership import observe

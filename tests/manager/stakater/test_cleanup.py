@@ -9,8 +9,9 @@ from apis.problems import Blocked, Stale
 from apis.reasons import Reason
 from apis.stakater import V1
 from manager.kube.interfaces import Cluster, Resource
+from manager.kube.resources import DEPLOYMENTS
 from manager.stakater.cleanup import unhold
-from manager.stakater.coexistence import DEPLOYMENTS, NAMES
+from manager.stakater.coexistence import NAMES
 from tests.support.instances import template
 from tests.support.objects import Objects
 

@@ -11,7 +11,8 @@ from apis.meta import Manifest
 from apis.problems import Blocked, Forbidden
 from manager.election.group import PART_OF
 from manager.kube.interfaces import Cluster, Listing, Resource
-from manager.stakater.coexistence import DEPLOYMENTS, LEASES, NAMES, check
+from manager.kube.resources import DEPLOYMENTS, LEASES
+from manager.stakater.coexistence import NAMES, check
 from tests.support.objects import Objects
 
 NOW = datetime(2026, 1, 1, 12, tzinfo=UTC)

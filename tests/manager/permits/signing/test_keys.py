@@ -13,8 +13,9 @@ from apis.meta import Manifest
 from apis.problems import Blocked, Gone, Stale, Unavailable
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
+from manager.kube.resources import CONFIG_MAPS, SECRETS
 from manager.permits.signing.ed25519 import key_id
-from manager.permits.signing.keys import CONFIG_MAPS, LIFETIME, NAME, SECRETS, STRANGE_BOUND, Keyring, public_keys
+from manager.permits.signing.keys import LIFETIME, NAME, STRANGE_BOUND, Keyring, public_keys
 from manager.transport.client import Client
 from tests.realserver.access import Access
 from tests.support.api import Api, ref
