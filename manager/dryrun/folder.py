@@ -10,8 +10,9 @@ An unknown kind is never taken for namespaced: whoever asks for it is told to ad
 kinds in the files disturb nobody, since nothing can ask for them.
 """
 
+import re
 import sys
-from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
@@ -25,6 +26,8 @@ from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.selector import Requirement, Selector
 from manager.dryrun.builtin_kinds import VERBS, well_known
+from manager.embedded.meta import selectors
+from manager.embedded.meta.status import StatusError
 from manager.kube.interfaces import Actor, Listing, Resource
 from manager.render.text import Unreadable, documents
 from policy.tenancy import labels_of
@@ -302,33 +305,13 @@ def selected_name(fields: str) -> str:
 
 def selector_of(text: str) -> Selector:
     """The text form of a label selector: `a=b,c in (d,e),f,!g`. Raises Invalid."""
-    return Selector(tuple(_requirement(part) for part in _parts(text)))
-
-
-def _parts(text: str) -> Sequence[str]:
-    parts: list[str] = []
-    depth = 0
-    for piece in text.split(","):
-        if depth:
-            parts[-1] += f",{piece}"
-        elif piece.strip():
-            parts.append(piece.strip())
-        depth += piece.count("(") - piece.count(")")
-    return parts
-
-
-def _requirement(text: str) -> Requirement:
-    words = text.split(None, 2)
-    if len(words) == 3 and words[1] in ("in", "notin"):
-        values = tuple(value.strip() for value in words[2].strip().removeprefix("(").removesuffix(")").split(","))
-        return Requirement(words[0], "In" if words[1] == "in" else "NotIn", values)
-    for sign, operator in (("!=", "NotIn"), ("==", "In"), ("=", "In")):
-        key, found, value = text.partition(sign)
-        if found and key:
-            return Requirement(key.strip(), operator, (value.strip(),))
-    if len(words) != 1:
-        raise Invalid(Reason.INVALID, f"label selector {text!r} cannot be read")
-    return Requirement(text[1:], "DoesNotExist") if text.startswith("!") else Requirement(text, "Exists")
+    found: list[Requirement] = []
+    for part in re.split(r",(?![^(]*\))", text):  # one at a time, so that the error names the wrong requirement
+        try:
+            found += selectors.parse(part, strict=False).requirements
+        except StatusError as error:
+            raise Invalid(Reason.INVALID, f"label selector {part.strip()!r} cannot be read") from error
+    return Selector(tuple(found))
 
 
 # Schemas, for `manager.render.coercion`.

@@ -4,10 +4,11 @@ from collections.abc import Collection, Iterator
 from typing import Any
 
 from apis.meta import Manifest
-from apis.selector import Requirement, Selector
+from apis.selector import Selector
 from manager.embedded.kinds import claim_checks, metadata, names, podspec, values
 from manager.embedded.kinds.metadata import SELECTOR_ORDER
 from manager.embedded.meta import causes
+from manager.embedded.meta.label_selector import selects
 from manager.embedded.meta.status import Cause
 
 _NO_MATCH = "`selector` does not match template `labels`"
@@ -198,11 +199,7 @@ def _matches(spec: Manifest) -> bool:
     selector = spec.get("selector")
     if selector is None:
         return False
-    given = [
-        Requirement(each["key"], each["operator"], tuple(each.get("values") or ()))
-        for each in selector.get("matchExpressions", ())
-    ]
-    return not _readable(selector) or Selector.of(selector.get("matchLabels", {}), given).matches(_template_labels(spec))
+    return not _readable(selector) or selects(selector, _template_labels(spec))
 
 
 def _strategy(strategy: Manifest, path: str) -> Iterator[Cause]:

@@ -1,28 +1,21 @@
-"""A LabelSelector (meta/v1) as objects have it: matchLabels and matchExpressions, all of which must hold."""
+"""Converts a `metav1.LabelSelector` (matchLabels and matchExpressions) to a `Selector`, and matches labels against it."""
 
 from collections.abc import Mapping
-from typing import Any
 
 from apis.meta import Manifest
+from apis.selector import Requirement, Selector
+
+
+def from_manifest(selector: Manifest) -> Selector:
+    """Convert a `metav1.LabelSelector`. An empty one matches all labels."""
+    expressions = selector.get("matchExpressions") or ()
+    requirements = [Requirement(each["key"], each["operator"], tuple(each.get("values") or ())) for each in expressions]
+    return Selector.of(selector.get("matchLabels") or {}, requirements)
 
 
 def selects(selector: Manifest, labels: Mapping[str, str]) -> bool:
-    """Does it hold for these labels? An empty one holds for all."""
-    wanted = selector.get("matchLabels") or {}
-    if any(labels.get(key) != value for key, value in wanted.items()):
+    """Does the selector match these labels?"""
+    try:
+        return from_manifest(selector).matches(labels)
+    except ValueError:  # an unknown operator matches nothing
         return False
-    return all(_holds(each, labels) for each in selector.get("matchExpressions") or ())
-
-
-def _holds(expression: Mapping[str, Any], labels: Mapping[str, str]) -> bool:
-    key, values = expression["key"], expression.get("values") or ()
-    match expression["operator"]:
-        case "In":
-            return key in labels and labels[key] in values
-        case "NotIn":
-            return key not in labels or labels[key] not in values
-        case "Exists":
-            return key in labels
-        case "DoesNotExist":
-            return key not in labels
-    return False

@@ -11,6 +11,7 @@ from functools import lru_cache
 from typing import Any
 
 from apis.meta import Manifest
+from apis.selector import Requirement, Selector
 from manager.embedded.meta.status import StatusError, bad_request
 
 Test = Callable[[Mapping[str, str]], bool]
@@ -19,6 +20,7 @@ Test = Callable[[Mapping[str, str]], bool]
 _KEY = r"(?:[a-z0-9](?:[-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9](?:[-A-Za-z0-9_.]*[A-Za-z0-9])?"
 _VALUE = r"(?:[A-Za-z0-9](?:[-A-Za-z0-9_.]*[A-Za-z0-9])?)?"
 _TOKEN = re.compile(r"\s*(==|!=|=|!|<|>|\(|\)|,|[^\s=!<>(),]+)")
+_ANY_VALUE = re.compile(r"\s*([^(),]*[^\s(),])(?=[^()]*\))")  # any text between the commas of `(a,b)`
 _OPERATORS = frozenset(("=", "==", "!=", "!", "<", ">", "(", ")"))
 _LONGEST_VALUE = 63
 _KEY_RULE = (
@@ -41,10 +43,15 @@ def everything(_: Mapping[str, str]) -> bool:
 @lru_cache(maxsize=1024)
 def labels(text: str) -> Test:
     """Read a label selector. Raises 400."""
-    if not text.strip():
+    selector = parse(text)
+    if not selector.requirements:
         return everything
-    tests = _Reader(text).requirements()
-    return tests[0] if len(tests) == 1 else lambda found: all(test(found) for test in tests)
+    return selector.requirements[0].matches if len(selector.requirements) == 1 else selector.matches
+
+
+def parse(text: str, *, strict: bool = True) -> Selector:
+    """Parse a label selector. Raises 400. Unless `strict`, keys and values do not have to be valid in a label."""
+    return Selector(tuple(_Reader(text, strict).requirements()) if text.strip() else ())
 
 
 def of_object(item: Manifest, test: Test) -> bool:
@@ -52,14 +59,26 @@ def of_object(item: Manifest, test: Test) -> bool:
     return test is everything or test(item["metadata"].get("labels") or {})
 
 
+@dataclass(frozen=True, slots=True)
+class _Comparison(Requirement):
+    """`key>1` or `key<1`. Only the text form of a selector has these operators."""
+
+    def matches(self, labels: Mapping[str, str]) -> bool:
+        text, limit = labels.get(self.key, ""), int(self.values[0])
+        return bool(re.fullmatch(r"-?\d+", text)) and (int(text) > limit if self.operator == ">" else int(text) < limit)
+
+    def __str__(self) -> str:
+        return f"{self.key}{self.operator}{self.values[0]}"
+
+
 class _Reader:
-    def __init__(self, text: str) -> None:
-        self.text = text
-        self.tokens = _tokens(text)
+    def __init__(self, text: str, strict: bool) -> None:
+        self.strict = strict
+        self.tokens = _tokens(text, strict)
         self.at = 0
         self.about = ""
 
-    def requirements(self) -> list[Test]:
+    def requirements(self) -> list[Requirement]:
         found = [self.requirement()]
         while self.peek() == ",":
             self.at += 1
@@ -70,47 +89,30 @@ class _Reader:
             raise bad_request(f"found '{self.peek()}', expected: ',' or 'end of string'")
         return found
 
-    def requirement(self) -> Test:
+    def requirement(self) -> Requirement:
         if self.peek() == "!":
             self.at += 1
-            absent = self.key()
-            return lambda found: absent not in found
+            return Requirement(self.key(), "DoesNotExist")
         key = self.key()
         operator = self.peek()
         if operator in (None, ","):
-            return lambda found: key in found
+            return Requirement(key, "Exists")
         self.at += 1
         match operator:
-            case "=" | "==":
-                value = self.value()
-                return lambda found: found.get(key) == value
-            case "!=":
-                other = self.value()
-                return lambda found: found.get(key) != other
-            case "in":
-                wanted = self.values()
-                return lambda found: found.get(key) in wanted
-            case "notin":
-                unwanted = self.values()
-                return lambda found: found.get(key) not in unwanted
+            case "=" | "==" | "!=":
+                return Requirement(key, "NotIn" if operator == "!=" else "In", (self.value(),))
+            case "in" | "notin":
+                return Requirement(key, "NotIn" if operator == "notin" else "In", self.values())
             case "<" | ">":
                 return self.compared(key, operator)
         raise _unreadable(f"found '{operator}', expected: in, notin, =, ==, !=, gt, lt")
 
-    def compared(self, key: str, operator: str) -> Test:
+    def compared(self, key: str, operator: str) -> Requirement:
         bound = self.value()
         if not re.fullmatch(r"-?\d+", bound):
             said = "for 'Gt', 'Lt' operators, the value must be an integer"
             raise _unreadable(f'values[0]: Invalid value: "{bound}": {said}')
-        limit = int(bound)
-
-        def test(found: Mapping[str, str]) -> bool:
-            text = found.get(key, "")
-            if not re.fullmatch(r"-?\d+", text):
-                return False
-            return int(text) > limit if operator == ">" else int(text) < limit
-
-        return test
+        return _Comparison(key, operator, (bound,))
 
     def key(self) -> str:
         token = self.peek()
@@ -118,7 +120,7 @@ class _Reader:
             if self.at and self.tokens[self.at - 1] == "!":
                 raise _unreadable(f"found '{token or ''}', expected: identifier")
             raise bad_request(f"found '{token or ''}', expected: !, identifier, or 'end of string'")
-        if not re.fullmatch(_KEY, str(token)):
+        if self.strict and not re.fullmatch(_KEY, str(token)):
             raise _unreadable(f'<nil>: Invalid value: "{token}": {_KEY_RULE}')
         self.at += 1
         self.about = str(token)
@@ -133,29 +135,29 @@ class _Reader:
         self.at += 1
         return self.checked(str(token))
 
-    def values(self) -> frozenset[str]:
+    def values(self) -> tuple[str, ...]:
         if self.peek() != "(":
             raise _unreadable(f"found '{self.peek() or ''}' expected: '('")
-        found: set[str] = set()
+        found: list[str] = []
         while self.peek() != ")":
             self.at += 1
             token = self.peek()
             if token is None:
                 raise _unreadable("found '', expected: ',', ')' or identifier")
             if token in (",", ")"):
-                found.add("")
+                found.append("")
                 continue
-            found.add(self.checked(str(token)))
+            found.append(self.checked(str(token)))
             self.at += 1
             if self.peek() not in (",", ")"):
                 raise _unreadable(f"found '{self.peek() or ''}', expected: ',' or ')'")
         self.at += 1
-        return frozenset(found)
+        return tuple(found)
 
     def checked(self, value: str) -> str:
-        if len(value) > _LONGEST_VALUE:
+        if self.strict and len(value) > _LONGEST_VALUE:
             raise _unreadable(f'values[0][{self.about}]: Invalid value: "{value}": must be no more than {_LONGEST_VALUE} bytes')
-        if not re.fullmatch(_VALUE, value):
+        if self.strict and not re.fullmatch(_VALUE, value):
             raise _unreadable(f'values[0][{self.about}]: Invalid value: "{value}": {_LABEL_RULE}')
         return value
 
@@ -167,10 +169,10 @@ def _unreadable(why: str) -> StatusError:
     return bad_request(f"unable to parse requirement: {why}")
 
 
-def _tokens(text: str) -> list[str]:
+def _tokens(text: str, strict: bool) -> list[str]:
     found, at, end = [], 0, len(text.rstrip())
     while at < end:
-        match = _TOKEN.match(text, at)
+        match = (None if strict else _ANY_VALUE.match(text, at)) or _TOKEN.match(text, at)
         if match is None:  # nothing is left out: each character is a token or a part of one
             raise bad_request(f"unable to parse requirement: {text!r}")
         found.append(match[1])

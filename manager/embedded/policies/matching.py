@@ -4,7 +4,8 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
 from apis.meta import Manifest
-from apis.selector import Requirement, Selector
+from apis.selector import Selector
+from manager.embedded.meta.label_selector import from_manifest
 from manager.embedded.policies.request import AdmissionRequest, Operation, VersionedKind, VersionedResource
 
 ALL = "*"
@@ -140,9 +141,4 @@ def labels(manifest: Manifest) -> Labels:
 
 def selector(manifest: Manifest | None) -> Selector:
     """A `metav1.LabelSelector`; nothing selects everything."""
-    given = manifest or {}
-    expressions = (
-        Requirement(each["key"], each["operator"], tuple(each.get("values") or ()))
-        for each in given.get("matchExpressions") or ()
-    )
-    return Selector.of(given.get("matchLabels") or {}, tuple(expressions))
+    return from_manifest(manifest or {})
