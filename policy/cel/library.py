@@ -14,12 +14,13 @@ has to charge for what grows with its input: `read` for characters that it looks
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from types import MappingProxyType
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
+from policy.cel.syntax import Call, Node
 from policy.cel.types import Type
 
-if TYPE_CHECKING:
-    from policy.cel.macros import Expander
+Fresh = Callable[[], int]
+Expander = Callable[[Call, Fresh], Node | None]  # None: the call is no use of the macro
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,7 +81,7 @@ class Macro:
 
     name: str
     arguments: frozenset[int]
-    expand: "Expander"
+    expand: Expander
     member: bool = True
 
 

@@ -1,12 +1,7 @@
 """The macros: calls that stand for comprehensions, bindings and tests, rewritten while the text is parsed."""
 
-from collections.abc import Callable
-
-from policy.cel.library import Macro
+from policy.cel.library import Expander, Fresh, Macro
 from policy.cel.syntax import Bind, Call, Has, Loop, LoopKind, Name, Node, OptionalMap, ParseError, Select
-
-Fresh = Callable[[], int]
-Expander = Callable[[Call, Fresh], Node | None]  # None: the call is no use of the macro
 
 
 def _variable(macro: str, node: Node) -> str:

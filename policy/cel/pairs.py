@@ -1,7 +1,7 @@
 """The closures of one operator between two operands: the common types at once, all others by `operators`."""
 
 from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
 from policy.cel import operators
 from policy.cel.budget import Budget
@@ -9,9 +9,6 @@ from policy.cel.error import CelError
 from policy.cel.frame import BUDGET, Closure, Frame, SourceText
 from policy.cel.times import EARLIEST, LATEST, Duration, Timestamp
 from policy.cel.values import INT_MAX, INT_MIN, equal
-
-if TYPE_CHECKING:
-    from policy.cel.compiler import Compiler
 
 Binary = Callable[[Any, Any, Budget], Any]
 BINARY: Mapping[str, Binary] = {
@@ -30,7 +27,20 @@ BINARY: Mapping[str, Binary] = {
 }
 
 
-def pair(compiler: "Compiler", operator: str, left: Closure, right: Closure, at: int) -> Closure:
+class Compilation(Protocol):
+    """The part of `compiler.Compiler` that an operator uses."""
+
+    source: SourceText
+    budgeted: bool
+
+    def is_constant(self, closure: Closure) -> bool:
+        """Does the closure always return the same value?"""
+
+    def value(self, closure: Closure) -> Any:
+        """The value of a constant closure."""
+
+
+def pair(compiler: Compilation, operator: str, left: Closure, right: Closure, at: int) -> Closure:
     """One operator between two operands."""
     if operator in ("==", "!="):
         return _equality(compiler, operator, left, right, at)
@@ -114,7 +124,7 @@ def _slow(operation: Binary, source: SourceText, at: int) -> Binary:
     return run
 
 
-def _equality(compiler: "Compiler", operator: str, left: Closure, right: Closure, at: int) -> Closure:
+def _equality(compiler: Compilation, operator: str, left: Closure, right: Closure, at: int) -> Closure:
     """`==` and `!=`, without a budget where one side is a constant that is compared at once."""
     negated = operator == "!="
     for one, other in ((left, right), (right, left)):

@@ -10,8 +10,7 @@ from typing import Any, Final
 from policy.cel.budget import READ, Budget
 from policy.cel.error import CelError, Exhausted
 from policy.cel.ext.seen import Seen
-from policy.cel.library import Function, Library, Macro, globally, member
-from policy.cel.macros import Fresh
+from policy.cel.library import Fresh, Function, Library, Macro, globally, member
 from policy.cel.syntax import Bind, Call, Loop, Name, Node, ParseError
 from policy.cel.times import Duration, Timestamp, duration
 from policy.cel.types import BOOL, BYTES, DOUBLE, DURATION, DYN, INT, STRING, TIMESTAMP, UINT, T, Type, list_of

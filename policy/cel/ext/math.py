@@ -6,8 +6,7 @@ from typing import Any, Final
 
 from policy.cel.budget import Budget
 from policy.cel.error import CelError
-from policy.cel.library import Function, Library, Macro, Overload, globally
-from policy.cel.macros import Expander, Fresh
+from policy.cel.library import Expander, Fresh, Function, Library, Macro, Overload, globally
 from policy.cel.syntax import Call, Constant, ListItem, ListOf, MapOf, Name, Node, ParseError
 from policy.cel.types import BOOL, DOUBLE, DYN, INT, UINT, Type, list_of
 from policy.cel.values import INT_MAX, INT_MIN, UINT_MAX, UInt, compare
