@@ -1,12 +1,7 @@
-"""An age identity: an X25519 key (RFC 7748) in the Bech32 clothes of age (age-encryption.org/v1, "X25519 recipient stanza").
-
-Thirty lines instead of a library of 10 MB in every worker. Not constant in time, which matters for a key that is used here
-once, to compute its own public half.
-"""
+"""Generates age key pairs: X25519 keys (RFC 7748) in Bech32 encoding (age-encryption.org/v1, "X25519 recipient stanza")."""
 
 import secrets
 
-_PRIME = (1 << 255) - 19
 _ALPHABET = "qpzry9x8gf2tvdw0s3jn54khce6mua7l"
 
 
@@ -20,22 +15,15 @@ def age_key() -> dict[str, str]:
 
 
 def x25519(secret: bytes, point: bytes) -> bytes:
-    """Scalar multiplication on Curve25519 by the Montgomery ladder (RFC 7748, section 5). Both arguments have 32 bytes."""
-    scalar = int.from_bytes(secret, "little") & ~7 & ((1 << 255) - 1) | 1 << 254
-    start = int.from_bytes(point, "little") & ((1 << 255) - 1)
-    x2, z2, x3, z3 = 1, 0, start, 1
-    for position in range(254, -1, -1):
-        bit = scalar >> position & 1
-        if bit:
-            x2, z2, x3, z3 = x3, z3, x2, z2
-        plus, minus = x2 + z2, x2 - z2
-        cross, other = (x3 - z3) * plus % _PRIME, (x3 + z3) * minus % _PRIME
-        square, rest = plus * plus % _PRIME, minus * minus % _PRIME
-        x3, z3 = (cross + other) ** 2 % _PRIME, start * (cross - other) ** 2 % _PRIME
-        x2, z2 = square * rest % _PRIME, (square - rest) * (square + 121665 * (square - rest)) % _PRIME
-        if bit:
-            x2, z2, x3, z3 = x3, z3, x2, z2
-    return (x2 * pow(z2, _PRIME - 2, _PRIME) % _PRIME).to_bytes(32, "little")
+    """Scalar multiplication on Curve25519 (RFC 7748, section 5). Both arguments have 32 bytes."""
+    # Imported on first use: the library costs a worker about 8 MB, and most templates do not need it.
+    from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey, X25519PublicKey
+
+    private, public = X25519PrivateKey.from_private_bytes(secret), X25519PublicKey.from_public_bytes(point)
+    try:
+        return private.exchange(public)
+    except ValueError:  # the library refuses to return the all-zero result of a low-order point
+        return bytes(32)
 
 
 def bech32(prefix: str, data: bytes) -> str:
