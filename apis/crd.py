@@ -1,4 +1,4 @@
-"""From a pydantic model to a structural CustomResourceDefinition, as the API server accepts it."""
+"""Converts a pydantic model to a CustomResourceDefinition with a structural schema."""
 
 from collections.abc import Callable, Mapping
 from copy import deepcopy
@@ -10,7 +10,7 @@ from apis.meta import Manifest, Model
 Schema: TypeAlias = dict[str, Any]
 
 CATEGORY = "copyhold"
-"""`kubectl get copyhold` lists objects of all our kinds."""
+"""`kubectl get copyhold` lists the objects of all Copyhold kinds."""
 
 _ROOT: Schema = {
     "apiVersion": {"description": "The group and version of this representation of the object.", "type": "string"},
@@ -20,11 +20,11 @@ _ROOT: Schema = {
 
 
 class NotStructural(TypeError):
-    """The model says something that a structural schema cannot: a mistake in the model, never of a user."""
+    """The model cannot be expressed as a structural schema. This is a bug in the model, not a user error."""
 
 
 def crd(kind: Kind) -> Manifest:
-    """The CustomResourceDefinition of a kind, with one version, served and stored. Raises NotStructural."""
+    """Build the CRD of a kind, with one version that is both served and stored. Raises NotStructural."""
     names: Manifest = {
         "kind": kind.kind,
         "listKind": f"{kind.kind}List",
@@ -54,13 +54,12 @@ def crd(kind: Kind) -> Manifest:
 
 
 def structural(model: type[Model]) -> Schema:
-    """The structural schema of a model: no references, titles or null; defaults and descriptions stay. Raises NotStructural."""
+    """Return a model's schema with defaults and descriptions, but without references, titles or null. Raises NotStructural."""
     schema = model.model_json_schema(by_alias=True)
     return _convert(schema, schema.get("$defs", {}), model.__name__)
 
 
 def _object(model: type[Model]) -> Schema:
-    """The schema of the whole object: what every object has, then the fields of the model."""
     schema = structural(model)
     return schema | {"properties": _ROOT | schema["properties"]}
 
@@ -71,7 +70,7 @@ def _column(column: Column) -> Manifest:
 
 
 def _convert(schema: Schema, definitions: Mapping[str, Schema], place: str) -> Schema:
-    """One schema and all below it. `place` is where it stands, for the message."""
+    """Convert a schema recursively. `place` is its field path, for error messages."""
     flat, below = _flat(schema, definitions, place)
     out: Schema = {}
     for keyword, value in flat.items():
@@ -89,9 +88,9 @@ def _convert(schema: Schema, definitions: Mapping[str, Schema], place: str) -> S
 
 
 def _flat(schema: Schema, definitions: Mapping[str, Schema], place: str) -> tuple[Schema, Mapping[str, Schema]]:
-    """Without `$ref` and without the `null` of an optional field; what stands beside them wins.
+    """Resolve `$ref` and drop the `null` choice of an optional field. Sibling keywords take precedence.
 
-    Also answers the definitions that may be used further down: a model that is used inside itself has no end.
+    Also returns the definitions that nested schemas may still use, so that a recursive model is detected.
     """
     beside = {key: value for key, value in schema.items() if key not in ("$ref", "anyOf", "allOf")}
     if "$ref" in schema:
@@ -110,7 +109,7 @@ def _flat(schema: Schema, definitions: Mapping[str, Schema], place: str) -> tupl
 
 
 def _with_short_default(schema: Schema) -> Schema:
-    """A default that says something: not null, not an empty list; of an object only what its own fields do not default to."""
+    """Drop a null or empty default. In the default of an object, keep only values that differ from its fields' defaults."""
     default = schema["default"]
     properties = schema.get("properties")
     if isinstance(default, dict) and properties is not None:
@@ -125,7 +124,7 @@ _Converter: TypeAlias = Callable[[Any, Mapping[str, Schema], str], Schema]
 
 
 def _same(keyword: str) -> _Converter:
-    # Copied: one model stands in many places, and a YAML writer would turn what is shared into aliases.
+    # Copy the value: a model can be used in many places, and a YAML writer would emit shared values as aliases.
     return lambda value, _, __: {keyword: deepcopy(value)}
 
 
@@ -134,7 +133,7 @@ def _nothing(_: Any, __: Mapping[str, Schema], ___: str) -> Schema:
 
 
 def _description(value: str, _: Mapping[str, Schema], __: str) -> Schema:
-    # Docstrings are broken where the source is; the reader's terminal breaks lines itself.
+    # Remove the docstring's line breaks. The reader's terminal wraps the text.
     return {"description": " ".join(value.split())}
 
 
@@ -147,7 +146,7 @@ def _items(value: Schema, definitions: Mapping[str, Schema], place: str) -> Sche
 
 
 def _additional(value: Schema | bool, definitions: Mapping[str, Schema], place: str) -> Schema:
-    """`false` is what a structural schema means anyway, by pruning; `true` has a word of its own."""
+    """`false` needs no keyword, because unknown fields are pruned by default. `true` maps to a Kubernetes extension."""
     if isinstance(value, bool):
         return {"x-kubernetes-preserve-unknown-fields": True} if value else {}
     return {"additionalProperties": _convert(value, definitions, f"{place}{{}}")}
@@ -183,7 +182,7 @@ _KEYWORDS: dict[str, _Converter] = {
     "additionalProperties": _additional,
 }
 
-# What a reader looks for first stands first; the rest follows in the order in which the model gives it.
+# These keywords come first, for readability. The others keep the order that the model gives them.
 _ORDER = {
     keyword: place for place, keyword in enumerate(("description", "type", "format", "enum", "default", "required", "pattern"))
 }

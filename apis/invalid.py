@@ -1,4 +1,4 @@
-"""From a failed validation to a message: each wrong field by its path as in YAML, and what to do about it."""
+"""Formats a validation error as a message that gives the YAML path of each invalid field and how to fix it."""
 
 from collections.abc import Callable, Mapping
 from typing import Any
@@ -7,15 +7,15 @@ from pydantic import ValidationError
 from pydantic_core import ErrorDetails
 
 MAX_ERRORS = 10
-"""More are counted, not listed: the message goes into a condition."""
+"""Further errors are only counted, because the message must fit in a status condition."""
 MAX_LENGTH = 240
-"""Characters of one error: the bound on texts that hold an enum or a pattern."""
+"""The maximum length of one error in characters. It limits messages that quote an enum or a pattern."""
 
 _PLURALS = {"Tuple": "entries", "List": "entries", "Dictionary": "keys"}
 
 
 def explain(title: str, error: ValidationError) -> str:
-    """`<title>: <path>: <remedy>; <path>: <remedy>`, bounded. Never shows a value: a target may hold a Secret."""
+    """Return `<title>: <path>: <fix>; <path>: <fix>`, limited in length. Values are never shown, as they may be secret."""
     errors = _first_hand(error.errors(include_url=False, include_input=False))
     lines = [_line(one) for one in errors[:MAX_ERRORS]]
     more = [f"and {len(errors) - MAX_ERRORS} more"] if len(errors) > MAX_ERRORS else []
@@ -23,12 +23,12 @@ def explain(title: str, error: ValidationError) -> str:
 
 
 def path(place: tuple[int | str, ...]) -> str:
-    """`("spec", "resources", 0, "name")` -> `spec.resources[0].name`; a key that holds a dot stands in brackets."""
+    """`("spec", "resources", 0, "name")` -> `spec.resources[0].name`. A key with a dot or a slash is put in brackets."""
     return "".join(_step(part) for part in place).removeprefix(".")
 
 
 def _first_hand(errors: list[ErrorDetails]) -> list[ErrorDetails]:
-    """Without those that only follow from others: a list is "too short" when its entries are wrong."""
+    """Drop follow-on errors: pydantic also reports a list as too short when its entries are invalid."""
     places = [error["loc"] for error in errors]
 
     def follows(error: ErrorDetails) -> bool:

@@ -1,4 +1,4 @@
-"""The nouns that every kind shares: objects, references, conditions, models."""
+"""Types and constants that all kinds share: manifests, object references, conditions and the base model."""
 
 from dataclasses import dataclass
 from typing import Any, NamedTuple, TypeAlias
@@ -7,11 +7,11 @@ from pydantic import BaseModel, ConfigDict
 from pydantic.alias_generators import to_camel
 
 Manifest: TypeAlias = dict[str, Any]
-"""A Kubernetes object as plain JSON: apiVersion, kind, metadata and whatever the kind has."""
+"""A Kubernetes object as plain JSON."""
 
 GROUP = "copyhold.dev"
 
-# What a target carries (design: "What a target carries, and why it is enough").
+# Copyhold's labels and annotations on a target (docs/architecture.md, "What a target carries").
 MANAGED = f"{GROUP}/managed"
 PROTECTED = f"{GROUP}/protected"
 PARENT_PREFIX = f"parent.{GROUP}/"
@@ -26,7 +26,7 @@ PARENT_EXTRA = f"{GROUP}/parent"
 
 
 class Key(NamedTuple):
-    """The identity of a target. No version: two versions of one object are one object; no list position either."""
+    """The identity of a target. It depends neither on the API version nor on the target's position in the spec."""
 
     group: str
     kind: str
@@ -40,7 +40,7 @@ class Key(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Ref:
-    """One object, in the version in which we speak of it. `group` is empty for core, `namespace` for cluster scope."""
+    """A versioned reference to an object. `group` is empty for the core group, `namespace` for a cluster-scoped object."""
 
     group: str
     version: str
@@ -63,7 +63,7 @@ class Ref:
 
     @classmethod
     def of(cls, manifest: Manifest) -> "Ref":
-        """The reference of an object. Missing parts are empty strings."""
+        """Return the reference to a manifest. Missing parts are empty strings."""
         group, version = split_api_version(manifest.get("apiVersion", ""))
         metadata = manifest.get("metadata") or {}
         return cls(group, version, manifest.get("kind", ""), metadata.get("namespace") or "", metadata.get("name") or "")
@@ -76,7 +76,7 @@ def split_api_version(api_version: str) -> tuple[str, str]:
 
 
 def text_at(manifest: Manifest, *path: str) -> str:
-    """The text at a path of maps; empty where there is none, or something else."""
+    """Return the string at a path of map keys, or "" if the value is missing or not a string."""
     value: Any = manifest
     for part in path:
         value = value.get(part) if isinstance(value, dict) else None
@@ -84,18 +84,18 @@ def text_at(manifest: Manifest, *path: str) -> str:
 
 
 def older(version: str, than: str) -> bool:
-    """Is one resourceVersion of a kind older than another? Decimal numbers that grow (KEP-5504); nothing is said of others."""
+    """Whether a resourceVersion is older than another of the same kind (KEP-5504). False unless both are decimal numbers."""
     return version.isdigit() and than.isdigit() and int(version) < int(than)
 
 
 class Model(BaseModel):
-    """Data that users write or read: camelCase outside, frozen inside, unknown fields refused."""
+    """The base of all API models: camelCase in JSON, immutable in Python. Unknown fields are rejected."""
 
     model_config = ConfigDict(alias_generator=to_camel, populate_by_name=True, frozen=True, extra="forbid")
 
 
 class Condition(Model):
-    """One `metav1.Condition`. The list is a map by type; `lastTransitionTime` changes only when `status` does."""
+    """A `metav1.Condition`. Conditions are keyed by type. `lastTransitionTime` changes only when `status` does."""
 
     type: str
     status: str

@@ -1,15 +1,15 @@
-"""Everything that can go wrong, as one small tree. The class says who must act.
+"""Copyhold's exception hierarchy. The class determines who must act and how the operation is retried.
 
     Problem
-    ├── Invalid      the author of the parent: Stalled, no retry before an edit
-    ├── Blocked      somebody else: wake when that thing changes
-    │   └── Forbidden   RBAC has no event: tried again after 1, 2, 4 ... 30 s
-    ├── Unavailable  nobody: back off with jitter, or after what the server asked for
-    └── Stale        nobody: the world moved between reading and writing, read and decide again
-        ├── Conflict    another field manager holds fields with other values
-        └── Gone        the place does not exist (any more)
+    ├── Invalid      the parent's author must act: the parent is Stalled and is not retried until it is edited
+    ├── Blocked      another user must act: a change to the blocking object triggers a reconcile
+    │   └── Forbidden   RBAC changes produce no event: retried after 1, 2, 4 ... 30 s
+    ├── Unavailable  transient: retried with backoff and jitter, or after the delay that the server requested
+    └── Stale        transient: the object changed between the read and the write, so it is read and planned again
+        ├── Conflict    another field manager owns fields with different values
+        └── Gone        the object, namespace or kind does not exist
 
-Messages name object, field and remedy. They never hold the content of an object.
+Messages name the object, the field and the fix. They never include the content of an object.
 """
 
 from collections.abc import Mapping
@@ -18,7 +18,7 @@ from apis.reasons import Reason
 
 
 class Problem(Exception):
-    """Something that keeps a target or a parent from being what its author wants."""
+    """An error that keeps a target or a parent from reaching its desired state."""
 
     def __init__(self, reason: Reason, message: str) -> None:
         super().__init__(message)
@@ -30,15 +30,15 @@ class Problem(Exception):
 
 
 class Invalid(Problem):
-    """The author must act: the same input fails for ever."""
+    """The author must edit the parent: the same input always fails."""
 
 
 class Blocked(Problem):
-    """Somebody other than the author must act; the message says who and what."""
+    """A user other than the author must act. The message says who and how."""
 
 
 class Forbidden(Blocked):
-    """RBAC or impersonation refuses (401, 403)."""
+    """RBAC denied the request or the impersonation (401, 403)."""
 
     def __init__(self, message: str, *, reason: Reason = Reason.FORBIDDEN, namespace_terminating: bool = False) -> None:
         super().__init__(reason, message)
@@ -46,10 +46,9 @@ class Forbidden(Blocked):
 
 
 class Unavailable(Problem):
-    """Nobody must act: timeouts, cut connections, 429 and 5xx.
+    """A transient failure: a timeout, a dropped connection, 429 or 5xx.
 
-    `retry_after` is in seconds, when the server named one. `maybe_done` is true when the request may have been carried out
-    although no answer arrived.
+    `retry_after` is the delay in seconds that the server requested. `maybe_done`: the unanswered request may have succeeded.
     """
 
     def __init__(
@@ -66,14 +65,14 @@ class Unavailable(Problem):
 
 
 class Stale(Problem):
-    """The object is not what it was when the decision was made (409, a failed JSON patch test): decide again."""
+    """The object changed after the decision was made (409, or a failed JSON patch test), so it must be planned again."""
 
     def __init__(self, message: str, *, reason: Reason = Reason.STALE) -> None:
         super().__init__(reason, message)
 
 
 class Conflict(Stale):
-    """Server-side apply found other managers on our fields. `fields` maps a field path to the manager that holds it."""
+    """A server-side apply conflict. `fields` maps each conflicting field path to the field manager that owns it."""
 
     def __init__(self, message: str, fields: Mapping[str, str]) -> None:
         super().__init__(message, reason=Reason.FIELD_TAKEN)
@@ -81,7 +80,7 @@ class Conflict(Stale):
 
 
 class Gone(Stale):
-    """404: the object, its namespace or its kind is not there. `what` says which: "object", "namespace" or "kind"."""
+    """404: something does not exist. `what` is "object", "namespace" or "kind"."""
 
     def __init__(self, message: str, *, what: str = "object") -> None:
         super().__init__(message, reason=Reason.ABSENT)
@@ -89,7 +88,7 @@ class Gone(Stale):
 
 
 class Expired(Problem):
-    """410: a resourceVersion or a continue token is too old. The list starts anew; nothing is concluded from a part of it."""
+    """410: a resourceVersion or a continue token is too old. The partial result is discarded and the list is restarted."""
 
     def __init__(self, message: str) -> None:
         super().__init__(Reason.UNAVAILABLE, message)

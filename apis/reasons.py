@@ -1,31 +1,31 @@
-"""Every word that a status, an Event or a decision can give as its reason: one home, so that grep finds one definition."""
+"""The reasons used in statuses, Events and decisions, each defined once."""
 
 from enum import StrEnum
 
 
 class Reason(StrEnum):
-    """Reasons of decisions, conditions and Events. The value is what users read."""
+    """Reasons of decisions, conditions and Events. Users see the value."""
 
-    # A target, in the words of the planner's table.
-    MISSING = "Missing"  # desired and not there
-    FOREIGN = "Foreign"  # there and not ours
-    DRIFTED = "Drifted"  # a field that we own was changed or removed by somebody else
-    CHANGED = "Changed"  # we want something else than what we applied
+    # Decisions about a target (see the table in `policy.plan.decide`).
+    MISSING = "Missing"  # desired, but does not exist
+    FOREIGN = "Foreign"  # exists, but is not managed by this parent
+    DRIFTED = "Drifted"  # another client changed or removed a field that the parent owns
+    CHANGED = "Changed"  # the desired state differs from what was last applied
     UNCHANGED = "Unchanged"
-    FIELD_TAKEN = "FieldTaken"  # another manager holds a field with another value, and `force` is off
-    TERMINATING = "Terminating"  # the object or its namespace is going away
+    FIELD_TAKEN = "FieldTaken"  # another field manager owns a field with a different value, and `force` is off
+    TERMINATING = "Terminating"  # the object or its namespace is being deleted
     CONDITION_NOT_MET = "ConditionNotMet"
     CONDITION_FAILED = "ConditionEvaluationFailed"
-    NOT_WANTED = "NotWanted"  # recorded and no longer rendered
-    HELD_BY_ANOTHER = "HeldByAnother"  # another parent still holds what we created
-    REPLACED = "Replaced"  # the name is taken by an object that is not ours any more
+    NOT_WANTED = "NotWanted"  # in the inventory, but no longer rendered
+    HELD_BY_ANOTHER = "HeldByAnother"  # this parent created the object, but another parent still manages it
+    REPLACED = "Replaced"  # the object with this name is no longer managed by this parent
     ABSENT = "Absent"
-    UNRESOLVED = "Unresolved"  # a source or the selection failed: nothing is removed
-    CONTESTED = "Contested"  # two writers keep taking one field from each other
-    PRUNE_BLOCKED = "PruneBlocked"  # the delete budget holds the removal
-    WAITING = "Waiting"  # nothing was tried yet
+    UNRESOLVED = "Unresolved"  # reading a source or evaluating the selection failed, so nothing is pruned
+    CONTESTED = "Contested"  # two writers keep overwriting the same field
+    PRUNE_BLOCKED = "PruneBlocked"  # the delete budget blocks the removal
+    WAITING = "Waiting"  # not attempted yet
 
-    # Failures, by who must act.
+    # Failures, ordered by who must act.
     INVALID = "Invalid"
     DUPLICATE_TARGET = "DuplicateTarget"
     UNSAFE_VALUE = "UnsafeValue"
@@ -34,7 +34,7 @@ class Reason(StrEnum):
     CLUSTER_SCOPED = "ClusterScopedKind"
     FOREIGN_NAMESPACE = "ForeignNamespace"
     FORBIDDEN = "Forbidden"
-    REFUSED = "Refused"  # admission said no
+    REFUSED = "Refused"  # denied by admission control
     KIND_UNKNOWN = "KindUnknown"
     SOURCE_MISSING = "SourceMissing"
     ACCOUNT_MISSING = "AccountMissing"
@@ -46,21 +46,21 @@ class Reason(StrEnum):
     WATCH_FORBIDDEN = "WatchForbidden"
     UNAVAILABLE = "Unavailable"
     STALE = "Stale"
-    VERSION_GONE = "VersionGone"  # managedFields name a version that is not served any more
+    VERSION_GONE = "VersionGone"  # managedFields name an API version that is no longer served
 
     # Why a permit has no snapshot yet, or failed before its review.
     TEMPLATE_RESOLUTION_FAILED = "TemplateResolutionFailed"
     TEMPLATE_CONTEXT_FAILED = "TemplateContextFailed"
     TEMPLATE_RENDERING_FAILED = "TemplateRenderingFailed"
-    IMPERSONATION_FAILED = "ImpersonationFailed"  # no account acts for it
+    IMPERSONATION_FAILED = "ImpersonationFailed"  # there is no ServiceAccount to impersonate
     SECRET_IN_PLAIN_TARGET = "SecretInPlainTarget"  # noqa: S105 - the name of a rule
     SNAPSHOT_TOO_LARGE = "SnapshotTooLarge"
     DRY_RUN_FAILED = "ResourceDryRunFailed"
-    REVOCATION_INCOMPLETE = "RevocationIncomplete"  # access is over, and something that gave it is still there
-    REMOVED_BY_MANAGER = "RemovedByManager"  # the account could not take it back any more
-    TRAIL_BROKEN = "TrailBroken"  # what was signed is not what is there: nothing is applied
+    REVOCATION_INCOMPLETE = "RevocationIncomplete"  # the permit has ended, but an object that granted access still exists
+    REMOVED_BY_MANAGER = "RemovedByManager"  # the controller revoked it, because the ServiceAccount no longer could
+    TRAIL_BROKEN = "TrailBroken"  # the audit trail does not match its signatures, so nothing is applied
 
-    # What Events tell of a permit; the exact reason of the transition is their action.
+    # Events of a permit. The Event's `action` is the exact reason of the transition.
     CREATED = "Created"
     REVIEW_NEEDED = "ReviewNeeded"
     APPROVAL_RECORDED = "ApprovalRecorded"
@@ -71,7 +71,7 @@ class Reason(StrEnum):
     RETRYING = "Retrying"
     EXPIRED = "Expired"
 
-    # Why an instance of a Template stands as it does (Template Operator; the words are those of its documents).
+    # Template instances. The names follow the documentation of Stakater's Template Operator.
     TEMPLATE_NOT_FOUND = "TemplateNotFound"
     PARAMETERS_UNRESOLVED = "ErrorReplaceParameters"
     GOTEMPLATE_FAILED = "ErrorRenderingGoTemplate"
@@ -86,9 +86,9 @@ class Reason(StrEnum):
     APPLY_FAILED = "ApplyFailed"
     DISPOSAL_FAILED = "DisposalFailed"
     REPOSITORY_UNREACHABLE = "RepositoryUnreachable"
-    CONTROLLER_TAKEN = "ControllerTaken"  # another controller owns the object already
-    TAKEN_OVER = "TakenOver"  # another living instance holds the object
-    ORIGINAL_ALIVE = "OriginalAlive"  # Template Operator itself runs: two would undo each other's work
+    CONTROLLER_TAKEN = "ControllerTaken"  # another controller already owns the object
+    TAKEN_OVER = "TakenOver"  # another existing instance manages the object
+    ORIGINAL_ALIVE = "OriginalAlive"  # Stakater's Template Operator is running, and the two would undo each other's work
 
     # Conditions of a parent.
     SUCCEEDED = "Succeeded"
@@ -117,4 +117,4 @@ AUTHOR = frozenset(
         Reason.TEMPLATE_EXECUTION_FAILED,
     }
 )
-"""Reasons that only an edit of the parent can mend: they make it Stalled."""
+"""Reasons that only an edit of the parent can fix. They make the parent Stalled."""

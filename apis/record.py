@@ -1,4 +1,4 @@
-"""What memory holds of one target: enough to take it back without template, context, CEL or discovery."""
+"""The inventory record of a target. It is enough to prune the target without templates, context, CEL or discovery."""
 
 from dataclasses import dataclass, field
 
@@ -7,34 +7,31 @@ from apis.meta import Key, Ref
 from apis.reasons import Reason
 
 SHARED = "*"
-"""The unit of a target that several units render: only a look at all of them can tell whether it is still wanted."""
+"""The unit of a target that several units render. Only a reconcile of all of them shows whether it is still desired."""
 
 
 @dataclass(frozen=True, slots=True)
 class Record:
-    """One target of one parent.
-
-    Times are RFC 3339 in UTC, digests are short hex strings, "" means "not known" or "never".
-    """
+    """One target of one parent. Times are RFC 3339 in UTC, digests are short hex strings, and "" means unknown or never."""
 
     ref: Ref
-    resource: str  # the plural: taking down needs no discovery
+    resource: str  # the plural, so that pruning needs no discovery
     cluster_scoped: bool
-    unit: str  # what rendered it: a namespace, a tenant, "" for scope None, or SHARED
+    unit: str  # what it was rendered for: a namespace, a tenant, "" for scope None, or SHARED
     tenant: str
-    policy: Policy = field(default_factory=Policy)  # as of the last success (without condition); decides how it is taken back
-    account: str = ""  # "namespace/name" of who last acted on it
-    uid: str = ""  # "": no answer has been seen yet
-    created: bool = False  # what the server answered: 201, or joined kin
-    pending: bool = False  # a request was about to be sent and its answer is not known: settled by proof
+    policy: Policy = field(default_factory=Policy)  # from the last success, without the condition; decides how it is pruned
+    account: str = ""  # "namespace/name" of the ServiceAccount last used for it
+    uid: str = ""  # "" until the server has responded
+    created: bool = False  # the server responded with 201, or the parent joined a target that kin created
+    pending: bool = False  # a write may have been sent and its result is unknown; resolved from managedFields
     payload: str = ""  # digest of what was applied
-    fields: str = ""  # digest of our managedFields entry after that
-    seen: str = ""  # where a Conflict waits: digest of payload and resourceVersion on which it was judged
+    fields: str = ""  # digest of the parent's managedFields entry after that apply
+    seen: str = ""  # for a Conflict: the payload digest and the resourceVersion at which it was found
     last_apply: str = ""
     ok: bool = False
     reason: Reason = Reason.WAITING
     message: str = ""
-    gone: str = ""  # since when the removed object is absent: read once more before it is forgotten
+    gone: str = ""  # when the removed object was first seen absent; it is read once more before the record is dropped
 
     @property
     def key(self) -> Key:

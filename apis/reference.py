@@ -1,4 +1,4 @@
-"""The reference of a kind as Markdown, from the same schema that the API server gets: one home per fact."""
+"""Generates the Markdown API reference from the CRD schemas."""
 
 from collections.abc import Iterable, Iterator
 from typing import Any
@@ -18,7 +18,7 @@ _TOP = ("apiVersion", "kind", "metadata")
 
 
 def reference(kinds: Iterable[Kind]) -> str:
-    """The whole page, one chapter per kind, in their order."""
+    """Return the whole page, with one section per kind in the given order."""
     return "\n".join([INTRODUCTION, *(_chapter(kind) for kind in kinds)])
 
 
@@ -46,7 +46,7 @@ def _chapter(kind: Kind) -> str:
 
 
 def _heading(kind: Kind) -> str:
-    """The native kinds by their names alone; of the others several have the same."""
+    """Kinds outside copyhold.dev are qualified by their API group, because several share a name."""
     return kind.kind if kind.family is Family.NATIVE else str(kind)
 
 
@@ -62,7 +62,7 @@ def _field(parent: Schema, name: str, prefix: str) -> Iterator[str]:
 
 
 def _inner(schema: Schema) -> tuple[Schema, str]:
-    """The node whose fields are listed below a field, and how the path says that there are several."""
+    """Return the schema whose fields are listed under a field, and the path suffix for a list (`[]`) or a map (`.*`)."""
     if schema.get("type") == "array":
         inner, mark = _inner(schema["items"])
         return inner, f"[]{mark}"
@@ -97,5 +97,4 @@ def _yaml(value: Any) -> str:
 
 
 def _cell(text: str) -> str:
-    """Text inside a table: one line, and no bar that would end the cell."""
     return " ".join(text.split()).replace("|", "\\|")

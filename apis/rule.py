@@ -1,4 +1,4 @@
-"""A rule of a model, judged twice: by the API server in CEL, and by us in Python where no server stands between."""
+"""Validation rules that are checked by the API server in CEL, and in Python for objects that did not pass through a server."""
 
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -12,10 +12,10 @@ from apis.meta import Model
 
 @dataclass(frozen=True, slots=True)
 class Rule:
-    """What must hold for one object of a model.
+    """A validation rule for the objects of a model.
 
-    `cel` sees the object as `self`; empty means that the schema itself says it (a list map, say) and only Python must check.
-    `path` is the field that the message is about, relative to the object. `reason` is one of the API server's: FieldValueInvalid,
+    `cel` sees the object as `self`. It is empty if the schema enforces the rule (by list map keys, for example) or only Python
+    checks it. `path` is the field that the message refers to, relative to the object. `reason` is FieldValueInvalid,
     FieldValueForbidden, FieldValueRequired or FieldValueDuplicate.
     """
 
@@ -32,9 +32,9 @@ class Rule:
 
 
 class Ruled(Model):
-    """A model with rules. A subclass that adds rules names those of its base: `rules = Base.rules + (...)`.
+    """A model with validation rules. A subclass that adds rules must include the inherited ones: `rules = Base.rules + (...)`.
 
-    The docstrings under its fields become their descriptions in the CustomResourceDefinition, and so `kubectl explain`.
+    Field docstrings become the descriptions in the CRD, which `kubectl explain` shows.
     """
 
     model_config = ConfigDict(use_attribute_docstrings=True)
@@ -43,7 +43,7 @@ class Ruled(Model):
     @model_validator(mode="before")
     @classmethod
     def _null_is_the_default(cls, data: Any) -> Any:
-        """As the API server reads it: `policy:` with nothing behind it is the declared default."""
+        """Replace a null field (an empty `policy:`, for example) with its default, as the API server does."""
         if not isinstance(data, dict):
             return data
         defaulted = {field.alias for field in cls.model_fields.values() if field.default not in (None, (), PydanticUndefined)}
@@ -57,13 +57,13 @@ class Ruled(Model):
             if not rule.holds(self)
         ]
         if broken:
-            # pydantic prefixes these places with the place of this object, so each broken rule keeps its own field path.
+            # pydantic prefixes these locations with that of this object, so each failed rule keeps its own field path.
             raise ValidationError.from_exception_data(type(self).__name__, broken)
         return self
 
     @classmethod
     def __get_pydantic_json_schema__(cls, core_schema: CoreSchema, handler: GetJsonSchemaHandler) -> dict[str, Any]:
-        """The schema with the rules that are written in CEL."""
+        """Add the CEL rules to the schema."""
         schema = handler(core_schema)
         served = [rule.validation() for rule in cls.rules if rule.cel]
         if served:

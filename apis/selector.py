@@ -1,4 +1,4 @@
-"""Label selectors: the matching rules of `metav1.LabelSelector`, pure."""
+"""Label selector matching, with the semantics of `metav1.LabelSelector`."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
@@ -13,7 +13,7 @@ class Requirement:
     values: tuple[str, ...] = ()
 
     def matches(self, labels: Mapping[str, str]) -> bool:
-        """Kubernetes' rule: `NotIn` also matches when the label is absent."""
+        """Whether the labels meet the requirement. As in Kubernetes, `NotIn` also matches when the label is absent."""
         match self.operator:
             case "In":
                 return labels.get(self.key) in self.values and self.key in labels
@@ -37,25 +37,25 @@ class Requirement:
 
 @dataclass(frozen=True, slots=True)
 class Selector:
-    """All requirements together; without any, everything matches."""
+    """A set of requirements that must all be met. An empty selector matches everything."""
 
     requirements: tuple[Requirement, ...] = ()
 
     def matches(self, labels: Mapping[str, str]) -> bool:
-        """True when every requirement holds for these labels."""
+        """Whether the labels meet every requirement."""
         return all(requirement.matches(labels) for requirement in self.requirements)
 
     @property
     def keys(self) -> frozenset[str]:
-        """The label keys that the selector looks at."""
+        """The label keys that the selector uses."""
         return frozenset(requirement.key for requirement in self.requirements)
 
     def __str__(self) -> str:
-        """The text form that the API server takes as `labelSelector`."""
+        """The selector in the syntax of the `labelSelector` query parameter."""
         return ",".join(str(requirement) for requirement in self.requirements)
 
     @classmethod
     def of(cls, match_labels: Mapping[str, str], match_expressions: Sequence[Requirement] = ()) -> "Selector":
-        """From the two halves of a `metav1.LabelSelector`."""
+        """Build a selector from `matchLabels` and `matchExpressions`."""
         equal = tuple(Requirement(key, "In", (value,)) for key, value in sorted(match_labels.items()))
         return cls(equal + tuple(match_expressions))

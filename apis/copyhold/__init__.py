@@ -1,3 +1,3 @@
-"""The native family, `copyhold.dev`: one file per kind, and the parts that the kinds share."""
+"""The `copyhold.dev` API group: one module per kind, and the types that the kinds share."""
 
 VERSION = "v1alpha1"

@@ -1,4 +1,4 @@
-"""What TenantResource and GlobalTenantResource have in common: the spec without scope and account."""
+"""The spec fields that TenantResource and GlobalTenantResource share."""
 
 from collections import Counter
 from typing import Annotated, ClassVar
@@ -12,7 +12,7 @@ from apis.kind import AGE, Column, condition_column
 from apis.rule import Rule, Ruled
 
 KIN = "tenantresource"
-"""TenantResource and GlobalTenantResource are kin: what one of them created, another may join."""
+"""TenantResource and GlobalTenantResource are kin: one may join in managing a target that another created."""
 
 COLUMNS = (
     Column("Items", ".status.size", "integer"),
@@ -26,7 +26,7 @@ NamespaceName = Annotated[str, Field(max_length=63, pattern=r"^[a-z0-9]([-a-z0-9
 
 
 class Dependency(Ruled):
-    """Another object of the same kind, in the same namespace."""
+    """A reference to another object of the same kind in the same namespace."""
 
     name: ObjectName
     """The name of the object that must be Ready first."""
@@ -48,7 +48,7 @@ def _period_is_bearable(spec: "CommonSpec") -> bool:
 
 
 class CommonSpec(Ruled):
-    """What is to be applied, and when."""
+    """The objects to apply, and when to apply them."""
 
     rules: ClassVar[tuple[Rule, ...]] = (
         Rule(
@@ -58,7 +58,7 @@ class CommonSpec(Ruled):
             ("resources",),
             "FieldValueDuplicate",
         ),
-        # The API server says this by the list's map key.
+        # The API server enforces this with the list's map key.
         Rule("", "two entries have the same name: remove one", _dependencies_differ, ("dependsOn",), "FieldValueDuplicate"),
         Rule(
             "duration(self.resyncPeriod) == duration('0s') || duration(self.resyncPeriod) >= duration('1s')",
@@ -76,15 +76,15 @@ class CommonSpec(Ruled):
     resync_period: Annotated[
         str, Field(max_length=32, json_schema_extra={"pattern": PATTERN}), AfterValidator(validate_duration)
     ] = "10m"
-    """How often everything is compared although nothing happened: a Go duration (`10m`, `1h30m`), `0s` for never.
-    A safety net; events drive."""
+    """Interval of a periodic full reconcile, as a Go duration (`10m`, `1h30m`); `0s` disables it. It is only a safety net,
+    because changes trigger a reconcile."""
     cordoned: Annotated[bool, Strict()] = False
-    """Suspends everything but deletion: nothing is applied and nothing is taken back."""
+    """Suspends reconciliation: no targets are applied or pruned. Deleting this object still cleans up its targets."""
     resources: Annotated[tuple[ResourceGroup, ...], Field(min_length=1, max_length=100)]
-    """The groups of targets; each is rendered for every unit of the scope."""
+    """Groups of targets (the objects to manage). Each group is rendered once for every namespace or tenant in the scope."""
 
     def lowered(self, scope: Scope, identity: Identity | None) -> Intent:
-        """The intent over this scope, acting as this identity (None: the configured default)."""
+        """Convert the spec to an Intent. If `identity` is None, the configured default ServiceAccount is used."""
         return Intent(
             groups=tuple(group.lower(position) for position, group in enumerate(self.resources)),
             scope=scope,

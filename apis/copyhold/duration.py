@@ -1,13 +1,13 @@
-"""Durations as text (`10m`, `1h30m`, `30d`) to seconds, pure."""
+"""Parses durations such as `10m`, `1h30m` and `30d`."""
 
 import re
 from collections.abc import Mapping
 
 PATTERN = r"^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$"
-"""Go's `time.ParseDuration` without a sign: no days and no weeks."""
+"""The syntax of Go's `time.ParseDuration` without a sign. It has no days or weeks."""
 
 LONG_PATTERN = r"^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h|d|w))+)$"
-"""A Go duration that also knows days (24 hours) and weeks."""
+"""A Go duration extended with days (24 hours) and weeks."""
 
 _LONGEST = 2**63 / 1e9  # Go counts nanoseconds in 64 bits
 _PART = re.compile(r"([0-9]+(?:\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h|d|w)")
@@ -26,27 +26,27 @@ _SECONDS: Mapping[str, float] = {
 
 
 def seconds(text: str) -> float:
-    """The length of a Go duration in seconds. Raises ValueError, with the remedy, for anything else; Go has no `d` and no `w`."""
+    """Convert a Go duration (no `d` or `w`) to seconds. Raises ValueError with a message that says how to fix the text."""
     if not re.fullmatch(PATTERN, text):
         raise ValueError("must be a Go duration such as 10m, 1h30m or 0s: write days and weeks as hours (24h, 168h)")
     return _length(text, "write 0s for never")
 
 
 def validate_duration(text: str) -> str:
-    """The text as it is, when it is a Go duration. Raises ValueError as `seconds` does."""
+    """Return the text unchanged if it is a Go duration. Raises ValueError like `seconds`."""
     seconds(text)
     return text
 
 
 def extended_seconds(text: str) -> float:
-    """The length in seconds of a Go duration that may also have days and weeks (`30d`, `1w12h`). Raises ValueError."""
+    """Convert a Go duration that may also have days and weeks (`30d`, `1w12h`) to seconds. Raises ValueError."""
     if not re.fullmatch(LONG_PATTERN, text):
         raise ValueError("must be a duration such as 30m, 8h, 30d or 2w")
     return _length(text, "omit the field for no end")
 
 
 def validate_extended(text: str) -> str:
-    """The text as it is, when it is such a duration. Raises ValueError as `extended` does."""
+    """Return the text unchanged if it is an extended duration. Raises ValueError like `extended_seconds`."""
     extended_seconds(text)
     return text
 

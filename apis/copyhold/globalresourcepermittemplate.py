@@ -1,4 +1,4 @@
-"""GlobalResourcePermitTemplate: what permits of many namespaces may give."""
+"""GlobalResourcePermitTemplate: a permit template that can be used in many namespaces."""
 
 from typing import Annotated
 
@@ -14,28 +14,28 @@ from apis.rule import Ruled
 
 
 class GlobalResourcePermitTemplateSpec(PermitTemplateSpec):
-    """What a permit gives, for how long, and who approves it."""
+    """The objects that a permit applies, its duration and its approval rules."""
 
     impersonation: Account | None = None
-    """The ServiceAccount as which everything is read, tried and applied. Omitted: the configured default."""
+    """The ServiceAccount that Copyhold impersonates for all reads, dry runs and writes. Defaults to the configured one."""
     namespace_selectors: Annotated[tuple[LabelSelector, ...], Field(min_length=1, max_length=32)] | None = None
-    """In which namespaces permits may name the template: where one of the selectors matches. Omitted: in all."""
+    """Permits may use the template in namespaces that match at least one of these selectors. Defaults to all namespaces."""
 
 
 class GlobalResourcePermitTemplateStatus(PermitTemplateStatus):
-    """Whether, and where, permits can be made from the template."""
+    """Whether the template is ready, and in which namespaces it can be used."""
 
     namespaces: Annotated[tuple[str, ...], Field(json_schema_extra={"x-kubernetes-list-type": "set"})] = ()
-    """The names of the namespaces where permits may name it, sorted; `*` for all. Empty while the template is not Ready."""
+    """Sorted names of the namespaces where permits may use the template, or `*` for all. Empty while it is not Ready."""
 
 
 class GlobalResourcePermitTemplate(Ruled):
-    """What permits in the selected namespaces may ask for."""
+    """Defines temporary access that ResourcePermits in the selected namespaces can request."""
 
     spec: GlobalResourcePermitTemplateSpec
-    """What a permit gives, for how long, and who approves it."""
+    """The objects that a permit applies, its duration and its approval rules."""
     status: GlobalResourcePermitTemplateStatus | None = None
-    """Whether, and where, permits can be made from the template."""
+    """Whether the template is ready, and in which namespaces it can be used."""
 
 
 KIND = Kind(

@@ -19,9 +19,9 @@ class Account(Ruled):
     """A ServiceAccount."""
 
     name: ObjectName
-    """The name of the account."""
+    """The name of the ServiceAccount."""
     namespace: NamespaceName
-    """The namespace of the account."""
+    """The namespace of the ServiceAccount."""
 
 
 def _no_group(spec: "GlobalTenantResourceSpec", field: str) -> bool:
@@ -29,7 +29,7 @@ def _no_group(spec: "GlobalTenantResourceSpec", field: str) -> bool:
 
 
 class GlobalTenantResourceSpec(CommonSpec):
-    """What is to be applied, over which scope, and as whom."""
+    """The objects to apply, the scope to apply them in, and the ServiceAccount to use."""
 
     rules: ClassVar[tuple[Rule, ...]] = (
         *CommonSpec.rules,
@@ -57,25 +57,25 @@ class GlobalTenantResourceSpec(CommonSpec):
     )
 
     scope: ScopeKind = ScopeKind.NAMESPACE
-    """What the groups are rendered for. `Namespace`: each namespace of each selected tenant. `Tenant`: once per selected tenant.
-    `AllNamespaces`: each namespace, of a tenant or not. `None`: once."""
+    """What each group is rendered for. `Namespace`: each namespace of each selected tenant. `Tenant`: each selected tenant.
+    `AllNamespaces`: each namespace, whether or not it belongs to a tenant. `None`: the group is rendered once."""
     tenant_selector: LabelSelector | None = None
-    """Which tenants, by their labels. Omitted: every tenant. Only in scopes Namespace and Tenant."""
+    """Selects tenants by label. Defaults to all tenants. Allowed only with scope `Namespace` or `Tenant`."""
     service_account: Account | None = None
-    """The ServiceAccount that everything is read and written as. Omitted: the configured default."""
+    """The ServiceAccount that Copyhold impersonates for all reads and writes. Defaults to the configured one."""
 
 
 class GlobalTenantResource(Ruled):
     """Applies resources to the namespaces of many tenants, to all namespaces, or to the cluster."""
 
     spec: GlobalTenantResourceSpec
-    """What is to be applied, over which scope, and as whom."""
+    """The objects to apply, the scope to apply them in, and the ServiceAccount to use."""
     status: GlobalResourceStatus | None = None
-    """What the manager did, and how it stands."""
+    """The observed state of this object and its targets."""
 
 
 def lower(resource: GlobalTenantResource, _: Manifest) -> Intent:
-    """No selector of tenants means every tenant (None)."""
+    """Convert a GlobalTenantResource to an Intent. A missing tenant selector (None) selects every tenant."""
     spec = resource.spec
     account = spec.service_account
     identity = None if account is None else Identity(account.namespace, account.name)

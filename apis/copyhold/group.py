@@ -1,4 +1,4 @@
-"""`spec.resources[]`: one group of sources, and the policy for what comes out of them."""
+"""`spec.resources[]`: a group of sources, and the policy for the targets that they render."""
 
 from dataclasses import dataclass
 from typing import Annotated, Any, ClassVar
@@ -22,11 +22,11 @@ class _TargetMetadata(Ruled):
     model_config = ConfigDict(extra="allow")
 
     name: _Text
-    """The name of the target; `generateName` is not possible, since a target is found again by its name."""
+    """The name of the target. `generateName` is not supported, because Copyhold tracks targets by name."""
 
 
 class _Target(Ruled):
-    """A manifest whose strings are templates; a string that is one whole expression becomes the typed value."""
+    """A manifest whose strings are templates. A string that is a single expression keeps the type of its result."""
 
     model_config = ConfigDict(extra="allow")
 
@@ -40,7 +40,7 @@ class _Target(Ruled):
 
 @dataclass(frozen=True, slots=True)
 class _Shaped:
-    """A plain map that has the shape of `model` and stays a plain map: nothing in it is reordered, renamed or dropped."""
+    """Validates a dict against `model` but keeps it a dict, so that no key is reordered, renamed or dropped."""
 
     model: type[Ruled]
 
@@ -56,7 +56,7 @@ class _Shaped:
 
 
 class AdditionalMetadata(Ruled):
-    """Labels and annotations for every target of a group; they win over rendered ones."""
+    """Labels and annotations for every target of a group. They override rendered ones."""
 
     labels: Annotated[dict[str, str], Field(default_factory=dict, max_length=64)]
     """Labels to add. Values are templates."""
@@ -65,7 +65,7 @@ class AdditionalMetadata(Ruled):
 
 
 class ResourceGroup(Ruled):
-    """A group of targets with one policy. What its sources render to is applied; what they no longer render to is taken back."""
+    """A group of targets with one policy. Copyhold applies what the sources render and prunes what they no longer render."""
 
     rules: ClassVar[tuple[Rule, ...]] = (
         Rule(
@@ -75,7 +75,7 @@ class ResourceGroup(Ruled):
             reason="FieldValueRequired",
         ),
         Rule(
-            "",  # the schema says it by a pattern: CEL's cost for a text of this size is over the API server's budget
+            "",  # enforced by a schema pattern: for a string of this size, a CEL rule exceeds the API server's cost budget
             "a blank template renders nothing: omit the field, or write a manifest",
             lambda self: self.template is None or bool(self.template.strip()),
             ("template",),
@@ -83,24 +83,24 @@ class ResourceGroup(Ruled):
     )
 
     name: Annotated[str, Field(max_length=63, pattern=r"^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")] | None = None
-    """A name for messages; unique among the groups of the object."""
+    """The name of the group, used in messages. It must be unique within the object."""
     policy: ResourcePolicy = ResourcePolicy()
-    """How the targets of this group are written and taken back."""
+    """How the targets of this group are applied and pruned."""
     namespace_selector: LabelSelector | None = None
-    """Only namespaces with these labels, of those that the scope gives. Omitted: all of them."""
+    """Restricts the group to the namespaces in the scope that match this selector. Defaults to all of them."""
     context: Context | None = None
-    """Existing objects that the templates of this group read."""
+    """Existing objects that the templates of this group can read."""
     targets: Annotated[tuple[Annotated[Manifest, _Shaped(_Target)], ...], Field(min_length=1, max_length=256)] | None = None
-    """Manifests whose strings are templates (Jinja2). A string that is one whole expression becomes the typed value."""
+    """Manifests whose strings are Jinja2 templates. A string that is a single expression keeps the type of its result."""
     template: Annotated[str, Field(max_length=262144, json_schema_extra={"pattern": r"\S"})] | None = None
-    """A template (Jinja2) of YAML text, which may render any number of documents."""
+    """A Jinja2 template that renders any number of YAML documents."""
     namespaced_items: Annotated[tuple[Reference, ...], Field(min_length=1, max_length=64)] | None = None
-    """Existing objects that are copied into each namespace of the scope, and follow their source."""
+    """Existing objects to copy into each namespace in the scope. The copies are kept in sync with their source."""
     additional_metadata: AdditionalMetadata | None = None
     """Labels and annotations for every target of this group."""
 
     def lower(self, position: int) -> Group:
-        """The group in the planner's words; one without a name is called by its place, for messages only."""
+        """Convert to the planner's Group. An unnamed group is named after its position, for messages only."""
         extra = self.additional_metadata or AdditionalMetadata()
         return Group(
             name=self.name or f"resources[{position}]",

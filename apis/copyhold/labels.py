@@ -1,4 +1,4 @@
-"""Label selectors as users write them: the shape of `metav1.LabelSelector`, with its rules."""
+"""API models of `metav1.LabelSelector`, with its validation rules."""
 
 import re
 from enum import StrEnum
@@ -13,7 +13,7 @@ _KEY = re.compile(
     r"([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?"
 )
 KEY_MAX = 317
-"""A prefix of 253 characters, a slash, a name of 63."""
+"""A prefix of 253 characters, a slash and a name of 63 characters."""
 
 LabelKey = Annotated[str, Field(min_length=1, max_length=KEY_MAX)]
 _VALUE = r"([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?"
@@ -36,17 +36,17 @@ def _values_fit(expression: "TemplateExpression") -> bool:
 
 
 def is_key(key: str) -> bool:
-    """Is this a label key, as the API server takes it?"""
+    """Whether the API server accepts this as a label key."""
     return len(key) <= KEY_MAX and _KEY.fullmatch(key) is not None
 
 
 def is_value(value: str) -> bool:
-    """Is this a label value, as the API server takes it?"""
+    """Whether the API server accepts this as a label value."""
     return len(value) <= VALUE_MAX and re.fullmatch(_VALUE, value) is not None
 
 
 class TemplateExpression(Ruled):
-    """One requirement: `key` `operator` `values`."""
+    """A label selector requirement."""
 
     rules: ClassVar[tuple[Rule, ...]] = (
         Rule(
@@ -59,18 +59,18 @@ class TemplateExpression(Ruled):
     )
 
     key: LabelKey
-    """The label key that is looked at."""
+    """The label key that the requirement applies to."""
     operator: Operator
     """How the value of the key relates to `values`; `NotIn` and `DoesNotExist` also match objects without the key."""
     values: Annotated[tuple[TemplateValue, ...], Field(max_length=64)] = ()
-    """The values for `In` and `NotIn`; none for `Exists` and `DoesNotExist`. Templates as `name` is one."""
+    """Required for `In` and `NotIn`, and must be empty for `Exists` and `DoesNotExist`. Each is a template, like `name`."""
 
 
 class Expression(TemplateExpression):
-    """One requirement: `key` `operator` `values`."""
+    """A label selector requirement."""
 
     values: Annotated[tuple[LabelValue, ...], Field(max_length=64)] = ()
-    """The values for `In` and `NotIn`; none for `Exists` and `DoesNotExist`."""
+    """Required for `In` and `NotIn`, and must be empty for `Exists` and `DoesNotExist`."""
 
 
 _LABEL_KEYS = Rule(
@@ -82,35 +82,35 @@ _LABEL_KEYS = Rule(
 
 
 class TemplateSelector(Ruled):
-    """Selects objects by their labels; all requirements must hold. Values may be templates."""
+    """Selects objects by label. All requirements must be met. Values may be templates."""
 
     rules: ClassVar[tuple[Rule, ...]] = (_LABEL_KEYS,)
 
     match_labels: Annotated[dict[str, TemplateValue], Field(default_factory=dict, max_length=64)]
-    """Labels that the object must carry with exactly these values. Templates over `tenant`, `namespace` and `parent`."""
+    """Labels that the object must have, with these values. Values are templates over `tenant`, `namespace` and `parent`."""
     match_expressions: Annotated[tuple[TemplateExpression, ...], Field(max_length=32)] = ()
-    """Further requirements; all of them must hold."""
+    """Label selector requirements. All of them must be met."""
 
     @property
     def empty(self) -> bool:
-        """True when it requires nothing, so that everything matches."""
+        """Whether the selector has no requirements and therefore matches everything."""
         return not self.match_labels and not self.match_expressions
 
     def lower(self) -> Selector:
-        """The selector that matches."""
+        """Convert to a Selector."""
         expressions = [Requirement(one.key, one.operator.value, one.values) for one in self.match_expressions]
         return Selector.of(self.match_labels, expressions)
 
 
 class LabelSelector(TemplateSelector):
-    """Selects objects by their labels; all requirements must hold."""
+    """Selects objects by label. All requirements must be met."""
 
     match_labels: Annotated[dict[str, LabelValue], Field(default_factory=dict, max_length=64)]
-    """Labels that the object must carry with exactly these values."""
+    """Labels that the object must have, with these values."""
     match_expressions: Annotated[tuple[Expression, ...], Field(max_length=32)] = ()
-    """Further requirements; all of them must hold."""
+    """Label selector requirements. All of them must be met."""
 
 
 def to_selector(selector: TemplateSelector | None) -> Selector | None:
-    """The selector that matches, or None where none was given."""
+    """Convert an optional selector to a Selector, or to None."""
     return None if selector is None else selector.lower()

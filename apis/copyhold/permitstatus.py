@@ -1,4 +1,4 @@
-"""The status of a ResourcePermit. The manager writes it, and admission for whoever asks for a transition; nobody else does."""
+"""The status of a ResourcePermit. Only the controller writes it, and the admission webhook when a user requests a transition."""
 
 from enum import StrEnum
 from typing import Annotated, Any
@@ -14,7 +14,7 @@ Open = Annotated[dict[str, Any], Field(json_schema_extra={"x-kubernetes-preserve
 
 
 class Phase(StrEnum):
-    """Where a permit stands (docs/permits.md). `Pending` is accepted in old objects and never set."""
+    """The phase of a permit (docs/permits.md). `Pending` is accepted in old objects but is never set."""
 
     CREATED = "Created"
     REQUESTED = "Requested"
@@ -28,14 +28,14 @@ class Phase(StrEnum):
 
 
 class FailureStage(StrEnum):
-    """What failed: the trial before the review, or the activation."""
+    """The stage that failed: the server-side dry run before the review, or the activation."""
 
     PREFLIGHT = "Preflight"
     ACTIVATION = "Activation"
 
 
 class ActorType(StrEnum):
-    """What an actor is. `System` is the manager itself."""
+    """The type of an actor. `System` is the Copyhold controller."""
 
     USER = "User"
     SERVICE_ACCOUNT = "ServiceAccount"
@@ -43,20 +43,20 @@ class ActorType(StrEnum):
 
 
 class _Wide(Ruled):
-    """Only we write it, so that its shape may grow."""
+    """Allows unknown fields, so that later versions can add some. Only Copyhold writes these models."""
 
     model_config = ConfigDict(extra="allow")
 
 
 class PermitActor(_Wide):
-    """Who did something, as the API server authenticated them."""
+    """The user who performed an action, as authenticated by the API server."""
 
     name: str
     """The user name."""
     type: ActorType
-    """User, ServiceAccount, or System for the manager itself."""
+    """`User`, `ServiceAccount`, or `System` for the Copyhold controller."""
     uid: str | None = None
-    """The UID that the authenticator gave, where it gives one."""
+    """The UID of the user, if the authenticator provides one."""
     groups: tuple[str, ...] = ()
     """The groups of the user."""
 
@@ -67,63 +67,63 @@ class UsedTemplate(_Wide):
     kind: str
     """ResourcePermitTemplate or GlobalResourcePermitTemplate."""
     name: str
-    """Its name."""
+    """The name of the template."""
     uid: str
-    """Its UID."""
+    """The UID of the template."""
     generation: int
-    """The generation of its spec."""
+    """The generation of the template."""
 
 
 class RenderedPolicy(AppliedPolicy):
-    """The policy of a group, as the template had it."""
+    """The policy of a group, copied from the template."""
 
     condition: str | None = None
-    """The condition under which a target is written."""
+    """The CEL expression that must be true for a target to be written."""
 
 
 class RenderedGroup(_Wide):
-    """One group of the template, rendered."""
+    """A rendered group of the template."""
 
     name: str
     """The name of the group."""
     policy: RenderedPolicy
-    """Its policy, with the condition."""
+    """The policy of the group, including its condition."""
     targets: tuple[Open, ...]
-    """The manifests that will be applied, whole. The values of Secrets are `sha256:...`."""
+    """The complete manifests that will be applied. Secret values are shown as `sha256:...`."""
 
 
 class Requested(_Wide):
-    """The snapshot: what is reviewed, applied and taken back. Nothing but it is."""
+    """The snapshot: the rendered request. Only its content is reviewed, applied and revoked."""
 
     template: UsedTemplate
     """The template that the permit was rendered from."""
     impersonation: StatusAccount
-    """The ServiceAccount that acts."""
+    """The ServiceAccount that Copyhold impersonates."""
     approvals: Open
-    """The template's rules of approval."""
+    """The approval rules, copied from the template."""
     duration: str | None = None
-    """How long the permit will be active; absent: until somebody ends it."""
+    """How long the permit will be active. If absent, it is active until a user ends it."""
     max_duration: str | None = None
-    """How long it may be at most."""
+    """The maximum duration of the permit."""
     keep_for: str | None = None
-    """How long the permit is kept as a record after its end."""
+    """How long the permit is kept for auditing after it ends."""
     start_time: Time | None = None
-    """Not to be activated before."""
+    """The earliest time at which the permit is activated."""
     resources: tuple[RenderedGroup, ...]
-    """What will be applied."""
+    """The rendered groups that will be applied."""
     secret: str | None = None
-    """The Secret, in the manager's namespace, that holds the clear values."""
+    """The name of the Secret, in the controller's namespace, that stores the unmasked Secret values."""
     digest: str
-    """SHA-256 over all of this, and over the grants and the roles behind them: what an approval approves."""
+    """SHA-256 of this snapshot, its grants and the roles behind them. An approval is valid only for this digest."""
 
 
 class Foreseen(_Wide):
-    """What would happen to one target, as a dry run showed."""
+    """The result of the server-side dry run for one target."""
 
     group: str | None = None
-    """The group of the target."""
+    """The API group of the target."""
     version: str | None = None
-    """The version of the target."""
+    """The API version of the target."""
     kind: str
     """The kind of the target."""
     namespace: str | None = None
@@ -131,22 +131,22 @@ class Foreseen(_Wide):
     name: str
     """The name of the target."""
     verb: str
-    """Create, Adopt, Patch, Skip, Conflict or Forbidden."""
+    """The expected action: Create, Adopt, Patch, Skip, Conflict or Forbidden."""
     paths: tuple[str, ...] = ()
-    """The fields that would have another value."""
+    """The fields that would change."""
     taken: tuple[str, ...] = ()
-    """The fields that another manager holds."""
+    """The fields that another field manager owns."""
     message: str | None = None
-    """Why, where something stands against it."""
+    """Why the target cannot be applied, if it cannot."""
 
 
 class Grant(_Wide):
-    """Rights that the snapshot gives to somebody."""
+    """Permissions that the snapshot grants to a subject."""
 
     subject: str
-    """`User/alice`, `Group/sre`, `ServiceAccount/ns/name`; `*` where nobody can say who gets them."""
+    """The subject, such as `User/alice`, `Group/sre` or `ServiceAccount/ns/name`. `*` if it cannot be determined."""
     namespace: str | None = None
-    """Where; absent: in the whole cluster."""
+    """The namespace in which the permissions apply. If absent, they apply cluster-wide."""
     verbs: tuple[str, ...] = ()
     """The verbs of the rule."""
     api_groups: tuple[str, ...] = ()
@@ -154,131 +154,131 @@ class Grant(_Wide):
     resources: tuple[str, ...] = ()
     """The resources of the rule."""
     resource_names: tuple[str, ...] = ()
-    """The names that the rule is limited to."""
+    """The object names that the rule is limited to."""
     non_resource_urls: Annotated[tuple[str, ...], Field(alias="nonResourceURLs")] = ()
-    """The URLs of the rule."""
+    """The non-resource URLs of the rule."""
     via: str | None = None
-    """By which object."""
+    """The object that grants the permissions."""
     unresolved: str | None = None
-    """Why the rights could not be found out; they count as all rights."""
+    """Why the permissions could not be determined. An unresolved grant counts as granting all permissions."""
 
 
 class RoleSeen(_Wide):
-    """A role that the grants stand on, as it was when it was looked at."""
+    """A role that the grants are derived from, as it was when Copyhold read it."""
 
     kind: str
     """Role or ClusterRole."""
     namespace: str | None = None
     """The namespace of a Role."""
     name: str
-    """Its name."""
+    """The name of the role."""
     uid: str | None = None
-    """Its UID; absent when it is not there, or is a part of the snapshot."""
+    """The UID of the role. Absent if the role does not exist or is part of the snapshot."""
     rules_digest: str | None = None
-    """Digest of its rules."""
+    """A digest of the role's rules."""
 
 
 class Approval(_Wide):
     """One reviewer's approval."""
 
     reviewer: PermitActor
-    """Who approved."""
+    """The reviewer who approved."""
     time: Time
-    """When."""
+    """The time of the approval."""
     digest: str
-    """What was approved."""
+    """The digest of the approved snapshot."""
     message: str | None = None
-    """What the reviewer said."""
+    """The reviewer's comment."""
 
 
 class Review(_Wide):
-    """What reviewers said."""
+    """The state of the review."""
 
     verdict: str
     """`Pending`, `Approved` or `Denied`."""
     reviewer: PermitActor | None = None
-    """Who decided."""
+    """The reviewer who made the decision."""
     message: str | None = None
-    """What the reviewer said."""
+    """The reviewer's comment."""
     digest: str | None = None
-    """The digest that the reviewer named."""
+    """The snapshot digest that the reviewer specified."""
     approvals: tuple[Approval, ...] = ()
-    """The approvals so far; with enough of them the permit is Approved."""
+    """The approvals so far. The permit becomes Approved when it has the required number."""
 
 
 class PermitFailure(_Wide):
-    """What went wrong, and where a retry leads."""
+    """Why the permit failed, and which phase a retry leads to."""
 
     stage: FailureStage
-    """Preflight or Activation."""
+    """`Preflight` (the server-side dry run before the review) or `Activation`."""
     retry_phase: Phase
     """The phase that a successful retry leads to: Requested or Approved."""
     reason: str
-    """Why, in one word."""
+    """A machine-readable reason for the failure."""
     message: str
-    """Why, in a sentence."""
+    """A human-readable description of the failure."""
 
 
 class Active(_Wide):
-    """When the access is given."""
+    """The period during which access is granted."""
 
     since: Annotated[Time, Field(alias="from")]
-    """From when."""
+    """The time at which access starts."""
     until: Time | None = None
-    """Until when; absent: until somebody ends it."""
+    """The time at which access ends. If absent, access lasts until a user ends the permit."""
 
 
 class Transition(_Wide):
-    """One step in the life of the permit. Each carries the hash of the one before, and a signature."""
+    """An entry in the permit's audit trail. Each entry is signed and includes the hash of the previous entry."""
 
     index: int
-    """Its number, from 0."""
+    """The position of the entry, starting at 0."""
     type: Phase
-    """The phase that the permit has from then on."""
+    """The phase of the permit after the transition."""
     timestamp: Time
-    """When, by the API server's clock."""
+    """The time of the transition, by the API server's clock."""
     actor: PermitActor
-    """Who."""
+    """The user or controller that made the transition."""
     reason: str
-    """Why, in one word."""
+    """A machine-readable reason for the transition."""
     message: str | None = None
-    """Why, in a sentence."""
+    """A human-readable description of the transition."""
     until: Time | None = None
-    """The end of the access that it gives; absent: it gives none, or one without end."""
+    """When the access granted by this transition ends. Absent if it grants no access, or access without a time limit."""
     digest: str | None = None
-    """The digest of the snapshot at that time."""
+    """The digest of the snapshot at the time of the transition."""
     previous: str | None = None
-    """The hash of the step before."""
+    """The hash of the previous entry."""
     hash: str
-    """SHA-256 over the permit's UID and all of the above."""
+    """SHA-256 of the permit's UID and all fields of this entry except `hash`, `key`, `signature` and `eventTime`."""
     key: str | None = None
-    """The id of the key that signed."""
+    """The ID of the signing key."""
     signature: str | None = None
-    """The Ed25519 signature over the hash, in base64."""
+    """The base64-encoded Ed25519 signature of the hash."""
     event_time: Time | None = None
-    """When it was told as an Event; outside the hash."""
+    """When the transition was reported as an Event. The hash does not cover this field."""
 
 
 class PermitStatus(ResourceStatus):
-    """Where the permit stands, what it gives, and how it came about."""
+    """The phase of the permit, the access that it grants, and its audit trail."""
 
     phase: Phase | None = None
-    """Where the permit stands. Asking for a transition means to write this field through the subresource `status`."""
+    """The current phase. To request a transition, write this field through the `status` subresource."""
     request: Requested | None = None
-    """The snapshot that is reviewed, applied and taken back."""
+    """The snapshot: the rendered request that is reviewed, applied and revoked."""
     preview: tuple[Foreseen, ...] = ()
-    """What would happen to each target."""
+    """The result of the server-side dry run for each target."""
     grants: tuple[Grant, ...] = ()
-    """Which rights the snapshot gives, and to whom."""
+    """The permissions that the snapshot grants, by subject."""
     roles: tuple[RoleSeen, ...] = ()
-    """The roles that the grants stand on."""
+    """The roles that the grants are derived from."""
     review: Review | None = None
-    """What reviewers said."""
+    """The state of the review."""
     failure: PermitFailure | None = None
-    """What went wrong."""
+    """Why the permit failed."""
     active: Active | None = None
-    """When the access is given."""
+    """The period during which access is granted."""
     keep_until: Time | None = None
-    """How long the permit is kept as a record."""
+    """The time until which the ended permit is kept for auditing."""
     transitions: tuple[Transition, ...] = ()
-    """How it came about."""
+    """The audit trail: the signed transitions of the permit, oldest first."""

@@ -1,4 +1,4 @@
-"""What ResourcePermitTemplate and GlobalResourcePermitTemplate have in common: what is given, for how long, and who approves."""
+"""The fields that ResourcePermitTemplate and GlobalResourcePermitTemplate share."""
 
 from enum import StrEnum
 from typing import Annotated, Any, ClassVar
@@ -22,25 +22,25 @@ COLUMNS = (
 )
 
 Length = Annotated[str, Field(max_length=32, json_schema_extra={"pattern": LONG_PATTERN}), AfterValidator(validate_extended)]
-"""A Go duration that also knows days and weeks: `30m`, `8h`, `30d`."""
+"""A Go duration extended with days and weeks: `30m`, `8h`, `30d`."""
 
 Expression = Annotated[str, Field(min_length=1, max_length=4096, json_schema_extra={"pattern": r"\S"})]
 
 
 class SelfApproval(StrEnum):
-    """May who asked for a permit approve it?"""
+    """Whether requesters may approve their own permits."""
 
     DENY = "Deny"
     ALLOW = "Allow"
 
 
 class Approver(Ruled):
-    """Somebody who may approve."""
+    """A user, group or ServiceAccount that may approve permits."""
 
     kind: SubjectKind
-    """What the approver is."""
+    """The kind of the approver."""
     name: Annotated[str, Field(min_length=1, max_length=512)]
-    """The name that RBAC knows; for a ServiceAccount `system:serviceaccount:<namespace>:<name>`."""
+    """The name as used in RBAC. For a ServiceAccount, use `system:serviceaccount:<namespace>:<name>`."""
 
 
 def _one_at_least(approvals: "Approvals") -> bool:
@@ -48,7 +48,7 @@ def _one_at_least(approvals: "Approvals") -> bool:
 
 
 class Approvals(Ruled):
-    """Who approves a permit, and under which conditions."""
+    """Who may approve a permit, and under which conditions."""
 
     rules: ClassVar[tuple[Rule, ...]] = (
         Rule(
@@ -61,21 +61,21 @@ class Approvals(Ruled):
     )
 
     auto: Annotated[bool, Strict()] = False
-    """Approve without a reviewer, when one of the conditions holds; where none does, the permit is refused when it is made."""
+    """Approves a permit without a reviewer if one of `conditions` is true. If all are false, creating the permit is denied."""
     required: Annotated[int, Strict(), Field(ge=1, le=20)] = 1
     """How many different reviewers must approve."""
     self_approval: SelfApproval = SelfApproval.DENY
-    """`Deny`: who asked for a permit cannot approve it, judged by name and UID of the authenticated user."""
+    """With `Deny`, requesters cannot approve their own permits. Users are compared by authenticated name and UID."""
     deadline: Length | None = None
-    """How long a permit may wait for its approval, from when it was made; then it expires."""
+    """How long after its creation a permit may wait for approval before it expires."""
     valid_for: Length = "24h"
-    """How long an approval is good, from the approval or the start time, whichever is later."""
+    """How long an approval stays valid, counted from the approval or the start time, whichever is later."""
     require_digest: Annotated[bool, Strict()] = False
-    """Whether an approval must name the digest of what it approves; `copyhold permit approve` always does."""
+    """Whether an approval must specify the digest of the snapshot. `copyhold permit approve` always specifies it."""
     approvers: Annotated[tuple[Approver, ...], Field(min_length=1, max_length=64)] | None = None
-    """Who may approve. Omitted: whoever RBAC lets write the status of permits."""
+    """The subjects that may approve. Defaults to anyone with RBAC permission to write the status of permits."""
     conditions: Annotated[tuple[Expression, ...], Field(min_length=1, max_length=16)] | None = None
-    """CEL expressions over `request`, `requester`, `reviewer` and `grants`, of which one must be true."""
+    """CEL expressions over `request`, `requester`, `reviewer` and `grants`. At least one must be true for an approval."""
 
 
 def _no_group(spec: "PermitTemplateSpec", field: str) -> bool:
@@ -89,7 +89,7 @@ def _capped(spec: "PermitTemplateSpec") -> bool:
 
 
 class PermitTemplateSpec(Ruled):
-    """What a permit gives, for how long, and who approves it."""
+    """The objects that a permit applies, its duration and its approval rules."""
 
     rules: ClassVar[tuple[Rule, ...]] = (
         Rule(
@@ -106,25 +106,26 @@ class PermitTemplateSpec(Ruled):
             ("resources",),
             "FieldValueForbidden",
         ),
-        # CEL has no days and weeks: said at admission and in the status.
+        # CEL durations have no days or weeks, so this is reported by the admission webhook and in the status.
         Rule("", "defaultDuration is longer than maxDuration: shorten it", _capped, ("defaultDuration",)),
     )
 
     param_schema: Annotated[dict[str, Any], Field(json_schema_extra={"x-kubernetes-preserve-unknown-fields": True})] | None = None
-    """What a permit's `params` must be: a structural JSON Schema, with `x-kubernetes-validations`. Omitted: no parameters."""
+    """A structural JSON Schema for a permit's `params`. It may use `x-kubernetes-validations`. If omitted, the template has no
+    parameters."""
     context: Context | None = None
-    """Existing objects that all groups read; each group may have more of its own."""
+    """Existing objects that the templates of all groups can read. Each group can add its own context."""
     default_duration: Length | None = None
-    """How long a permit is active when it does not say. Omitted: `maxDuration`; without that, until somebody ends it."""
+    """The duration of a permit that specifies none. Defaults to `maxDuration`, or to no time limit if that is not set."""
     max_duration: Length | None = None
-    """How long a permit may be active at most."""
+    """The maximum duration of a permit."""
     keep_for: Length | None = None
-    """How long a permit is kept as a record after its end. Omitted: it goes at once."""
+    """How long a permit is kept for auditing after it ends. If omitted, it is deleted as soon as it ends."""
     approvals: Approvals = Approvals()
-    """Who approves a permit, and under which conditions."""
+    """Who may approve a permit, and under which conditions."""
     resources: Annotated[tuple[ResourceGroup, ...], Field(min_length=1, max_length=100)]
-    """The groups of targets; they are rendered once, before the approval, and nothing else is applied."""
+    """Groups of targets (the objects to apply). They are rendered once, before the approval, and only that result is applied."""
 
 
 class PermitTemplateStatus(Status):
-    """Whether permits can be made from the template."""
+    """Whether the template is ready to be used by permits."""

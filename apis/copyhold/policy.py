@@ -1,4 +1,4 @@
-"""`spec.resources[].policy`: how the targets of one group are written and taken back."""
+"""`spec.resources[].policy`: how the targets of a group are applied and pruned."""
 
 from typing import Annotated, ClassVar
 
@@ -9,7 +9,7 @@ from apis.rule import Rule, Ruled
 
 
 class ResourcePolicy(Ruled):
-    """How the targets of one group are written and taken back. It is judged for each target on its own."""
+    """How the targets of a group are applied and pruned. The policy is evaluated separately for each target."""
 
     rules: ClassVar[tuple[Rule, ...]] = (
         Rule(
@@ -21,18 +21,18 @@ class ResourcePolicy(Ruled):
     )
 
     creation: Creation = Creation.OWNER
-    """`Owner`: a target must be absent, or belong to this family of parents. `Merge`: a target that is there is adopted."""
+    """`Owner`: the target must not exist yet, unless this parent created it. TenantResources and GlobalTenantResources may also
+    share targets that one of them created. `Merge`: an existing object is adopted."""
     protect: Annotated[bool, Strict()] = True
-    """Refuse updates and deletion of the targets by anybody but the parent and its ServiceAccount."""
+    """Denies updates and deletion of the targets, except by Copyhold and the parent's ServiceAccount."""
     force: Annotated[bool, Strict()] = False
-    """Take fields over that another field manager holds with another value, instead of reporting a conflict."""
+    """Takes over fields that another field manager owns with a different value, instead of reporting a conflict."""
     deletion: Deletion = Deletion.REMOVE
-    """What happens to a target that is no longer wanted. `Remove`: what was created is deleted, what was adopted is given back.
-    `Orphan`: the content stays, our marks go."""
+    """What happens to a target that is no longer desired. `Remove`: a created target is deleted, and the fields of an adopted one
+    are released. `Orphan`: the content is kept, and Copyhold's labels and annotations are removed."""
     condition: Annotated[str, Field(max_length=4096)] | None = None
-    """A CEL expression over `object` (the live target, or null) and `now`: the target is written only while it is true.
-    Omit the field to apply always."""
+    """A CEL expression over `object` (the live target or null) and `now`. If set, the target is written only while it is true."""
 
     def lower(self) -> Policy:
-        """The policy in the planner's words."""
+        """Convert to the planner's Policy."""
         return Policy(self.creation, self.protect, self.force, self.deletion, self.condition)

@@ -12,12 +12,12 @@ ApiVersion = Annotated[str, Field(max_length=317, pattern=r"^([a-z0-9]([-a-z0-9.
 KindName = Annotated[str, Field(max_length=63, pattern=r"^[A-Za-z][-A-Za-z0-9]*$")]
 TemplateName = Annotated[str, Field(min_length=1, max_length=1024)]
 
-# `context.items` in a template would be the method of the map, not the list of objects.
+# In a template, `context.items` would resolve to the dict method instead of the list of objects.
 _METHODS = ("clear", "copy", "fromkeys", "get", "items", "keys", "pop", "popitem", "setdefault", "update", "values")
 
 
 class Reference(Ruled):
-    """Existing objects: one by name, many by selector, or all of the kind. They are read as the ServiceAccount of the parent."""
+    """Selects existing objects by name, by label, or all of a kind. They are read as the parent's ServiceAccount."""
 
     rules: ClassVar[tuple[Rule, ...]] = (
         Rule(
@@ -34,24 +34,24 @@ class Reference(Ruled):
     kind: KindName
     """The kind of the objects."""
     namespace: TemplateName | None = None
-    """The namespace that is read. Omitted: the namespace that is iterated over; for copies of a TenantResource, its own.
-    A template over `tenant`, `namespace` and `parent`."""
+    """The namespace to read from, as a template over `tenant`, `namespace` and `parent`. Defaults to the namespace being rendered
+    or, for the `namespacedItems` of a TenantResource, to the TenantResource's own namespace."""
     name: TemplateName | None = None
-    """The name of the one object. A template over `tenant`, `namespace` and `parent`."""
+    """The name of a single object, as a template over `tenant`, `namespace` and `parent`."""
     selector: TemplateSelector | None = None
-    """Selects many objects by their labels. Without `name` and `selector`, all objects of the kind are read."""
+    """Selects objects by label. If neither `name` nor `selector` is set, all objects of the kind are read."""
     optional: Annotated[bool, Strict()] = True
-    """Whether the object called `name` may be missing. If not, its absence holds what would be rendered from it."""
+    """Whether the object given by `name` may be missing. If false, a missing object blocks the targets rendered from it."""
 
     def query(self, index: str = "") -> Query:
-        """The reference in the words of the reader; `index` is the name under which templates see the result."""
+        """Convert to a Query. `index` is the name under which templates see the result."""
         return Query(
             index, self.api_version, self.kind, self.namespace or "", self.name or "", to_selector(self.selector), self.optional
         )
 
 
 class ContextReference(Reference):
-    """Existing objects that templates see as the list `context.<index>`."""
+    """Existing objects that templates can read as the list `context.<index>`."""
 
     rules: ClassVar[tuple[Rule, ...]] = (
         *Reference.rules,
@@ -64,7 +64,7 @@ class ContextReference(Reference):
     )
 
     index: Annotated[str, Field(max_length=63, pattern=r"^[A-Za-z][A-Za-z0-9_]*$")]
-    """The name in templates: `context.<index>` is the list of the objects. Letters, digits, underscores; unique in the group."""
+    """Templates read the objects as the list `context.<index>`. Letters, digits and underscores only; unique in the group."""
 
 
 def _indexes_differ(context: "Context") -> bool:
@@ -73,10 +73,10 @@ def _indexes_differ(context: "Context") -> bool:
 
 
 class Context(Ruled):
-    """What the templates of a group may read."""
+    """Existing objects that the templates of a group can read."""
 
     rules: ClassVar[tuple[Rule, ...]] = (
-        # The API server says this by the list's map key.
+        # The API server enforces this with the list's map key.
         Rule("", "two entries have the same index: give each its own", _indexes_differ, ("resources",), "FieldValueDuplicate"),
     )
 

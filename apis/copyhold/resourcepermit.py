@@ -1,4 +1,4 @@
-"""ResourcePermit: somebody asks for temporary access; what it gives is decided by a template and by who reviews it."""
+"""ResourcePermit: a request for temporary access, which a template defines and reviewers approve."""
 
 from enum import StrEnum
 from typing import Annotated, Any
@@ -19,67 +19,67 @@ from apis.rule import Ruled
 
 
 class TemplateKind(StrEnum):
-    """Which kind of template."""
+    """The kind of a permit template."""
 
     LOCAL = "ResourcePermitTemplate"
     GLOBAL = "GlobalResourcePermitTemplate"
 
 
 class TemplateReference(Ruled):
-    """A template: of the permit's own namespace, or a global one that selects it."""
+    """A reference to a template in the permit's namespace, or to a global template that selects that namespace."""
 
     kind: TemplateKind
     """ResourcePermitTemplate or GlobalResourcePermitTemplate."""
     name: ObjectName
-    """Its name."""
+    """The name of the template."""
 
 
 class Seal(Ruled):
-    """The manager's signature over who asked for what."""
+    """Copyhold's signature of the requester and the request."""
 
     key: str
-    """The id of the key."""
+    """The ID of the signing key."""
     signature: str
-    """The Ed25519 signature, in base64."""
+    """The base64-encoded Ed25519 signature."""
 
 
 class Requester(PermitActor):
-    """Who asked for the permit, as the API server authenticated them."""
+    """The user who requested the permit, as authenticated by the API server."""
 
     model_config = ConfigDict(extra="allow")
 
     seal: Seal | None = None
-    """Proves that admission wrote it."""
+    """A signature that proves that Copyhold's admission webhook set the requester."""
 
 
 class ResourcePermitSpec(Ruled):
-    """What is asked for. It never changes: make another permit instead."""
+    """The requested access. It is immutable: create another permit to change it."""
 
     template: TemplateReference
-    """The template that says what the permit gives."""
+    """The template that defines what the permit grants."""
     params: Annotated[dict[str, Any], Field(json_schema_extra={"x-kubernetes-preserve-unknown-fields": True})] | None = None
-    """The parameters of the template, as its `paramSchema` describes them."""
+    """Values for the parameters that the template's `paramSchema` defines."""
     requester: Requester | None = None
-    """Who asks. Written at admission, whatever is sent."""
+    """The user who requested the permit. The admission webhook sets this field and overwrites any submitted value."""
     reason: Annotated[str, Field(max_length=4096)] | None = None
-    """Why, for those who review it."""
+    """The justification for the request, shown to reviewers."""
     duration: Length | None = None
-    """How long the access is wanted. Omitted: what the template says."""
+    """The requested duration of the access. Defaults to the template's default duration."""
     start_time: Time | None = None
-    """Not before then (RFC 3339). Omitted: as soon as it is approved."""
+    """The earliest time at which access starts (RFC 3339). If omitted, access starts as soon as the permit is approved."""
 
 
 class ResourcePermit(Ruled):
-    """Asks for temporary access, and records how it was given and taken back."""
+    """Requests temporary access, and records how it was granted and revoked."""
 
     spec: ResourcePermitSpec
-    """What is asked for. It never changes."""
+    """The requested access. It is immutable."""
     status: PermitStatus | None = None
-    """Where the permit stands, what it gives, and how it came about."""
+    """The phase of the permit, the access that it grants, and its audit trail."""
 
 
 def lower(_: ResourcePermit, manifest: Manifest) -> Intent:
-    """What the snapshot in its status says, behind the gate of its phase. Raises Invalid for a status that we did not make."""
+    """Convert the snapshot in the status to an Intent that is gated by the phase. Raises Invalid for a malformed status."""
     try:
         status = PermitStatus.model_validate(manifest.get("status") or {})
     except ValidationError as error:

@@ -1,4 +1,4 @@
-"""ResourcePermitTemplate: what a permit of this namespace may give."""
+"""ResourcePermitTemplate: a permit template for one namespace."""
 
 from apis.copyhold import VERSION
 from apis.copyhold.common import ObjectName
@@ -12,23 +12,23 @@ class LocalImpersonation(Ruled):
     """A ServiceAccount in the namespace of the template."""
 
     name: ObjectName
-    """The name of the account."""
+    """The name of the ServiceAccount."""
 
 
 class ResourcePermitTemplateSpec(PermitTemplateSpec):
-    """What a permit gives, for how long, and who approves it."""
+    """The objects that a permit applies, its duration and its approval rules."""
 
     impersonation: LocalImpersonation | None = None
-    """The ServiceAccount, in the same namespace, as which everything is read, tried and applied. Omitted: `default`."""
+    """The ServiceAccount in this namespace that Copyhold impersonates for reads, dry runs and writes. Defaults to `default`."""
 
 
 class ResourcePermitTemplate(Ruled):
-    """What permits in its namespace may ask for."""
+    """Defines temporary access that ResourcePermits in the same namespace can request."""
 
     spec: ResourcePermitTemplateSpec
-    """What a permit gives, for how long, and who approves it."""
+    """The objects that a permit applies, its duration and its approval rules."""
     status: PermitTemplateStatus | None = None
-    """Whether permits can be made from the template."""
+    """Whether the template is ready to be used by permits."""
 
 
 KIND = Kind(

@@ -1,4 +1,4 @@
-"""What the manager writes into the status of our kinds. Nobody else does, so the shapes are wide."""
+"""Status models of the `copyhold.dev` kinds. Only the controller writes them, so their schemas are permissive."""
 
 from typing import Annotated
 
@@ -17,15 +17,15 @@ class StatusCondition(Condition):
     model_config = ConfigDict(use_attribute_docstrings=True)
 
     type: Annotated[str, Field(max_length=316)]
-    """The aspect, such as Ready, Reconciling or Stalled."""
+    """The condition type, such as Ready, Reconciling or Stalled."""
     status: Annotated[str, Field(json_schema_extra={"enum": ["True", "False", "Unknown"]})]
     """`True`, `False` or `Unknown`."""
     reason: Annotated[str, Field(max_length=1024)]
-    """Why, in one word."""
+    """A machine-readable reason for the condition."""
     message: Annotated[str, Field(max_length=32768)]
-    """Why, in a sentence: object, field and remedy."""
+    """A human-readable message that names the object, the field and the fix."""
     observed_generation: int
-    """The generation of the spec that this is about."""
+    """The `metadata.generation` that the condition is based on."""
     last_transition_time: Annotated[str, Field(json_schema_extra=_TIME)]
     """When `status` last changed."""
 
@@ -34,16 +34,16 @@ Conditions = Annotated[tuple[StatusCondition, ...], Field(json_schema_extra=_BY_
 
 
 class StatusAccount(Ruled):
-    """The ServiceAccount that acts for this object."""
+    """The ServiceAccount that Copyhold impersonates for this object."""
 
     namespace: str
-    """The namespace of the account."""
+    """The namespace of the ServiceAccount."""
     name: str
-    """The name of the account."""
+    """The name of the ServiceAccount."""
 
 
 class AppliedPolicy(Ruled):
-    """The policy of the last reconciliation that succeeded; it decides how the target is taken back."""
+    """The policy of the last successful reconcile. It determines how the target is pruned."""
 
     model_config = ConfigDict(extra="allow")
 
@@ -52,13 +52,13 @@ class AppliedPolicy(Ruled):
     protect: bool | None = None
     """Whether the target is protected."""
     force: bool | None = None
-    """Whether fields of other managers are taken over."""
+    """Whether fields owned by other field managers are taken over."""
     deletion: str | None = None
     """`Remove` or `Orphan`."""
 
 
 class ItemStatus(Ruled):
-    """How the target stands."""
+    """The state of the target."""
 
     model_config = ConfigDict(extra="allow")
 
@@ -67,36 +67,36 @@ class ItemStatus(Ruled):
     status: str | None = None
     """`True`, `False` or `Unknown`."""
     reason: str | None = None
-    """Why, in one word."""
+    """A machine-readable reason for the state."""
     message: str | None = None
-    """Why, in a sentence; cut when long."""
+    """A human-readable description of the state. Long messages are truncated."""
     verb: str | None = None
-    """What was last decided: Create, Adopt, Apply, Skip, Conflict, Remove, Release or Orphan."""
+    """The last decision: Create, Adopt, Apply, Skip, Conflict, Remove, Release or Orphan."""
     created: bool | None = None
-    """True when this parent (or its kin) created the target, false when it was adopted."""
+    """True if this parent, or one that it shares the target with, created the target. False if the target was adopted."""
     cluster_scoped: bool | None = None
     """True when the target has no namespace."""
     last_apply: Annotated[str, Field(json_schema_extra=_TIME)] | None = None
-    """When the target was last written; absent when it never was."""
+    """When the target was last written. Absent if it was never written."""
     pending: bool | None = None
-    """True while a request was about to be sent and its answer is not known; what became of it is settled by proof."""
+    """True if a write may have been sent and its result is unknown. Copyhold resolves this from the target's managedFields."""
     gone: Annotated[str, Field(json_schema_extra=_TIME)] | None = None
-    """Since when the removed target is absent; it is read once more before it is forgotten."""
+    """When the removed target was first seen absent. Copyhold reads it once more before it drops this entry."""
     policy: AppliedPolicy | None = None
-    """The policy of the last reconciliation that succeeded."""
+    """The policy of the last successful reconcile."""
     account: str | None = None
-    """The ServiceAccount that last acted on the target, as `namespace/name`."""
+    """The ServiceAccount that was last used for the target, as `namespace/name`."""
 
 
 class ProcessedItem(Ruled):
-    """One target: which object, who rendered it, and how it stands."""
+    """The inventory entry of one target."""
 
     model_config = ConfigDict(extra="allow")
 
     group: str | None = None
-    """The group of the target; empty for the core group."""
+    """The API group of the target. Empty for the core group."""
     version: str | None = None
-    """The version in which the target was written."""
+    """The API version in which the target was written."""
     kind: str
     """The kind of the target."""
     namespace: str | None = None
@@ -106,81 +106,81 @@ class ProcessedItem(Ruled):
     tenant: str | None = None
     """The tenant that the target was rendered for."""
     uid: str | None = None
-    """The UID that the server gave to the target."""
+    """The UID of the target."""
     resource: str | None = None
-    """The plural of the kind, so that taking down needs no discovery."""
+    """The plural resource name, which lets Copyhold prune the target without API discovery."""
     unit: str | None = None
-    """The namespace or tenant that rendered the target."""
+    """The namespace or tenant that the target was rendered for."""
     payload: str | None = None
-    """Digest of what was applied."""
+    """A digest of the applied manifest."""
     fields: str | None = None
-    """Digest of the set of fields that we own."""
+    """A digest of the set of fields that this parent owns."""
     seen: str | None = None
-    """What the server last said of the object."""
+    """The payload digest and resourceVersion at the last conflict. The apply is retried when they or `force` change."""
     status: ItemStatus | None = None
-    """How the target stands."""
+    """The state of the target."""
 
 
 class RecordShard(Ruled):
-    """One TargetRecord that holds a part of the targets."""
+    """A reference to a TargetRecord that stores part of the inventory."""
 
     name: str
     """The name of the TargetRecord."""
     digest: str
-    """Digest of its content."""
+    """A digest of the TargetRecord's content."""
     count: int
-    """How many targets it holds."""
+    """The number of targets in the TargetRecord."""
 
 
 class Records(Ruled):
-    """Where the targets are recorded when they are too many for this status."""
+    """Where the inventory is stored when there are too many targets for the status."""
 
     count: int
-    """How many targets are recorded."""
+    """The number of targets in the inventory."""
     ready: int | None = None
-    """How many of them are Ready."""
+    """The number of targets that are Ready."""
     shards: Annotated[
         tuple[RecordShard, ...],
         Field(json_schema_extra={"x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["name"]}),
     ] = ()
-    """The TargetRecords, each with its digest: one that is missing or differs means that nothing is concluded."""
+    """The TargetRecords and their digests. Copyhold never treats a missing or damaged TargetRecord as empty."""
 
 
 class PrunedCount(Ruled):
     """Removals that count against the delete budget."""
 
     at: int
-    """When, in seconds since 1970."""
+    """The time of the removal, in seconds since the Unix epoch."""
     count: int
-    """How many targets were removed."""
+    """The number of targets that were removed."""
 
 
 class Status(Ruled):
-    """What the manager did, and how it stands."""
+    """The observed state of the object."""
 
     observed_generation: int | None = None
-    """The generation of the spec that this status is about."""
+    """The `metadata.generation` that this status is based on."""
     conditions: Conditions = ()
-    """Ready, Reconciling, Stalled and Cordoned."""
+    """The Ready, Reconciling, Stalled and Cordoned conditions."""
     size: int | None = None
-    """How many targets there are."""
+    """The number of targets."""
 
 
 class ResourceStatus(Status):
-    """What the manager did, and how it stands."""
+    """The observed state of this object and its targets."""
 
     service_account: StatusAccount | None = None
-    """The ServiceAccount that acts for this object."""
+    """The ServiceAccount that Copyhold impersonates for this object."""
     processed_items: tuple[ProcessedItem, ...] = ()
-    """The targets, up to 200; beyond that the failed ones, up to 50, and all of them in `records`."""
+    """The inventory of targets. With more than 200 targets, it lists up to 50 failed ones, and `records` locates the rest."""
     records: Records | None = None
-    """Where the targets are recorded when they are too many for this status."""
+    """Where the inventory is stored when there are too many targets for the status."""
     pruned: tuple[PrunedCount, ...] = ()
     """The removals of the last hour, which count against the delete budget."""
 
 
 class GlobalResourceStatus(ResourceStatus):
-    """What the manager did, and how it stands."""
+    """The observed state of this object and its targets."""
 
     selected_tenants: Annotated[tuple[str, ...], Field(json_schema_extra={"x-kubernetes-list-type": "set"})] = ()
-    """The names of the tenants that were selected, sorted."""
+    """The sorted names of the selected tenants."""

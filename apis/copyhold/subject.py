@@ -1,10 +1,10 @@
-"""Who somebody is, in the words of RBAC."""
+"""The kinds of RBAC subjects."""
 
 from enum import StrEnum
 
 
 class SubjectKind(StrEnum):
-    """What a subject is. A ServiceAccount is called `system:serviceaccount:<namespace>:<name>`."""
+    """The kind of an RBAC subject. The name of a ServiceAccount is `system:serviceaccount:<namespace>:<name>`."""
 
     USER = "User"
     GROUP = "Group"

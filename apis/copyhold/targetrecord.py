@@ -1,4 +1,4 @@
-"""TargetRecord: the manager's memory of targets that are too many for a status."""
+"""TargetRecord: stores the inventory of a parent that has too many targets for its status."""
 
 from typing import Annotated
 
@@ -10,16 +10,16 @@ from apis.meta import GROUP
 from apis.rule import Ruled
 
 DATA_MAX = 1_048_576
-"""Characters of one shard: an API server stores at most 1.5 MiB per object."""
+"""The maximum size of a shard in characters. The API server stores at most 1.5 MiB per object."""
 
 _Count = Annotated[int, Strict(), Field(ge=0)]
 
 
 class RecordedParent(Ruled):
-    """The object whose targets are recorded."""
+    """The parent whose targets are recorded."""
 
     group: str = GROUP
-    """The group of the parent's kind."""
+    """The API group of the parent."""
     kind: str
     """The kind of the parent."""
     namespace: str | None = None
@@ -27,23 +27,23 @@ class RecordedParent(Ruled):
     name: str
     """The name of the parent."""
     uid: str
-    """The UID of the parent: a parent of the same name that came later has another."""
+    """The UID of the parent, which distinguishes it from a later parent with the same name."""
 
 
-# No field may be called `items`: the API server would take the object for a list (specs/apiserver.md, 27).
+# Do not name a field `items`: the API server would treat the object as a list.
 class TargetRecord(Ruled):
-    """One shard of the record of a parent's targets. Only the manager writes it; `copyhold explain` prints it."""
+    """One shard of a parent's inventory of targets. Only the controller writes it. Use `copyhold explain` to read it."""
 
     parent: RecordedParent
-    """The object whose targets are recorded."""
+    """The parent whose targets are recorded."""
     shard: _Count
-    """Which shard of the parent this is."""
+    """The index of this shard in the parent's inventory."""
     count: _Count
-    """How many targets are recorded here."""
+    """The number of targets in this shard."""
     digest: Annotated[str, Field(max_length=128)]
-    """Digest of the records; the parent's status holds the same one."""
+    """A digest of the records. The parent's status has the same digest."""
     data: Annotated[str, Field(max_length=DATA_MAX)]
-    """The records: JSON, deflated, in base64."""
+    """The records as JSON, compressed with deflate and base64-encoded."""
 
 
 KIND = Kind(

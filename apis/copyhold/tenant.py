@@ -1,4 +1,4 @@
-"""Tenant: who owns which namespaces."""
+"""Tenant: a set of namespaces and their owners."""
 
 from typing import Annotated, ClassVar
 
@@ -14,16 +14,16 @@ from apis.rule import Rule, Ruled
 from apis.selector import Selector
 
 NAME_MAX = 63
-"""The name is the value of the default label, and a label value has at most 63 characters."""
+"""The name is used as the value of the default label, which is limited to 63 characters."""
 
 
 class TenantOwner(Ruled):
     """A subject that owns the tenant."""
 
     kind: SubjectKind
-    """What the owner is."""
+    """The kind of the owner."""
     name: Annotated[str, Field(min_length=1, max_length=512)]
-    """The name that RBAC knows; for a ServiceAccount `system:serviceaccount:<namespace>:<name>`."""
+    """The name as used in RBAC. For a ServiceAccount, use `system:serviceaccount:<namespace>:<name>`."""
 
 
 def _owners_differ(spec: "TenantSpec") -> bool:
@@ -32,7 +32,7 @@ def _owners_differ(spec: "TenantSpec") -> bool:
 
 
 class TenantSpec(Ruled):
-    """Who owns the tenant, and which namespaces belong to it."""
+    """The owners and the namespaces of the tenant."""
 
     rules: ClassVar[tuple[Rule, ...]] = (
         Rule(
@@ -43,7 +43,7 @@ class TenantSpec(Ruled):
             lambda self: self.namespace_selector is None or not self.namespace_selector.empty,
             ("namespaceSelector",),
         ),
-        # The API server says this by the list's map keys.
+        # The API server enforces this with the list's map keys.
         Rule("", "two entries name the same owner: remove one", _owners_differ, ("owners",), "FieldValueDuplicate"),
     )
 
@@ -53,19 +53,19 @@ class TenantSpec(Ruled):
             max_length=256, json_schema_extra={"x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["kind", "name"]}
         ),
     ] = ()
-    """The owners: data for templates, and who gets the aggregated role. Nothing else follows from it."""
+    """The owners of the tenant. Templates can read this list, for example to bind a role. It grants no permissions by itself."""
     namespace_selector: LabelSelector | None = None
-    """Which namespaces belong to the tenant. Omitted: those with the label `copyhold.dev/tenant: <name of the tenant>`.
-    A namespace that two tenants match belongs to the older one."""
+    """Selects the tenant's namespaces. Defaults to those with the label `copyhold.dev/tenant: <name of the tenant>`. A namespace
+    that matches two tenants belongs to the older one."""
 
 
 class TenantStatus(Status):
-    """Which namespaces belong to the tenant."""
+    """The namespaces that belong to the tenant."""
 
     namespaces: Annotated[tuple[str, ...], Field(json_schema_extra={"x-kubernetes-list-type": "set"})] = ()
-    """The names of the namespaces that belong to the tenant, sorted."""
+    """The sorted names of the namespaces that belong to the tenant."""
     size: int | None = None
-    """How many namespaces belong to the tenant."""
+    """The number of namespaces that belong to the tenant."""
 
 
 class Tenant(Ruled):
@@ -75,19 +75,19 @@ class Tenant(Ruled):
         Rule(
             f"self.metadata.name.size() <= {NAME_MAX}",
             f"metadata.name: must have at most {NAME_MAX} characters, since it is the value of a label",
-            # The name is no part of the model; a name that is too long for a label matches no namespace.
+            # Not checked in Python, as the model has no name. A name that is too long for a label matches no namespace.
             lambda _: True,
         ),
     )
 
     spec: TenantSpec = TenantSpec()
-    """Who owns the tenant, and which namespaces belong to it."""
+    """The owners and the namespaces of the tenant."""
     status: TenantStatus | None = None
-    """Which namespaces belong to the tenant."""
+    """The namespaces that belong to the tenant."""
 
 
 def namespaces(tenant: Manifest) -> Selector:
-    """By which labels this Tenant claims namespaces. Raises Invalid."""
+    """Return the selector for a Tenant's namespaces. Raises Invalid."""
     parsed: Tenant = KIND.parse(tenant)
     if parsed.spec.namespace_selector is not None:
         return parsed.spec.namespace_selector.lower()

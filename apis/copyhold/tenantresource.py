@@ -1,4 +1,4 @@
-"""TenantResource: resources for the namespaces of the tenant in whose namespace it lives."""
+"""TenantResource: applies resources to the namespaces of the tenant that its own namespace belongs to."""
 
 from apis.copyhold import VERSION
 from apis.copyhold.common import COLUMNS, KIN, CommonSpec, ObjectName
@@ -13,27 +13,27 @@ class LocalAccount(Ruled):
     """A ServiceAccount in the namespace of the object."""
 
     name: ObjectName
-    """The name of the account."""
+    """The name of the ServiceAccount."""
 
 
 class TenantResourceSpec(CommonSpec):
-    """What is to be applied to the namespaces of the tenant, and as whom."""
+    """The objects to apply to the tenant's namespaces, and the ServiceAccount to use."""
 
     service_account: LocalAccount | None = None
-    """The ServiceAccount, in the same namespace, that everything is read and written as. Omitted: the configured default."""
+    """The ServiceAccount in this namespace that Copyhold impersonates for reads and writes. Defaults to the configured one."""
 
 
 class TenantResource(Ruled):
     """Applies resources to each namespace of the tenant that its own namespace belongs to."""
 
     spec: TenantResourceSpec
-    """What is to be applied to the namespaces of the tenant, and as whom."""
+    """The objects to apply to the tenant's namespaces, and the ServiceAccount to use."""
     status: ResourceStatus | None = None
-    """What the manager did, and how it stands."""
+    """The observed state of this object and its targets."""
 
 
 def lower(resource: TenantResource, manifest: Manifest) -> Intent:
-    """Its scope is always Namespace, at home in its own namespace; so is its account."""
+    """Convert a TenantResource to an Intent. The scope is always Namespace, and the ServiceAccount is in its own namespace."""
     account, home = resource.spec.service_account, manifest["metadata"].get("namespace") or ""
     identity = None if account is None else Identity(home, account.name)
     return resource.spec.lowered(Scope(ScopeKind.NAMESPACE, home=home), identity)

@@ -12,28 +12,28 @@ from apis.stakater.status import ClusterInstanceStatus
 
 _ANY = "kubernetes.io/metadata.name"
 NOTHING = Selector((Requirement(_ANY, "Exists"), Requirement(_ANY, "DoesNotExist")))
-"""Matches no namespace: where a selector is absent nothing is selected, as everywhere in Kubernetes."""
+"""Matches no namespace. As elsewhere in Kubernetes, a missing selector selects nothing."""
 
 
 class ClusterTemplateInstanceSpec(InstanceSpec):
-    """Which Template is rendered, into which namespaces, and what it is given."""
+    """The Template to render, its parameter values, and the namespaces to render it into."""
 
     template: str | None = None
     """The name of the Template."""
     selector: LabelSelector | None = None
-    """Which namespaces, by their labels. Omitted: none; `{}`: all but those of Kubernetes and of the manager."""
+    """Selects namespaces by label. If omitted, none are selected. `{}` selects all but those of Kubernetes and Copyhold."""
 
 
 class ClusterTemplateInstance(Published):
-    """Renders a Template into every namespace that its selector matches, for each anew."""
+    """Renders a Template separately into each namespace that matches its selector."""
 
     spec: ClusterTemplateInstanceSpec
-    """Which Template is rendered, into which namespaces, and what it is given."""
+    """The Template to render, its parameter values, and the namespaces to render it into."""
     status: ClusterInstanceStatus | None = None
-    """How the instance stands, by namespace."""
+    """The observed state of the instance, by namespace."""
 
     def lower(self, manifest: Manifest, group: str, family: Family) -> Intent:
-        """Its scope is what the selector matches."""
+        """Convert to an Intent whose scope is the selected namespaces."""
         selected = NOTHING if self.spec.selector is None else self.spec.selector.lower()
         title = f"{manifest['kind']} {manifest['metadata'].get('name')}"
         scope = Scope(ScopeKind.ALL_NAMESPACES, namespaces=selected)
@@ -41,7 +41,7 @@ class ClusterTemplateInstance(Published):
 
 
 def lower(instance: ClusterTemplateInstance, manifest: Manifest) -> Intent:
-    """Of v1: its Template is of the same group."""
+    """Convert a ClusterTemplateInstance to an Intent that uses a v1 Template."""
     return instance.lower(manifest, V1, Family.V1)
 
 

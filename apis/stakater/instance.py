@@ -1,4 +1,4 @@
-"""What the instances of v1 and of its legacy group have in common: what they give to a Template, and how they are lowered."""
+"""The spec fields that v1 and legacy instances share, and their conversion to an Intent."""
 
 from collections.abc import Callable
 
@@ -11,14 +11,14 @@ from apis.stakater import VERSION
 from apis.stakater.published import Published, Switch
 
 KIN = "template"
-"""The instances of both groups are kin: what one of them created, another may join."""
+"""The instances of both API groups are kin: one may join in managing a target that another created."""
 
 POLICY = Policy(creation=Creation.MERGE, protect=False, force=True)
-"""What is there is adopted, and fields are taken over."""
+"""Existing objects are adopted, and conflicting fields are taken over."""
 
 
 def template_of(group: str) -> Callable[[Manifest], Ref | None]:
-    """What reads the Template of this group that an instance names; None where it names none."""
+    """Return a function that maps an instance to its Template in this API group, or to None if it names no Template."""
 
     def read(manifest: Manifest) -> Ref | None:
         name = text_at(manifest, "spec", "template")
@@ -37,20 +37,20 @@ class Parameter(Published):
     name: str | None = None
     """The name of the parameter, as the Template declares it."""
     value: str | None = None
-    """Its value."""
+    """The value of the parameter."""
 
 
 class InstanceSpec(Published):
-    """Which Template is rendered, and what it is given."""
+    """The Template to render and its parameter values."""
 
     sync: Switch = False
-    """Whether edits of the Template and of what it copies are applied again, and drift is repaired. Otherwise each namespace
-    keeps what it was first given."""
+    """Whether to apply changes to the Template and its copied objects, and to repair drift. If false, each namespace keeps the
+    objects as they were first applied."""
     parameters: tuple[Parameter, ...] = ()
     """Values for the Template's parameters."""
 
     def lowered(self, title: str, group: str, family: Family, template: str, scope: Scope) -> Intent:
-        """The intent of an instance over this scope. Raises Invalid when it names no Template; `title` says which instance."""
+        """Convert the spec to an Intent. Raises Invalid if it names no Template. `title` names the instance in that message."""
         if not template:
             raise Invalid(Reason.INVALID, f"{title}: spec.template: required: add the name of a Template")
         given = tuple(Given(one.name or "", one.value) for one in self.parameters)

@@ -1,4 +1,4 @@
-"""Label selectors as published: `metav1.LabelSelector`, whose requirements no schema checks."""
+"""Label selectors of the Template Operator APIs: `metav1.LabelSelector`, with requirements that the CRD does not validate."""
 
 from typing import Annotated, ClassVar
 
@@ -13,7 +13,7 @@ _WITH_VALUES = (Operator.IN, Operator.NOT_IN)
 
 
 class Expression(Published):
-    """One requirement: `key` `operator` `values`."""
+    """A label selector requirement."""
 
     rules: ClassVar[tuple[Rule, ...]] = (
         Rule("", "must be a label key such as stage or example.com/stage", lambda self: is_key(self.key), ("key",)),
@@ -28,15 +28,15 @@ class Expression(Published):
     )
 
     key: str
-    """The label key that is looked at."""
+    """The label key that the requirement applies to."""
     operator: str
     """How the value of the key relates to `values`: In, NotIn, Exists or DoesNotExist."""
     values: tuple[str, ...] = ()
-    """The values for `In` and `NotIn`; none for `Exists` and `DoesNotExist`."""
+    """Required for `In` and `NotIn`, and must be empty for `Exists` and `DoesNotExist`."""
 
 
 class LabelSelector(Published):
-    """Selects namespaces by their labels; all requirements must hold."""
+    """Selects namespaces by label. All requirements must be met."""
 
     rules: ClassVar[tuple[Rule, ...]] = (
         Rule(
@@ -51,10 +51,10 @@ class LabelSelector(Published):
     )
 
     match_labels: Annotated[dict[str, str], Field(default_factory=dict)]
-    """Labels that the namespace must carry with exactly these values."""
+    """Labels that the namespace must have, with these values."""
     match_expressions: tuple[Expression, ...] = ()
-    """Further requirements; all of them must hold."""
+    """Label selector requirements. All of them must be met."""
 
     def lower(self) -> Selector:
-        """The selector that matches; one without requirements matches everything."""
+        """Convert to a Selector. One without requirements matches everything."""
         return Selector.of(self.match_labels, [Requirement(one.key, one.operator, one.values) for one in self.match_expressions])

@@ -1,4 +1,4 @@
-"""Template of the legacy group: the same fields under the old name."""
+"""Template in the legacy API group. It has the same fields as the v1 Template."""
 
 from dataclasses import replace
 

@@ -1,4 +1,4 @@
-"""TemplateInstance of the legacy group: the same fields under the old name."""
+"""TemplateInstance in the legacy API group. It has the same fields as the v1 TemplateInstance."""
 
 from dataclasses import replace
 
@@ -10,7 +10,7 @@ from apis.stakater.templateinstance import TemplateInstance
 
 
 def lower(instance: TemplateInstance, manifest: Manifest) -> Intent:
-    """Its Template is of the legacy group, too."""
+    """Convert a TemplateInstance to an Intent that uses a Template of the legacy API group."""
     return instance.lower(manifest, LEGACY, Family.LEGACY)
 
 

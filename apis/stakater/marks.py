@@ -1,10 +1,10 @@
-"""What the targets of v2 bear beside our marks: the words of its documents (specification, 4.12)."""
+"""The finalizer and the label that v2 targets have in addition to Copyhold's usual labels and annotations."""
 
 from apis.meta import GROUP
 from apis.stakater import V2
 
 OUTPUT_FINALIZER = f"{V2}/template-instance-resource"
-"""Stands on every target of v2 until its instance lets it go."""
+"""Set on every v2 target until its instance releases it. The name is from Template Operator's documentation."""
 
 STRICT = f"{GROUP}/strict"
-"""The label by which the drift webhook selects the targets of Templates in mode strict."""
+"""The label by which the drift webhook selects the targets of Templates in `strict` mode."""

@@ -1,4 +1,4 @@
-"""What the models of published APIs have in common: what may be applied to the original, they take."""
+"""Base types for the Template Operator APIs. They accept every manifest that Stakater's Template Operator accepts."""
 
 from typing import Annotated, Any
 
@@ -9,18 +9,18 @@ from apis.rule import Ruled
 
 
 class Published(Ruled):
-    """A model whose unknown fields are dropped, as the API server prunes them: what stands beside its place means nothing."""
+    """A model that ignores unknown fields, just as the API server prunes them."""
 
     model_config = ConfigDict(extra="ignore")
 
 
 def _without_default(schema: dict[str, Any]) -> None:
-    """The original's schema has no default here, so that what is stored stays what was applied."""
+    """Omit the default, as Template Operator's schema does, so that the stored object equals the applied one."""
     schema.pop("default", None)
 
 
 Switch = Annotated[bool, Strict(), Field(json_schema_extra=_without_default)]
-"""True or false, and absent where it was left out; a number or a text is neither."""
+"""A boolean that stays absent when it is omitted. Numbers and strings are rejected."""
 
 _EMBEDDED = {
     "description": "A manifest: kept as it is, nulls too.",
@@ -28,13 +28,11 @@ _EMBEDDED = {
     "x-kubernetes-preserve-unknown-fields": True,
 }
 Embedded = Annotated[Manifest, Field(json_schema_extra=_EMBEDDED)]
-"""An object inside of an object: the server wants its apiVersion and kind, and keeps the rest as it is."""
+"""An embedded object. The API server requires its apiVersion and kind, and preserves the other fields."""
 
 Text = Annotated[str, Field(min_length=1)]
-"""Text that is not empty."""
 
 BY_NAME = {"x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["name"]}
-"""No two entries of a list have the same name."""
+"""Requires the entries of a list to have unique names."""
 
 Time = Annotated[str, Field(json_schema_extra={"format": "date-time"})]
-"""RFC 3339."""

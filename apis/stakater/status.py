@@ -1,4 +1,4 @@
-"""What the manager writes into the status of instances of v1 and of its legacy group: the published fields, and its memory."""
+"""Status models of v1 and legacy instances: Template Operator's fields, and Copyhold's inventory."""
 
 from typing import Annotated
 
@@ -9,77 +9,77 @@ from apis.stakater.published import Published, Time
 
 
 class MappingStatus(Published):
-    """How one copy stands."""
+    """The state of one copied object."""
 
     status: str | None = None
     """`Deployed` or `Failed`."""
     reason: str | None = None
-    """Why it failed."""
+    """Why the copy failed."""
 
 
 class Remembered(Published):
-    """What the manager keeps beside the published fields."""
+    """The status fields that Copyhold adds to those of Template Operator."""
 
     observed_generation: int | None = None
-    """The generation of the spec that this status is about."""
+    """The `metadata.generation` that this status is based on."""
     size: int | None = None
-    """How many targets there are."""
+    """The number of targets."""
     records: Records | None = None
-    """Where the targets are recorded."""
+    """Where the inventory of targets is stored."""
 
 
 class InstanceStatus(Remembered):
-    """How the instance stands."""
+    """The observed state of the instance."""
 
     status: str | None = None
-    """`Deployed` or `Failed`; empty while nothing is known yet."""
+    """`Deployed` or `Failed`. Empty until the result is known."""
     reason: str | None = None
-    """Why, in one word."""
+    """A machine-readable reason for the state."""
     message: str | None = None
-    """Why, in a sentence."""
+    """A human-readable description of the state."""
     template_hash: str | None = None
-    """Digest of what was last rendered."""
+    """A digest of the last rendered manifests."""
     template_manifests: str | None = None
-    """What was last rendered, as YAML; the values of Secrets as digests."""
+    """The last rendered manifests, as YAML. Secret values are shown as digests."""
     mapped_secrets: Annotated[dict[str, MappingStatus], Field(default_factory=dict)]
-    """How the copies of Secrets stand, by name."""
+    """The state of each copied Secret, by name."""
     mapped_configmaps: Annotated[dict[str, MappingStatus], Field(default_factory=dict)]
-    """How the copies of ConfigMaps stand, by name."""
+    """The state of each copied ConfigMap, by name."""
     observed_at: Time | None = None
-    """When something was last applied."""
+    """When a target was last applied."""
     conditions: Conditions = ()
-    """Ready, Reconciling and Stalled."""
+    """The Ready, Reconciling and Stalled conditions."""
 
 
 class NamespaceStatus(Published):
-    """How the instance stands in one namespace."""
+    """The state of the instance in one namespace."""
 
     status: str | None = None
     """`Deployed` or `Failed`."""
     uid: str | None = None
-    """The UID of the namespace: another one of this name gets its share anew."""
+    """The UID of the namespace. If the namespace is recreated, the Template is applied to it again."""
     template_manifests: str | None = None
-    """What was last rendered for the namespace, as YAML; the values of Secrets as digests."""
+    """The manifests last rendered for the namespace, as YAML. Secret values are shown as digests."""
     reason: str | None = None
-    """Why, in one word."""
+    """A machine-readable reason for the state."""
     message: str | None = None
-    """Why, in a sentence."""
+    """A human-readable description of the state."""
 
 
 class ClusterInstanceStatus(Remembered):
-    """How the instance stands, by namespace."""
+    """The observed state of the instance, by namespace."""
 
     conditions: Conditions = ()
-    """InstallSucceeded, Ready and Running; also Reconciling and Stalled."""
+    """The InstallSucceeded, Ready, Running, Reconciling and Stalled conditions."""
     deployed_namespaces: Annotated[dict[str, NamespaceStatus], Field(default_factory=dict)]
-    """How each namespace stands."""
+    """The state of the instance in each namespace."""
     mapped_secrets: Annotated[dict[str, dict[str, MappingStatus]], Field(default_factory=dict)]
-    """How the copies of Secrets stand, by namespace and name."""
+    """The state of each copied Secret, by namespace and name."""
     mapped_configmaps: Annotated[dict[str, dict[str, MappingStatus]], Field(default_factory=dict)]
-    """How the copies of ConfigMaps stand, by namespace and name."""
+    """The state of each copied ConfigMap, by namespace and name."""
     template_manifests_hash: str | None = None
-    """Digest of what was last rendered."""
+    """A digest of the last rendered manifests."""
     template_resource_mapping_hash: str | None = None
-    """Digest of what is copied."""
+    """A digest of the copied Secrets and ConfigMaps."""
     namespace_count: int | None = None
-    """How many namespaces match."""
+    """The number of namespaces that match the selector."""

@@ -1,4 +1,4 @@
-"""Template: manifests, a Helm chart, a Go template or copies, with parameters; nothing comes of it until an instance names it."""
+"""The v1 Template: parameterized manifests, a Helm chart, a Go template or copies. It has no effect until an instance uses it."""
 
 from apis.intent import Family
 from apis.kind import Kind
@@ -7,78 +7,78 @@ from apis.stakater.published import Embedded, Published, Switch
 
 
 class Parameter(Published):
-    """One value that an instance may set."""
+    """A parameter that an instance may set."""
 
     name: str | None = None
-    """How the template refers to it: `${NAME}`, in Go templates `.NAME`."""
+    """The name of the parameter. Refer to it as `${NAME}`, or as `.NAME` in a Go template."""
     value: str | None = None
-    """The value where an instance sets none."""
+    """The default value, used if the instance sets none."""
     required: Switch = False
-    """Whether every instance must set it."""
+    """Whether every instance must set the parameter."""
     validation: str | None = None
-    """A regular expression (RE2) that must be found in the value that an instance sets; `^` and `$` make it match the whole."""
+    """A regular expression (RE2) that a value set by an instance must match. Use `^` and `$` to match the whole value."""
 
 
 class SetValue(Published):
-    """One value of the chart, as `helm --set` takes it."""
+    """A chart value, as passed to `helm --set`."""
 
     name: str
     """The path of the value, such as `image.tag`."""
     value: str
-    """The value. What a parameter puts in stays one value, whatever is in it."""
+    """The value. A substituted parameter always stays a single value, whatever characters it contains."""
     force_string: Switch = False
-    """Whether the value stays text although it looks like a number, as with `--set-string`."""
+    """Whether to treat the value as a string even if it looks like a number, as `--set-string` does."""
 
 
 class SecretKey(Published):
-    """One key of a Secret."""
+    """A reference to a key of a Secret."""
 
     key: str
-    """The key."""
+    """The key in the Secret's data."""
     name: str
     """The name of the Secret."""
     namespace: str | None = None
-    """The namespace of the Secret. Omitted: the one that is rendered for. Of references only those to it (`${NAMESPACE}`) mean
-    something here."""
+    """The namespace of the Secret. Defaults to the target namespace. Only references to the target namespace, such as
+    `${NAMESPACE}`, are substituted in this field."""
 
 
 class Repository(Published):
-    """Where a chart is found."""
+    """The location of a chart."""
 
     name: str
     """The name of the chart."""
     version: str | None = None
-    """The version of the chart. Omitted: the latest one of the repository."""
+    """The version of the chart. Defaults to the latest version in the repository."""
     repo_url: str | None = None
-    """The address of the repository: `https://...`, or `oci://...` for a registry."""
+    """The URL of the repository: `https://...`, or `oci://...` for a registry."""
     username: SecretKey | None = None
-    """Where the user name for the repository is read."""
+    """The Secret key that contains the user name for the repository."""
     password: SecretKey | None = None
-    """Where the password for the repository is read."""
+    """The Secret key that contains the password for the repository."""
 
 
 class Chart(Published):
     """A Helm chart."""
 
     repository: Repository | None = None
-    """Where the chart is found."""
+    """The location of the chart."""
 
 
 class Helm(Published):
-    """A Helm chart, rendered as `helm template` does: no release is kept."""
+    """A Helm chart, rendered as by `helm template`. No Helm release is stored."""
 
     chart: Chart | None = None
     """The chart."""
     release_name: str | None = None
-    """The name of the release. Omitted: the name of the Template."""
+    """The name of the release. Defaults to the name of the Template."""
     values: str | None = None
-    """Values for the chart, as YAML text; `${NAME}` without quotes is read as YAML reads such a value."""
+    """Values for the chart, as a YAML string. An unquoted `${NAME}` is parsed as a YAML value."""
     set_values: tuple[SetValue, ...] = ()
-    """Single values, which win over `values`."""
+    """Individual values that override `values`."""
 
 
 class Mapping(Published):
-    """An existing object that is copied."""
+    """An existing object to copy."""
 
     name: str
     """The name of the object, and of its copies."""
@@ -87,7 +87,7 @@ class Mapping(Published):
 
 
 class ResourceMappings(Published):
-    """Existing objects that are copied under their own names."""
+    """Existing objects to copy. The copies keep the same names."""
 
     secrets: tuple[Mapping, ...] = ()
     """Secrets to copy."""
@@ -96,34 +96,34 @@ class ResourceMappings(Published):
 
 
 class Resources(Published):
-    """What is rendered. The sources may be combined."""
+    """The sources to render. They can be combined."""
 
     manifests: tuple[Embedded, ...] = ()
-    """Objects whose texts may hold `${NAME}`; a text that is `${{NAME}}` alone becomes what YAML reads in the value."""
+    """Manifests whose strings may contain `${NAME}`. A string that is exactly `${{NAME}}` becomes the value parsed as YAML."""
     gotemplate: str | None = None
-    """A Go template of YAML documents, with the functions of Sprig; parameters are its root fields."""
+    """A Go template that renders YAML documents. It can use the Sprig functions, and parameters are its root fields."""
     helm: Helm | None = None
     """A Helm chart."""
     resource_mappings: ResourceMappings | None = None
-    """Existing Secrets and ConfigMaps that are copied; for an instance in a namespace only those of the namespace's tenant, and
-    where there are no tenants all."""
+    """Existing Secrets and ConfigMaps to copy. A TemplateInstance can copy only from namespaces of its own tenant, or from any
+    namespace if there are no tenants."""
 
 
 class Nothing(Published):
-    """A Template has nothing here: its fields stand beside `metadata`."""
+    """Always empty. The fields of a Template are at the top level, next to `metadata`."""
 
 
 class Template(Published):
-    """What instances render. Its fields stand beside `metadata`, not under `spec`."""
+    """Defines the objects that instances render. Its fields are at the top level, not under `spec`."""
 
     parameters: tuple[Parameter, ...] = ()
-    """The values that an instance may set."""
+    """The parameters that an instance may set."""
     resources: Resources | None = None
-    """What is rendered."""
+    """The sources to render."""
     spec: Nothing | None = None
-    """Empty: the fields of a Template stand beside `metadata`."""
+    """Always empty. The fields of a Template are at the top level, next to `metadata`."""
     status: Nothing | None = None
-    """Empty."""
+    """Always empty."""
 
 
 KIND = Kind(

@@ -1,4 +1,4 @@
-"""TemplateGroupInstance: what ClusterTemplateInstance is called in the legacy group."""
+"""TemplateGroupInstance: the name of ClusterTemplateInstance in the legacy API group."""
 
 from apis.intent import Family, Intent
 from apis.kind import Kind
@@ -9,7 +9,7 @@ from apis.stakater.instance import KIN, template_of
 
 
 def lower(instance: ClusterTemplateInstance, manifest: Manifest) -> Intent:
-    """Its Template is of the legacy group, too."""
+    """Convert a TemplateGroupInstance to an Intent that uses a Template of the legacy API group."""
     return instance.lower(manifest, LEGACY, Family.LEGACY)
 
 

@@ -1,4 +1,4 @@
-"""TemplateInstance: a Template rendered into the namespace that the instance lives in."""
+"""The v1 TemplateInstance: renders a Template into the instance's namespace."""
 
 from apis.intent import Family, Intent, Scope, ScopeKind
 from apis.kind import Kind
@@ -10,29 +10,29 @@ from apis.stakater.status import InstanceStatus
 
 
 class TemplateInstanceSpec(InstanceSpec):
-    """Which Template is rendered into this namespace, and what it is given."""
+    """The Template to render into this namespace, and its parameter values."""
 
     template: str
-    """The name of the Template. To change it, delete the instance and create it anew."""
+    """The name of the Template. To change it, delete and recreate the instance."""
 
 
 class TemplateInstance(Published):
-    """Renders a Template into its own namespace."""
+    """Renders a Template into the instance's namespace."""
 
     spec: TemplateInstanceSpec
-    """Which Template is rendered into this namespace, and what it is given."""
+    """The Template to render into this namespace, and its parameter values."""
     status: InstanceStatus | None = None
-    """How the instance stands."""
+    """The observed state of the instance."""
 
     def lower(self, manifest: Manifest, group: str, family: Family) -> Intent:
-        """Its scope is its own namespace."""
+        """Convert to an Intent whose scope is the instance's namespace."""
         home = manifest["metadata"].get("namespace") or ""
         title = f"TemplateInstance {home}/{manifest['metadata'].get('name')}"
         return self.spec.lowered(title, group, family, self.spec.template, Scope(ScopeKind.ALL_NAMESPACES, home=home))
 
 
 def lower(instance: TemplateInstance, manifest: Manifest) -> Intent:
-    """Of v1: its Template is of the same group."""
+    """Convert a TemplateInstance to an Intent that uses a v1 Template."""
     return instance.lower(manifest, V1, Family.V1)
 
 

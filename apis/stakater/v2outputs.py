@@ -1,4 +1,4 @@
-"""`spec.outputs[]` of v2: what an instance shows of its rendered objects in its status."""
+"""`spec.outputs[]` of a v2 Template: values from the rendered objects that an instance publishes in its status."""
 
 from typing import Annotated, ClassVar
 
@@ -27,12 +27,12 @@ class NamedSource(OutputSource):
 
 
 class OutputField(Published):
-    """One value that is shown."""
+    """A value to publish."""
 
     name: Text
-    """Its name in `status.outputs`; unique among all outputs of the Template."""
+    """The key in `status.outputs`. It must be unique across all outputs of the Template."""
     json_path: Text
-    """Where it is found, as a JSONPath in braces: `{.spec.clusterIP}`."""
+    """The location of the value, as a JSONPath in braces: `{.spec.clusterIP}`."""
 
 
 class Output(Published):
@@ -54,15 +54,15 @@ class Output(Published):
     )
 
     name: Text
-    """A name for messages; unique in the Template."""
+    """The name of the output, used in messages. It must be unique in the Template."""
     source: Annotated[NamedSource | None, Field(alias="from")] = None
-    """The one object."""
+    """Reads from a single rendered object."""
     from_all: OutputSource | None = None
-    """Every object of a kind."""
+    """Reads from every rendered object of a kind."""
     for_each: Text | None = None
-    """The list in that object, as a JSONPath in braces; `fields` are then looked up in each of its elements."""
+    """A list in the `from` object, as a JSONPath in braces. `fields` are then read from each element of the list."""
     key_template: Text | None = None
-    """The key of each result in `status.outputs.<field>`, as a JSONPath in braces over the object (the element, with `forEach`).
-    Omitted: the name of the object, the place of the element."""
+    """The key of each result in `status.outputs.<field>`, as a JSONPath in braces over the object (with `forEach`, over the
+    element). Defaults to the name of the object, or to the index of the element."""
     fields: Annotated[tuple[OutputField, ...], Field(min_length=1, json_schema_extra=BY_NAME)]
-    """The values that are shown."""
+    """The values to publish."""

@@ -1,4 +1,4 @@
-"""`valueFrom` of v2: where the value of a parameter is read."""
+"""`valueFrom` of a v2 TemplateInstance: the source of a parameter's value."""
 
 from typing import ClassVar
 
@@ -11,21 +11,21 @@ from apis.stakater.published import Published, Text
 
 
 class KeySource(Published):
-    """One key of a Secret or a ConfigMap."""
+    """A reference to a key of a Secret or a ConfigMap."""
 
     name: Text
     """The name of the object."""
     key: Text
-    """The key in its data."""
+    """The key in the object's data."""
     namespace: str | None = None
-    """The namespace of the object. Omitted: that of the instance."""
+    """The namespace of the object. Defaults to the namespace of the instance."""
 
 
 class ObjectSource(Published):
-    """Something in one object, or in the list of all objects of a kind."""
+    """A reference to a field of one object, or of the list of all objects of a kind."""
 
     rules: ClassVar[tuple[Rule, ...]] = (
-        # Its shape is not published. To prune it would silently read all namespaces, so it is refused.
+        # Template Operator does not document this field's schema. Pruning it would silently read all namespaces.
         Rule(
             "!has(self.namespaceSelector)",
             "is not supported: name one namespace, or filter in jsonPath",
@@ -40,21 +40,21 @@ class ObjectSource(Published):
     kind: Text
     """The kind of the object."""
     name: str | None = None
-    """The name of the object. Omitted: the list of all is read, and the value is always a list."""
+    """The name of the object. If omitted, all objects of the kind are listed, and the value is always a list."""
     namespace: str | None = None
-    """The namespace of the object. Omitted for a list: all namespaces."""
+    """The namespace of the object. If omitted for a list, all namespaces are read."""
     namespace_selector: Manifest | None = None
-    """Not supported: name one namespace, or filter in `jsonPath`."""
+    """Not supported. Set `namespace`, or filter in `jsonPath`."""
     json_path: Text
-    """What of the object, as a JSONPath that starts with a dot, without braces: `.spec.clusterIP`, `.items[*].metadata.name`."""
+    """The field to read, as a JSONPath with a leading dot and no braces: `.spec.clusterIP`, `.items[*].metadata.name`."""
 
 
 class ValueFrom(Published):
-    """Where the value is read: one of the three."""
+    """The source of the value. Exactly one field must be set."""
 
     model_config = ConfigDict(json_schema_extra={"minProperties": 1, "maxProperties": 1})
     rules: ClassVar[tuple[Rule, ...]] = (
-        # The API server says this by the number of properties.
+        # The API server enforces this with minProperties and maxProperties.
         Rule(
             "",
             "exactly one of secretKeyRef, configMapKeyRef and objectFieldRef is needed",
@@ -67,16 +67,16 @@ class ValueFrom(Published):
     config_map_key_ref: KeySource | None = None
     """A key of a ConfigMap."""
     object_field_ref: ObjectSource | None = None
-    """Something in any object."""
+    """A field of any object."""
 
     def lower(self) -> KeyRef | ObjectRef:
-        """The one that is given."""
+        """Convert the source that is set to the planner's reference."""
         if self.object_field_ref is not None:
             one = self.object_field_ref
             return ObjectRef(one.api_version, one.kind, one.json_path, one.name or "", one.namespace or "")
         if self.secret_key_ref is not None:
             return _key("Secret", self.secret_key_ref)
-        assert self.config_map_key_ref is not None  # noqa: S101 - the rule above
+        assert self.config_map_key_ref is not None  # noqa: S101 - guaranteed by the rule above
         return _key("ConfigMap", self.config_map_key_ref)
 
 

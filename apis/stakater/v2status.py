@@ -1,4 +1,4 @@
-"""What the manager writes into the status of a TemplateInstance of v2: the published fields, and its memory."""
+"""Status models of a v2 TemplateInstance: Template Operator's fields, and Copyhold's inventory."""
 
 from typing import Annotated
 
@@ -9,22 +9,22 @@ from apis.stakater.published import Published, Time
 from apis.stakater.v2source import ValueFrom
 
 RENDERED_MAX = 500
-"""How many rendered objects the status has room for."""
+"""The maximum number of rendered objects that the status lists."""
 
 
 class ResolvedParameter(Published):
-    """Where the value of a parameter came from."""
+    """The source of a parameter's value."""
 
     name: str
     """The name of the parameter."""
     value: str | None = None
-    """The value, if the Template says `exposeInStatus`."""
+    """The value, if the Template sets `exposeInStatus` for the parameter."""
     value_from: ValueFrom | None = None
-    """Where it was read; absent for a literal value."""
+    """The source that the value was read from. Absent for a literal value."""
 
 
 class RenderedResource(Published):
-    """One object that the instance holds."""
+    """An object that the instance manages."""
 
     api_version: str
     """The group and version of the object."""
@@ -35,9 +35,9 @@ class RenderedResource(Published):
     namespace: Annotated[str, Field(max_length=63)] | None = None
     """The namespace of the object; absent for cluster-scoped kinds."""
     observed_generation: int | None = None
-    """The generation of the instance with which it was applied."""
+    """The generation of the instance when the object was applied."""
     status: str | None = None
-    """Empty: applied. `Failed`: it could not be removed, which is tried again."""
+    """Empty if the object is applied. `Failed` if it could not be deleted; the deletion is retried."""
 
 
 class ResolvedTemplate(Published):
@@ -52,27 +52,27 @@ class ResolvedTemplate(Published):
 
 
 class InstanceStatus(Published):
-    """How the instance stands."""
+    """The observed state of the instance."""
 
     observed_generation: int | None = None
-    """The generation of the spec that was last reconciled."""
+    """The `metadata.generation` that was last reconciled."""
     phase: str | None = None
     """`Ready` or `Failed`."""
     resolved_parameters: tuple[ResolvedParameter, ...] = ()
-    """Where the value of each parameter came from."""
+    """The source of each parameter's value."""
     rendered_resources: Annotated[tuple[RenderedResource, ...], Field(max_length=RENDERED_MAX)] = ()
-    """The objects that the instance holds."""
+    """The objects that the instance manages."""
     tracked_gvks: Annotated[tuple[str, ...], Field(alias="trackedGVKs")] = ()
-    """Every kind that was ever rendered, as `<group>/<version>/<kind>`."""
+    """Every kind that the instance has ever rendered, as `<group>/<version>/<kind>`."""
     resolved_template_ref: ResolvedTemplate | None = None
     """The Template that was rendered."""
     first_applied_at: Time | None = None
-    """When everything was first applied: from then on an instance of a Template in mode off is frozen."""
+    """When all objects were first applied. If the Template's sync mode is `off`, the instance is frozen from then on."""
     outputs: Annotated[dict[str, dict[str, str]], Field(default_factory=dict)]
-    """The values that the Template's outputs show, by field and object."""
+    """The values of the Template's outputs, by field and object."""
     conditions: Conditions = ()
-    """How far the last reconciliation came, from TemplateResolved to Ready."""
+    """One condition for each stage that the last reconcile reached, from TemplateResolved to Ready."""
     size: int | None = None
-    """How many targets there are."""
+    """The number of targets."""
     records: Records | None = None
-    """Where the targets are recorded."""
+    """Where the inventory of targets is stored."""

@@ -1,4 +1,4 @@
-"""Template of v2: a Go template or a Helm chart, its parameters, who may use it and how drift is met."""
+"""The v2 Template: a Go template or a Helm chart, with its parameters, allowed namespaces and drift handling."""
 
 from enum import StrEnum
 from typing import Annotated, ClassVar
@@ -16,7 +16,7 @@ from apis.stakater.v2outputs import Output
 from apis.stakater.value import Scalar
 
 EVERYWHERE = "*"
-"""In the list of namespaces: all of them."""
+"""In a list of namespaces, matches all of them."""
 
 VERSION_PATTERN = r"^v?(0|[1-9][0-9]*)\.(0|[1-9][0-9]*)\.(0|[1-9][0-9]*)(-[0-9A-Za-z.-]+)?(\+[0-9A-Za-z.-]+)?$"
 
@@ -29,7 +29,7 @@ class HelmVersion(StrEnum):
 
 
 class Mode(StrEnum):
-    """What becomes of changes after the first complete apply."""
+    """How changes are handled after the first complete apply."""
 
     OFF = "off"
     REVERT = "revert"
@@ -37,7 +37,7 @@ class Mode(StrEnum):
 
 
 class ParameterType(StrEnum):
-    """What a parameter must be."""
+    """The required type of a parameter."""
 
     STRING = "string"
     NUMBER = "number"
@@ -57,18 +57,18 @@ class Auth(Published):
     """The credentials for a chart repository."""
 
     secret_ref: SecretRef | None = None
-    """The Secret that holds `username` and `password`, or for a registry `.dockerconfigjson`."""
+    """The Secret that contains `username` and `password`, or `.dockerconfigjson` for a registry."""
 
 
 class Repository(Published):
-    """Where a chart is found."""
+    """The location of a chart."""
 
     url: Annotated[str, Field(min_length=1, pattern="^(https?|oci)://")]
-    """The address of the repository: `https://...`, or `oci://...` for a registry."""
+    """The URL of the repository: `https://...`, or `oci://...` for a registry."""
     name: Text
     """The name of the chart."""
     version: Annotated[str, Field(min_length=5, pattern=VERSION_PATTERN)]
-    """The exact version of the chart; neither a range nor `latest`."""
+    """The exact version of the chart. Ranges and `latest` are not allowed."""
     auth: Auth | None = None
     """The credentials for the repository."""
 
@@ -77,24 +77,24 @@ class Chart(Published):
     """A Helm chart."""
 
     repository: Repository
-    """Where the chart is found."""
+    """The location of the chart."""
 
 
 class Helm(Published):
-    """A Helm chart, rendered as `helm template` does: no release is kept."""
+    """A Helm chart, rendered as by `helm template`. No Helm release is stored."""
 
     chart: Chart
     """The chart."""
     release_name: Annotated[str, Field(max_length=53)] | None = None
-    """The name of the release. Omitted: the name of the instance."""
+    """The name of the release. Defaults to the name of the instance."""
     version: HelmVersion = HelmVersion.V3
     """The major version of Helm that renders the chart."""
     values_template: str | None = None
-    """A Go template of the values, a YAML mapping, which win over those of the chart."""
+    """A Go template that renders a YAML mapping of values. They override the chart's default values."""
 
 
 class Parameter(Published):
-    """One value that an instance may set."""
+    """A parameter that an instance may set."""
 
     rules: ClassVar[tuple[Rule, ...]] = (
         Rule(
@@ -105,24 +105,24 @@ class Parameter(Published):
     )
 
     name: Text
-    """How templates refer to it: `{{ .parameters.name }}`."""
+    """The name of the parameter. Templates refer to it as `{{ .parameters.name }}`."""
     value: Scalar | None = None
-    """The value where an instance sets none: text, a number, or true or false."""
+    """The default value, used if the instance sets none: a string, a number or a boolean."""
     type: ParameterType | None = None
-    """What the value must be. Omitted: anything."""
+    """The required type of the value. If omitted, any type is accepted."""
     required: Switch = False
-    """Whether every instance must set it, although there is a value here."""
+    """Whether every instance must set the parameter, even if it has a default value."""
     disable_override: Switch = False
-    """Whether no instance may set it."""
+    """If true, instances cannot set the parameter."""
     expose_in_status: Switch = False
-    """Whether instances show the value in their status, to everybody who may read them: not for what a Secret holds."""
+    """Whether instances show the value in their status. Anyone who can read an instance sees it, so do not use it for secrets."""
 
 
 class NamespaceList(Published):
     """Namespaces by name."""
 
     literal: tuple[str, ...] = ()
-    """Names of namespaces; `*` stands for all."""
+    """Names of namespaces. `*` matches all namespaces."""
 
 
 class AllowDeny(Published):
@@ -133,22 +133,22 @@ class AllowDeny(Published):
 
 
 class TargetNamespaces(Published):
-    """In which namespaces instances may use the Template: those that are listed, and those that are selected."""
+    """The namespaces in which instances may use the Template: those that are listed and those that match the selector."""
 
     explicit: AllowDeny | None = None
     """Namespaces by name."""
     selector: LabelSelector | None = None
-    """Namespaces by their labels."""
+    """Selects namespaces by label."""
 
 
 class Sync(Published):
-    """How drift is met."""
+    """How drift is handled."""
 
     mode: Mode = Mode.OFF
-    """`off`: after the first complete apply an instance is frozen. `revert`: edits of the Template are applied, drift is
-    reverted. `strict`: drift is refused, too. YAML reads a bare off as false: write it in quotes."""
+    """`off`: an instance is frozen after its first complete apply. `revert`: changes to the Template are applied and drift is
+    reverted. `strict`: like `revert`, and changes to the objects are also denied. Quote "off", or YAML reads it as false."""
     ignore_fields: tuple[str, ...] = ()
-    """Fields that others may change: dot paths such as `spec.replicas`, with `[*]` or `[n]` for elements of lists."""
+    """Fields that other clients may change, as dot paths such as `spec.replicas`. Use `[*]` or `[n]` for list elements."""
 
 
 def _names_differ(spec: "TemplateSpec", field: str) -> bool:
@@ -162,7 +162,7 @@ def _fields_differ(spec: "TemplateSpec") -> bool:
 
 
 class TemplateSpec(Published):
-    """What is rendered, for whom, and how it is kept."""
+    """What the Template renders, which namespaces may use it, and how drift is handled."""
 
     rules: ClassVar[tuple[Rule, ...]] = (
         Rule(
@@ -170,49 +170,49 @@ class TemplateSpec(Published):
             "exactly one of gotemplate and helm is needed",
             lambda self: (self.gotemplate is None) != (self.helm is None),
         ),
-        # The API server says these two by the lists' map key, and of fields in different outputs it cannot at a bearable cost.
+        # The API server enforces the next two with list map keys. The third would be too expensive in CEL.
         Rule("", "two parameters have the same name", lambda self: _names_differ(self, "parameters"), ("parameters",)),
         Rule("", "two outputs have the same name", lambda self: _names_differ(self, "outputs"), ("outputs",)),
         Rule("", "two fields have the same name: each is shown under its own", _fields_differ, ("outputs",)),
     )
 
     gotemplate: str | None = None
-    """A Go template of YAML documents, with the functions of Sprig, over `.parameters` and `.instance`."""
+    """A Go template over `.parameters` and `.instance` that renders YAML documents. It can use the Sprig functions."""
     helm: Helm | None = None
     """A Helm chart."""
     parameters: Annotated[tuple[Parameter, ...], Field(json_schema_extra=BY_NAME)] = ()
-    """The values that an instance may set."""
+    """The parameters that an instance may set."""
     target_namespaces: TargetNamespaces | None = None
-    """In which namespaces instances may use the Template. Omitted: in its own alone."""
+    """The namespaces in which instances may use the Template. Defaults to the Template's own namespace."""
     sync: Sync | None = None
-    """How drift is met. Omitted: mode off."""
+    """How drift is handled. Defaults to mode `off`."""
     outputs: Annotated[tuple[Output, ...], Field(json_schema_extra=BY_NAME)] = ()
-    """What instances show of their rendered objects in their status."""
+    """Values from the rendered objects that instances publish in their status."""
 
     @property
     def mode(self) -> Mode:
-        """The mode that holds."""
+        """The effective sync mode."""
         return Mode.OFF if self.sync is None else self.sync.mode
 
 
 class TemplateStatus(Published):
-    """What is known of the Template."""
+    """The observed state of the Template."""
 
     observed_generation: int | None = None
-    """The generation of the spec that this status is about."""
+    """The `metadata.generation` that this status is based on."""
     phase: str | None = None
-    """`Valid`, `Invalid` (an edit is needed) or `Error` (the chart cannot be had)."""
+    """`Valid`, `Invalid` (the Template must be edited) or `Error` (the chart cannot be fetched)."""
     conditions: Conditions = ()
-    """Valid, SourceAccessible, DryRunRendered and Deleting."""
+    """The Valid, SourceAccessible, DryRunRendered and Deleting conditions."""
 
 
 class Template(Published):
-    """What instances render, in this and in other namespaces."""
+    """Defines the objects that instances render, in its own namespace or in others."""
 
     spec: TemplateSpec
-    """What is rendered, for whom, and how it is kept."""
+    """What the Template renders, which namespaces may use it, and how drift is handled."""
     status: TemplateStatus | None = None
-    """What is known of the Template."""
+    """The observed state of the Template."""
 
 
 KIND = Kind(

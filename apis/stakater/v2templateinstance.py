@@ -1,4 +1,4 @@
-"""TemplateInstance of v2: a Template of any namespace, with what is given for its parameters."""
+"""The v2 TemplateInstance: renders a Template from any namespace with the given parameter values."""
 
 from typing import ClassVar
 
@@ -17,25 +17,25 @@ from apis.stakater.value import Scalar, text
 
 KIN = "template-v2"
 FIELD_MANAGER = "template-operator"
-"""All instances apply as this one field manager."""
+"""All instances share this field manager."""
 
 POLICY = Policy(creation=Creation.MERGE, protect=False, force=True)
-"""What is there is taken, and so are its fields."""
+"""Existing objects and conflicting fields are taken over."""
 
 
 class TemplateRef(Published):
-    """A Template."""
+    """A reference to a Template."""
 
     name: Text
     """The name of the Template."""
     namespace: str | None = None
-    """The namespace of the Template. Omitted: that of the instance."""
+    """The namespace of the Template. Defaults to the namespace of the instance."""
 
 
 class Parameter(Published):
-    """A value for one parameter of the Template: given, or read from an object."""
+    """A value for one parameter of the Template, either literal or read from an object."""
 
-    # Not in CEL, which does not see a field that may be of several types.
+    # These rules cannot be written in CEL, which cannot access a field that has several possible types.
     model_config = ConfigDict(
         json_schema_extra={
             "oneOf": [{"required": ["value"]}, {"required": ["valueFrom"]}],
@@ -59,38 +59,38 @@ class Parameter(Published):
     name: Text
     """The name of the parameter, as the Template declares it."""
     value: Scalar | None = None
-    """Its value: text, a number, or true or false."""
+    """A literal value: a string, a number or a boolean."""
     value_from: ValueFrom | None = None
-    """Where its value is read; it is followed from then on."""
+    """The source to read the value from. Copyhold watches the source for changes."""
     default_value: Scalar | None = None
-    """The value where it cannot be read. Only with `valueFrom`."""
+    """The value to use if the source cannot be read. Allowed only with `valueFrom`."""
 
     def lower(self) -> Given:
-        """The parameter in the planner's words."""
+        """Convert to the planner's ParameterValue."""
         source = None if self.value_from is None else self.value_from.lower()
         return Given(self.name, text(self.value), source, text(self.default_value))
 
 
 class TemplateInstanceSpec(Published):
-    """Which Template is rendered, and what it is given."""
+    """The Template to render and its parameter values."""
 
     template_ref: TemplateRef
-    """The Template."""
+    """The Template to render."""
     parameters: tuple[Parameter, ...] = ()
     """Values for the Template's parameters."""
 
 
 class TemplateInstance(Published):
-    """Renders a Template that allows its namespace, and owns what comes out."""
+    """Renders a Template that allows the instance's namespace, and manages the resulting objects."""
 
     spec: TemplateInstanceSpec
-    """Which Template is rendered, and what it is given."""
+    """The Template to render and its parameter values."""
     status: InstanceStatus | None = None
-    """How the instance stands."""
+    """The observed state of the instance."""
 
 
 def template_of(manifest: Manifest) -> Ref | None:
-    """The Template that an instance names: in its own namespace, unless it says another. None where that cannot be read."""
+    """Return the Template that an instance names, by default in the instance's namespace. None if it names no Template."""
     namespace, name = (text_at(manifest, "spec", "templateRef", field) for field in ("namespace", "name"))
     return _template(manifest, namespace, name) if name else None
 
@@ -100,7 +100,7 @@ def _template(instance: Manifest, namespace: str, name: str) -> Ref:
 
 
 def lower(instance: TemplateInstance, manifest: Manifest) -> Intent:
-    """At home in its own namespace; what it renders may name others."""
+    """Convert to an Intent whose scope is the instance's namespace. Rendered objects may name other namespaces."""
     home, named = manifest["metadata"].get("namespace") or "", instance.spec.template_ref
     template = _template(manifest, named.namespace or "", named.name)
     given = Instance(template, tuple(one.lower() for one in instance.spec.parameters), elsewhere=True)

@@ -1,4 +1,4 @@
-"""A value as v2 takes it: text, or a number or a boolean that is written without quotes."""
+"""Scalar parameter values of v2: a string, a number or a boolean."""
 
 from typing import Annotated, TypeAlias
 
@@ -8,7 +8,7 @@ from pydantic_core import PydanticCustomError
 _SCALAR = {
     "description": "Text, a number, or true or false.",
     "x-kubernetes-preserve-unknown-fields": True,
-    # A structural schema has no union of types. No object and no list satisfies these; nothing else is asked.
+    # A structural schema has no union types. No object or list can satisfy these limits, and they do not apply to scalars.
     "minProperties": 1,
     "maxProperties": 0,
     "minItems": 1,
@@ -16,7 +16,7 @@ _SCALAR = {
 }
 
 EXACT = 2**53
-"""Below it a number without a fraction is written without an exponent."""
+"""Whole numbers below this limit are formatted without an exponent."""
 
 
 def _scalar(value: object) -> str | bool | int | float:
@@ -26,11 +26,11 @@ def _scalar(value: object) -> str | bool | int | float:
 
 
 Scalar: TypeAlias = Annotated[str | bool | int | float, PlainValidator(_scalar), WithJsonSchema(_SCALAR)]
-"""What templates see is the text, as JSON has it."""
+"""Templates see the value as a string, formatted as in JSON."""
 
 
 def text(value: str | bool | int | float | None) -> str | None:
-    """The text of a value: `3`, `1.5`, `true`; None where there is none."""
+    """Format a value as a string, such as `3`, `1.5` or `true`. None stays None."""
     match value:
         case None | str():
             return value

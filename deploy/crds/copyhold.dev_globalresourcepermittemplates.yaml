@@ -36,7 +36,7 @@ spec:
       jsonPath: .metadata.creationTimestamp
     schema:
       openAPIV3Schema:
-        description: What permits in the selected namespaces may ask for.
+        description: Defines temporary access that ResourcePermits in the selected namespaces can request.
         type: object
         required:
         - spec
@@ -50,25 +50,25 @@ spec:
           metadata:
             type: object
           spec:
-            description: What a permit gives, for how long, and who approves it.
+            description: The objects that a permit applies, its duration and its approval rules.
             type: object
             required:
             - resources
             properties:
               paramSchema:
-                description: 'What a permit''s `params` must be: a structural JSON Schema, with `x-kubernetes-validations`.
-                  Omitted: no parameters.'
+                description: A structural JSON Schema for a permit's `params`. It may use `x-kubernetes-validations`. If omitted,
+                  the template has no parameters.
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
               context:
-                description: Existing objects that all groups read; each group may have more of its own.
+                description: Existing objects that the templates of all groups can read. Each group can add its own context.
                 type: object
                 properties:
                   resources:
                     description: The objects to read, each under its own index.
                     type: array
                     items:
-                      description: Existing objects that templates see as the list `context.<index>`.
+                      description: Existing objects that templates can read as the list `context.<index>`.
                       type: object
                       required:
                       - apiVersion
@@ -86,41 +86,42 @@ spec:
                           pattern: ^[A-Za-z][-A-Za-z0-9]*$
                           maxLength: 63
                         namespace:
-                          description: 'The namespace that is read. Omitted: the namespace that is iterated over; for copies
-                            of a TenantResource, its own. A template over `tenant`, `namespace` and `parent`.'
+                          description: The namespace to read from, as a template over `tenant`, `namespace` and `parent`.
+                            Defaults to the namespace being rendered or, for the `namespacedItems` of a TenantResource, to
+                            the TenantResource's own namespace.
                           type: string
                           maxLength: 1024
                           minLength: 1
                         name:
-                          description: The name of the one object. A template over `tenant`, `namespace` and `parent`.
+                          description: The name of a single object, as a template over `tenant`, `namespace` and `parent`.
                           type: string
                           maxLength: 1024
                           minLength: 1
                         selector:
-                          description: Selects many objects by their labels. Without `name` and `selector`, all objects of
-                            the kind are read.
+                          description: Selects objects by label. If neither `name` nor `selector` is set, all objects of the
+                            kind are read.
                           type: object
                           properties:
                             matchLabels:
-                              description: Labels that the object must carry with exactly these values. Templates over `tenant`,
-                                `namespace` and `parent`.
+                              description: Labels that the object must have, with these values. Values are templates over
+                                `tenant`, `namespace` and `parent`.
                               type: object
                               additionalProperties:
                                 type: string
                                 maxLength: 1024
                               maxProperties: 64
                             matchExpressions:
-                              description: Further requirements; all of them must hold.
+                              description: Label selector requirements. All of them must be met.
                               type: array
                               items:
-                                description: 'One requirement: `key` `operator` `values`.'
+                                description: A label selector requirement.
                                 type: object
                                 required:
                                 - key
                                 - operator
                                 properties:
                                   key:
-                                    description: The label key that is looked at.
+                                    description: The label key that the requirement applies to.
                                     type: string
                                     maxLength: 317
                                     minLength: 1
@@ -134,8 +135,8 @@ spec:
                                     - Exists
                                     - DoesNotExist
                                   values:
-                                    description: The values for `In` and `NotIn`; none for `Exists` and `DoesNotExist`. Templates
-                                      as `name` is one.
+                                    description: Required for `In` and `NotIn`, and must be empty for `Exists` and `DoesNotExist`.
+                                      Each is a template, like `name`.
                                     type: array
                                     items:
                                       type: string
@@ -149,13 +150,13 @@ spec:
                                   rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                               maxItems: 32
                         optional:
-                          description: Whether the object called `name` may be missing. If not, its absence holds what would
-                            be rendered from it.
+                          description: Whether the object given by `name` may be missing. If false, a missing object blocks
+                            the targets rendered from it.
                           type: boolean
                           default: true
                         index:
-                          description: 'The name in templates: `context.<index>` is the list of the objects. Letters, digits,
-                            underscores; unique in the group.'
+                          description: Templates read the objects as the list `context.<index>`. Letters, digits and underscores
+                            only; unique in the group.
                           type: string
                           pattern: ^[A-Za-z][A-Za-z0-9_]*$
                           maxLength: 63
@@ -175,29 +176,30 @@ spec:
                     - index
                     x-kubernetes-list-type: map
               defaultDuration:
-                description: 'How long a permit is active when it does not say. Omitted: `maxDuration`; without that, until
-                  somebody ends it.'
+                description: The duration of a permit that specifies none. Defaults to `maxDuration`, or to no time limit
+                  if that is not set.
                 type: string
                 pattern: ^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h|d|w))+)$
                 maxLength: 32
               maxDuration:
-                description: How long a permit may be active at most.
+                description: The maximum duration of a permit.
                 type: string
                 pattern: ^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h|d|w))+)$
                 maxLength: 32
               keepFor:
-                description: 'How long a permit is kept as a record after its end. Omitted: it goes at once.'
+                description: How long a permit is kept for auditing after it ends. If omitted, it is deleted as soon as it
+                  ends.
                 type: string
                 pattern: ^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h|d|w))+)$
                 maxLength: 32
               approvals:
-                description: Who approves a permit, and under which conditions.
+                description: Who may approve a permit, and under which conditions.
                 type: object
                 default: {}
                 properties:
                   auto:
-                    description: Approve without a reviewer, when one of the conditions holds; where none does, the permit
-                      is refused when it is made.
+                    description: Approves a permit without a reviewer if one of `conditions` is true. If all are false, creating
+                      the permit is denied.
                     type: boolean
                     default: false
                   required:
@@ -208,56 +210,58 @@ spec:
                     maximum: 20
                     minimum: 1
                   selfApproval:
-                    description: '`Deny`: who asked for a permit cannot approve it, judged by name and UID of the authenticated
-                      user.'
+                    description: With `Deny`, requesters cannot approve their own permits. Users are compared by authenticated
+                      name and UID.
                     type: string
                     enum:
                     - Deny
                     - Allow
                     default: Deny
                   deadline:
-                    description: How long a permit may wait for its approval, from when it was made; then it expires.
+                    description: How long after its creation a permit may wait for approval before it expires.
                     type: string
                     pattern: ^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h|d|w))+)$
                     maxLength: 32
                   validFor:
-                    description: How long an approval is good, from the approval or the start time, whichever is later.
+                    description: How long an approval stays valid, counted from the approval or the start time, whichever
+                      is later.
                     type: string
                     default: 24h
                     pattern: ^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h|d|w))+)$
                     maxLength: 32
                   requireDigest:
-                    description: Whether an approval must name the digest of what it approves; `copyhold permit approve` always
-                      does.
+                    description: Whether an approval must specify the digest of the snapshot. `copyhold permit approve` always
+                      specifies it.
                     type: boolean
                     default: false
                   approvers:
-                    description: 'Who may approve. Omitted: whoever RBAC lets write the status of permits.'
+                    description: The subjects that may approve. Defaults to anyone with RBAC permission to write the status
+                      of permits.
                     type: array
                     items:
-                      description: Somebody who may approve.
+                      description: A user, group or ServiceAccount that may approve permits.
                       type: object
                       required:
                       - kind
                       - name
                       properties:
                         kind:
-                          description: What the approver is.
+                          description: The kind of the approver.
                           type: string
                           enum:
                           - User
                           - Group
                           - ServiceAccount
                         name:
-                          description: The name that RBAC knows; for a ServiceAccount `system:serviceaccount:<namespace>:<name>`.
+                          description: The name as used in RBAC. For a ServiceAccount, use `system:serviceaccount:<namespace>:<name>`.
                           type: string
                           maxLength: 512
                           minLength: 1
                     maxItems: 64
                     minItems: 1
                   conditions:
-                    description: CEL expressions over `request`, `requester`, `reviewer` and `grants`, of which one must be
-                      true.
+                    description: CEL expressions over `request`, `requester`, `reviewer` and `grants`. At least one must be
+                      true for an approval.
                     type: array
                     items:
                       type: string
@@ -272,51 +276,54 @@ spec:
                   reason: FieldValueForbidden
                   rule: '!has(self.auto) || !self.auto || !has(self.required) || self.required <= 1'
               resources:
-                description: The groups of targets; they are rendered once, before the approval, and nothing else is applied.
+                description: Groups of targets (the objects to apply). They are rendered once, before the approval, and only
+                  that result is applied.
                 type: array
                 items:
-                  description: A group of targets with one policy. What its sources render to is applied; what they no longer
-                    render to is taken back.
+                  description: A group of targets with one policy. Copyhold applies what the sources render and prunes what
+                    they no longer render.
                   type: object
                   properties:
                     name:
-                      description: A name for messages; unique among the groups of the object.
+                      description: The name of the group, used in messages. It must be unique within the object.
                       type: string
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                       maxLength: 63
                     policy:
-                      description: How the targets of this group are written and taken back.
+                      description: How the targets of this group are applied and pruned.
                       type: object
                       default: {}
                       properties:
                         creation:
-                          description: '`Owner`: a target must be absent, or belong to this family of parents. `Merge`: a
-                            target that is there is adopted.'
+                          description: '`Owner`: the target must not exist yet, unless this parent created it. TenantResources
+                            and GlobalTenantResources may also share targets that one of them created. `Merge`: an existing
+                            object is adopted.'
                           type: string
                           enum:
                           - Owner
                           - Merge
                           default: Owner
                         protect:
-                          description: Refuse updates and deletion of the targets by anybody but the parent and its ServiceAccount.
+                          description: Denies updates and deletion of the targets, except by Copyhold and the parent's ServiceAccount.
                           type: boolean
                           default: true
                         force:
-                          description: Take fields over that another field manager holds with another value, instead of reporting
-                            a conflict.
+                          description: Takes over fields that another field manager owns with a different value, instead of
+                            reporting a conflict.
                           type: boolean
                           default: false
                         deletion:
-                          description: 'What happens to a target that is no longer wanted. `Remove`: what was created is deleted,
-                            what was adopted is given back. `Orphan`: the content stays, our marks go.'
+                          description: 'What happens to a target that is no longer desired. `Remove`: a created target is
+                            deleted, and the fields of an adopted one are released. `Orphan`: the content is kept, and Copyhold''s
+                            labels and annotations are removed.'
                           type: string
                           enum:
                           - Remove
                           - Orphan
                           default: Remove
                         condition:
-                          description: 'A CEL expression over `object` (the live target, or null) and `now`: the target is
-                            written only while it is true. Omit the field to apply always.'
+                          description: A CEL expression over `object` (the live target or null) and `now`. If set, the target
+                            is written only while it is true.
                           type: string
                           maxLength: 4096
                       x-kubernetes-validations:
@@ -325,11 +332,12 @@ spec:
                         reason: FieldValueInvalid
                         rule: '!has(self.condition) || self.condition.matches(''\\S'')'
                     namespaceSelector:
-                      description: 'Only namespaces with these labels, of those that the scope gives. Omitted: all of them.'
+                      description: Restricts the group to the namespaces in the scope that match this selector. Defaults to
+                        all of them.
                       type: object
                       properties:
                         matchLabels:
-                          description: Labels that the object must carry with exactly these values.
+                          description: Labels that the object must have, with these values.
                           type: object
                           additionalProperties:
                             type: string
@@ -337,17 +345,17 @@ spec:
                             maxLength: 63
                           maxProperties: 64
                         matchExpressions:
-                          description: Further requirements; all of them must hold.
+                          description: Label selector requirements. All of them must be met.
                           type: array
                           items:
-                            description: 'One requirement: `key` `operator` `values`.'
+                            description: A label selector requirement.
                             type: object
                             required:
                             - key
                             - operator
                             properties:
                               key:
-                                description: The label key that is looked at.
+                                description: The label key that the requirement applies to.
                                 type: string
                                 maxLength: 317
                                 minLength: 1
@@ -361,7 +369,7 @@ spec:
                                 - Exists
                                 - DoesNotExist
                               values:
-                                description: The values for `In` and `NotIn`; none for `Exists` and `DoesNotExist`.
+                                description: Required for `In` and `NotIn`, and must be empty for `Exists` and `DoesNotExist`.
                                 type: array
                                 items:
                                   type: string
@@ -376,14 +384,14 @@ spec:
                               rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                           maxItems: 32
                     context:
-                      description: Existing objects that the templates of this group read.
+                      description: Existing objects that the templates of this group can read.
                       type: object
                       properties:
                         resources:
                           description: The objects to read, each under its own index.
                           type: array
                           items:
-                            description: Existing objects that templates see as the list `context.<index>`.
+                            description: Existing objects that templates can read as the list `context.<index>`.
                             type: object
                             required:
                             - apiVersion
@@ -401,41 +409,42 @@ spec:
                                 pattern: ^[A-Za-z][-A-Za-z0-9]*$
                                 maxLength: 63
                               namespace:
-                                description: 'The namespace that is read. Omitted: the namespace that is iterated over; for
-                                  copies of a TenantResource, its own. A template over `tenant`, `namespace` and `parent`.'
+                                description: The namespace to read from, as a template over `tenant`, `namespace` and `parent`.
+                                  Defaults to the namespace being rendered or, for the `namespacedItems` of a TenantResource,
+                                  to the TenantResource's own namespace.
                                 type: string
                                 maxLength: 1024
                                 minLength: 1
                               name:
-                                description: The name of the one object. A template over `tenant`, `namespace` and `parent`.
+                                description: The name of a single object, as a template over `tenant`, `namespace` and `parent`.
                                 type: string
                                 maxLength: 1024
                                 minLength: 1
                               selector:
-                                description: Selects many objects by their labels. Without `name` and `selector`, all objects
+                                description: Selects objects by label. If neither `name` nor `selector` is set, all objects
                                   of the kind are read.
                                 type: object
                                 properties:
                                   matchLabels:
-                                    description: Labels that the object must carry with exactly these values. Templates over
-                                      `tenant`, `namespace` and `parent`.
+                                    description: Labels that the object must have, with these values. Values are templates
+                                      over `tenant`, `namespace` and `parent`.
                                     type: object
                                     additionalProperties:
                                       type: string
                                       maxLength: 1024
                                     maxProperties: 64
                                   matchExpressions:
-                                    description: Further requirements; all of them must hold.
+                                    description: Label selector requirements. All of them must be met.
                                     type: array
                                     items:
-                                      description: 'One requirement: `key` `operator` `values`.'
+                                      description: A label selector requirement.
                                       type: object
                                       required:
                                       - key
                                       - operator
                                       properties:
                                         key:
-                                          description: The label key that is looked at.
+                                          description: The label key that the requirement applies to.
                                           type: string
                                           maxLength: 317
                                           minLength: 1
@@ -449,8 +458,8 @@ spec:
                                           - Exists
                                           - DoesNotExist
                                         values:
-                                          description: The values for `In` and `NotIn`; none for `Exists` and `DoesNotExist`.
-                                            Templates as `name` is one.
+                                          description: Required for `In` and `NotIn`, and must be empty for `Exists` and `DoesNotExist`.
+                                            Each is a template, like `name`.
                                           type: array
                                           items:
                                             type: string
@@ -465,13 +474,13 @@ spec:
                                           > 0)
                                     maxItems: 32
                               optional:
-                                description: Whether the object called `name` may be missing. If not, its absence holds what
-                                  would be rendered from it.
+                                description: Whether the object given by `name` may be missing. If false, a missing object
+                                  blocks the targets rendered from it.
                                 type: boolean
                                 default: true
                               index:
-                                description: 'The name in templates: `context.<index>` is the list of the objects. Letters,
-                                  digits, underscores; unique in the group.'
+                                description: Templates read the objects as the list `context.<index>`. Letters, digits and
+                                  underscores only; unique in the group.
                                 type: string
                                 pattern: ^[A-Za-z][A-Za-z0-9_]*$
                                 maxLength: 63
@@ -491,12 +500,12 @@ spec:
                           - index
                           x-kubernetes-list-type: map
                     targets:
-                      description: Manifests whose strings are templates (Jinja2). A string that is one whole expression becomes
-                        the typed value.
+                      description: Manifests whose strings are Jinja2 templates. A string that is a single expression keeps
+                        the type of its result.
                       type: array
                       items:
-                        description: A manifest whose strings are templates; a string that is one whole expression becomes
-                          the typed value.
+                        description: A manifest whose strings are templates. A string that is a single expression keeps the
+                          type of its result.
                         type: object
                         required:
                         - apiVersion
@@ -520,23 +529,24 @@ spec:
                             x-kubernetes-preserve-unknown-fields: true
                             properties:
                               name:
-                                description: The name of the target; `generateName` is not possible, since a target is found
-                                  again by its name.
+                                description: The name of the target. `generateName` is not supported, because Copyhold tracks
+                                  targets by name.
                                 type: string
                                 minLength: 1
                       maxItems: 256
                       minItems: 1
                     template:
-                      description: A template (Jinja2) of YAML text, which may render any number of documents.
+                      description: A Jinja2 template that renders any number of YAML documents.
                       type: string
                       pattern: \S
                       maxLength: 262144
                     namespacedItems:
-                      description: Existing objects that are copied into each namespace of the scope, and follow their source.
+                      description: Existing objects to copy into each namespace in the scope. The copies are kept in sync
+                        with their source.
                       type: array
                       items:
-                        description: 'Existing objects: one by name, many by selector, or all of the kind. They are read as
-                          the ServiceAccount of the parent.'
+                        description: Selects existing objects by name, by label, or all of a kind. They are read as the parent's
+                          ServiceAccount.
                         type: object
                         required:
                         - apiVersion
@@ -553,41 +563,42 @@ spec:
                             pattern: ^[A-Za-z][-A-Za-z0-9]*$
                             maxLength: 63
                           namespace:
-                            description: 'The namespace that is read. Omitted: the namespace that is iterated over; for copies
-                              of a TenantResource, its own. A template over `tenant`, `namespace` and `parent`.'
+                            description: The namespace to read from, as a template over `tenant`, `namespace` and `parent`.
+                              Defaults to the namespace being rendered or, for the `namespacedItems` of a TenantResource,
+                              to the TenantResource's own namespace.
                             type: string
                             maxLength: 1024
                             minLength: 1
                           name:
-                            description: The name of the one object. A template over `tenant`, `namespace` and `parent`.
+                            description: The name of a single object, as a template over `tenant`, `namespace` and `parent`.
                             type: string
                             maxLength: 1024
                             minLength: 1
                           selector:
-                            description: Selects many objects by their labels. Without `name` and `selector`, all objects
-                              of the kind are read.
+                            description: Selects objects by label. If neither `name` nor `selector` is set, all objects of
+                              the kind are read.
                             type: object
                             properties:
                               matchLabels:
-                                description: Labels that the object must carry with exactly these values. Templates over `tenant`,
-                                  `namespace` and `parent`.
+                                description: Labels that the object must have, with these values. Values are templates over
+                                  `tenant`, `namespace` and `parent`.
                                 type: object
                                 additionalProperties:
                                   type: string
                                   maxLength: 1024
                                 maxProperties: 64
                               matchExpressions:
-                                description: Further requirements; all of them must hold.
+                                description: Label selector requirements. All of them must be met.
                                 type: array
                                 items:
-                                  description: 'One requirement: `key` `operator` `values`.'
+                                  description: A label selector requirement.
                                   type: object
                                   required:
                                   - key
                                   - operator
                                   properties:
                                     key:
-                                      description: The label key that is looked at.
+                                      description: The label key that the requirement applies to.
                                       type: string
                                       maxLength: 317
                                       minLength: 1
@@ -601,8 +612,8 @@ spec:
                                       - Exists
                                       - DoesNotExist
                                     values:
-                                      description: The values for `In` and `NotIn`; none for `Exists` and `DoesNotExist`.
-                                        Templates as `name` is one.
+                                      description: Required for `In` and `NotIn`, and must be empty for `Exists` and `DoesNotExist`.
+                                        Each is a template, like `name`.
                                       type: array
                                       items:
                                         type: string
@@ -616,8 +627,8 @@ spec:
                                     rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                                 maxItems: 32
                           optional:
-                            description: Whether the object called `name` may be missing. If not, its absence holds what would
-                              be rendered from it.
+                            description: Whether the object given by `name` may be missing. If false, a missing object blocks
+                              the targets rendered from it.
                             type: boolean
                             default: true
                         x-kubernetes-validations:
@@ -650,32 +661,33 @@ spec:
                 maxItems: 100
                 minItems: 1
               impersonation:
-                description: 'The ServiceAccount as which everything is read, tried and applied. Omitted: the configured default.'
+                description: The ServiceAccount that Copyhold impersonates for all reads, dry runs and writes. Defaults to
+                  the configured one.
                 type: object
                 required:
                 - name
                 - namespace
                 properties:
                   name:
-                    description: The name of the account.
+                    description: The name of the ServiceAccount.
                     type: string
                     pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     maxLength: 253
                   namespace:
-                    description: The namespace of the account.
+                    description: The namespace of the ServiceAccount.
                     type: string
                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                     maxLength: 63
               namespaceSelectors:
-                description: 'In which namespaces permits may name the template: where one of the selectors matches. Omitted:
-                  in all.'
+                description: Permits may use the template in namespaces that match at least one of these selectors. Defaults
+                  to all namespaces.
                 type: array
                 items:
-                  description: Selects objects by their labels; all requirements must hold.
+                  description: Selects objects by label. All requirements must be met.
                   type: object
                   properties:
                     matchLabels:
-                      description: Labels that the object must carry with exactly these values.
+                      description: Labels that the object must have, with these values.
                       type: object
                       additionalProperties:
                         type: string
@@ -683,17 +695,17 @@ spec:
                         maxLength: 63
                       maxProperties: 64
                     matchExpressions:
-                      description: Further requirements; all of them must hold.
+                      description: Label selector requirements. All of them must be met.
                       type: array
                       items:
-                        description: 'One requirement: `key` `operator` `values`.'
+                        description: A label selector requirement.
                         type: object
                         required:
                         - key
                         - operator
                         properties:
                           key:
-                            description: The label key that is looked at.
+                            description: The label key that the requirement applies to.
                             type: string
                             maxLength: 317
                             minLength: 1
@@ -707,7 +719,7 @@ spec:
                             - Exists
                             - DoesNotExist
                           values:
-                            description: The values for `In` and `NotIn`; none for `Exists` and `DoesNotExist`.
+                            description: Required for `In` and `NotIn`, and must be empty for `Exists` and `DoesNotExist`.
                             type: array
                             items:
                               type: string
@@ -733,15 +745,15 @@ spec:
               reason: FieldValueForbidden
               rule: self.resources.all(one, !has(one.namespaceSelector))
           status:
-            description: Whether, and where, permits can be made from the template.
+            description: Whether the template is ready, and in which namespaces it can be used.
             type: object
             properties:
               observedGeneration:
-                description: The generation of the spec that this status is about.
+                description: The `metadata.generation` that this status is based on.
                 type: integer
                 format: int64
               conditions:
-                description: Ready, Reconciling, Stalled and Cordoned.
+                description: The Ready, Reconciling, Stalled and Cordoned conditions.
                 type: array
                 items:
                   description: One aspect of the state of the object.
@@ -755,7 +767,7 @@ spec:
                   - lastTransitionTime
                   properties:
                     type:
-                      description: The aspect, such as Ready, Reconciling or Stalled.
+                      description: The condition type, such as Ready, Reconciling or Stalled.
                       type: string
                       maxLength: 316
                     status:
@@ -766,15 +778,15 @@ spec:
                       - 'False'
                       - Unknown
                     reason:
-                      description: Why, in one word.
+                      description: A machine-readable reason for the condition.
                       type: string
                       maxLength: 1024
                     message:
-                      description: 'Why, in a sentence: object, field and remedy.'
+                      description: A human-readable message that names the object, the field and the fix.
                       type: string
                       maxLength: 32768
                     observedGeneration:
-                      description: The generation of the spec that this is about.
+                      description: The `metadata.generation` that the condition is based on.
                       type: integer
                       format: int64
                     lastTransitionTime:
@@ -785,12 +797,12 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               size:
-                description: How many targets there are.
+                description: The number of targets.
                 type: integer
                 format: int64
               namespaces:
-                description: The names of the namespaces where permits may name it, sorted; `*` for all. Empty while the template
-                  is not Ready.
+                description: Sorted names of the namespaces where permits may use the template, or `*` for all. Empty while
+                  it is not Ready.
                 type: array
                 items:
                   type: string

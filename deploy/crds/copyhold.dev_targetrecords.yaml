@@ -36,8 +36,8 @@ spec:
       jsonPath: .metadata.creationTimestamp
     schema:
       openAPIV3Schema:
-        description: One shard of the record of a parent's targets. Only the manager writes it; `copyhold explain` prints
-          it.
+        description: One shard of a parent's inventory of targets. Only the controller writes it. Use `copyhold explain` to
+          read it.
         type: object
         required:
         - parent
@@ -55,7 +55,7 @@ spec:
           metadata:
             type: object
           parent:
-            description: The object whose targets are recorded.
+            description: The parent whose targets are recorded.
             type: object
             required:
             - kind
@@ -63,7 +63,7 @@ spec:
             - uid
             properties:
               group:
-                description: The group of the parent's kind.
+                description: The API group of the parent.
                 type: string
                 default: copyhold.dev
               kind:
@@ -76,23 +76,23 @@ spec:
                 description: The name of the parent.
                 type: string
               uid:
-                description: 'The UID of the parent: a parent of the same name that came later has another.'
+                description: The UID of the parent, which distinguishes it from a later parent with the same name.
                 type: string
           shard:
-            description: Which shard of the parent this is.
+            description: The index of this shard in the parent's inventory.
             type: integer
             format: int64
             minimum: 0
           count:
-            description: How many targets are recorded here.
+            description: The number of targets in this shard.
             type: integer
             format: int64
             minimum: 0
           digest:
-            description: Digest of the records; the parent's status holds the same one.
+            description: A digest of the records. The parent's status has the same digest.
             type: string
             maxLength: 128
           data:
-            description: 'The records: JSON, deflated, in base64.'
+            description: The records as JSON, compressed with deflate and base64-encoded.
             type: string
             maxLength: 1048576

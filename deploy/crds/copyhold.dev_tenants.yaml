@@ -42,13 +42,13 @@ spec:
           metadata:
             type: object
           spec:
-            description: Who owns the tenant, and which namespaces belong to it.
+            description: The owners and the namespaces of the tenant.
             type: object
             default: {}
             properties:
               owners:
-                description: 'The owners: data for templates, and who gets the aggregated role. Nothing else follows from
-                  it.'
+                description: The owners of the tenant. Templates can read this list, for example to bind a role. It grants
+                  no permissions by itself.
                 type: array
                 items:
                   description: A subject that owns the tenant.
@@ -58,14 +58,14 @@ spec:
                   - name
                   properties:
                     kind:
-                      description: What the owner is.
+                      description: The kind of the owner.
                       type: string
                       enum:
                       - User
                       - Group
                       - ServiceAccount
                     name:
-                      description: The name that RBAC knows; for a ServiceAccount `system:serviceaccount:<namespace>:<name>`.
+                      description: The name as used in RBAC. For a ServiceAccount, use `system:serviceaccount:<namespace>:<name>`.
                       type: string
                       maxLength: 512
                       minLength: 1
@@ -75,12 +75,12 @@ spec:
                 - name
                 x-kubernetes-list-type: map
               namespaceSelector:
-                description: 'Which namespaces belong to the tenant. Omitted: those with the label `copyhold.dev/tenant: <name
-                  of the tenant>`. A namespace that two tenants match belongs to the older one.'
+                description: 'Selects the tenant''s namespaces. Defaults to those with the label `copyhold.dev/tenant: <name
+                  of the tenant>`. A namespace that matches two tenants belongs to the older one.'
                 type: object
                 properties:
                   matchLabels:
-                    description: Labels that the object must carry with exactly these values.
+                    description: Labels that the object must have, with these values.
                     type: object
                     additionalProperties:
                       type: string
@@ -88,17 +88,17 @@ spec:
                       maxLength: 63
                     maxProperties: 64
                   matchExpressions:
-                    description: Further requirements; all of them must hold.
+                    description: Label selector requirements. All of them must be met.
                     type: array
                     items:
-                      description: 'One requirement: `key` `operator` `values`.'
+                      description: A label selector requirement.
                       type: object
                       required:
                       - key
                       - operator
                       properties:
                         key:
-                          description: The label key that is looked at.
+                          description: The label key that the requirement applies to.
                           type: string
                           maxLength: 317
                           minLength: 1
@@ -112,7 +112,7 @@ spec:
                           - Exists
                           - DoesNotExist
                         values:
-                          description: The values for `In` and `NotIn`; none for `Exists` and `DoesNotExist`.
+                          description: Required for `In` and `NotIn`, and must be empty for `Exists` and `DoesNotExist`.
                           type: array
                           items:
                             type: string
@@ -133,15 +133,15 @@ spec:
               rule: '!has(self.namespaceSelector) || (has(self.namespaceSelector.matchLabels) && size(self.namespaceSelector.matchLabels)
                 > 0) || (has(self.namespaceSelector.matchExpressions) && size(self.namespaceSelector.matchExpressions) > 0)'
           status:
-            description: Which namespaces belong to the tenant.
+            description: The namespaces that belong to the tenant.
             type: object
             properties:
               observedGeneration:
-                description: The generation of the spec that this status is about.
+                description: The `metadata.generation` that this status is based on.
                 type: integer
                 format: int64
               conditions:
-                description: Ready, Reconciling, Stalled and Cordoned.
+                description: The Ready, Reconciling, Stalled and Cordoned conditions.
                 type: array
                 items:
                   description: One aspect of the state of the object.
@@ -155,7 +155,7 @@ spec:
                   - lastTransitionTime
                   properties:
                     type:
-                      description: The aspect, such as Ready, Reconciling or Stalled.
+                      description: The condition type, such as Ready, Reconciling or Stalled.
                       type: string
                       maxLength: 316
                     status:
@@ -166,15 +166,15 @@ spec:
                       - 'False'
                       - Unknown
                     reason:
-                      description: Why, in one word.
+                      description: A machine-readable reason for the condition.
                       type: string
                       maxLength: 1024
                     message:
-                      description: 'Why, in a sentence: object, field and remedy.'
+                      description: A human-readable message that names the object, the field and the fix.
                       type: string
                       maxLength: 32768
                     observedGeneration:
-                      description: The generation of the spec that this is about.
+                      description: The `metadata.generation` that the condition is based on.
                       type: integer
                       format: int64
                     lastTransitionTime:
@@ -185,11 +185,11 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               size:
-                description: How many namespaces belong to the tenant.
+                description: The number of namespaces that belong to the tenant.
                 type: integer
                 format: int64
               namespaces:
-                description: The names of the namespaces that belong to the tenant, sorted.
+                description: The sorted names of the namespaces that belong to the tenant.
                 type: array
                 items:
                   type: string

@@ -22,7 +22,7 @@ spec:
       jsonPath: .status.phase
     schema:
       openAPIV3Schema:
-        description: What instances render, in this and in other namespaces.
+        description: Defines the objects that instances render, in its own namespace or in others.
         type: object
         required:
         - spec
@@ -36,11 +36,12 @@ spec:
           metadata:
             type: object
           spec:
-            description: What is rendered, for whom, and how it is kept.
+            description: What the Template renders, which namespaces may use it, and how drift is handled.
             type: object
             properties:
               gotemplate:
-                description: A Go template of YAML documents, with the functions of Sprig, over `.parameters` and `.instance`.
+                description: A Go template over `.parameters` and `.instance` that renders YAML documents. It can use the
+                  Sprig functions.
                 type: string
               helm:
                 description: A Helm chart.
@@ -55,7 +56,7 @@ spec:
                     - repository
                     properties:
                       repository:
-                        description: Where the chart is found.
+                        description: The location of the chart.
                         type: object
                         required:
                         - url
@@ -63,7 +64,7 @@ spec:
                         - version
                         properties:
                           url:
-                            description: 'The address of the repository: `https://...`, or `oci://...` for a registry.'
+                            description: 'The URL of the repository: `https://...`, or `oci://...` for a registry.'
                             type: string
                             pattern: ^(https?|oci)://
                             minLength: 1
@@ -72,7 +73,7 @@ spec:
                             type: string
                             minLength: 1
                           version:
-                            description: The exact version of the chart; neither a range nor `latest`.
+                            description: The exact version of the chart. Ranges and `latest` are not allowed.
                             type: string
                             pattern: ^v?(0|[1-9][0-9]*)\.(0|[1-9][0-9]*)\.(0|[1-9][0-9]*)(-[0-9A-Za-z.-]+)?(\+[0-9A-Za-z.-]+)?$
                             minLength: 5
@@ -81,7 +82,8 @@ spec:
                             type: object
                             properties:
                               secretRef:
-                                description: The Secret that holds `username` and `password`, or for a registry `.dockerconfigjson`.
+                                description: The Secret that contains `username` and `password`, or `.dockerconfigjson` for
+                                  a registry.
                                 type: object
                                 required:
                                 - name
@@ -91,7 +93,7 @@ spec:
                                     type: string
                                     minLength: 1
                   releaseName:
-                    description: 'The name of the release. Omitted: the name of the instance.'
+                    description: The name of the release. Defaults to the name of the instance.
                     type: string
                     maxLength: 53
                   version:
@@ -102,30 +104,30 @@ spec:
                     - v4
                     default: v3
                   valuesTemplate:
-                    description: A Go template of the values, a YAML mapping, which win over those of the chart.
+                    description: A Go template that renders a YAML mapping of values. They override the chart's default values.
                     type: string
               parameters:
-                description: The values that an instance may set.
+                description: The parameters that an instance may set.
                 type: array
                 items:
-                  description: One value that an instance may set.
+                  description: A parameter that an instance may set.
                   type: object
                   required:
                   - name
                   properties:
                     name:
-                      description: 'How templates refer to it: `{{ .parameters.name }}`.'
+                      description: The name of the parameter. Templates refer to it as `{{ .parameters.name }}`.
                       type: string
                       minLength: 1
                     value:
-                      description: 'The value where an instance sets none: text, a number, or true or false.'
+                      description: 'The default value, used if the instance sets none: a string, a number or a boolean.'
                       maxItems: 0
                       maxProperties: 0
                       minItems: 1
                       minProperties: 1
                       x-kubernetes-preserve-unknown-fields: true
                     type:
-                      description: 'What the value must be. Omitted: anything.'
+                      description: The required type of the value. If omitted, any type is accepted.
                       type: string
                       enum:
                       - string
@@ -134,14 +136,14 @@ spec:
                       - array
                       - object
                     required:
-                      description: Whether every instance must set it, although there is a value here.
+                      description: Whether every instance must set the parameter, even if it has a default value.
                       type: boolean
                     disableOverride:
-                      description: Whether no instance may set it.
+                      description: If true, instances cannot set the parameter.
                       type: boolean
                     exposeInStatus:
-                      description: 'Whether instances show the value in their status, to everybody who may read them: not
-                        for what a Secret holds.'
+                      description: Whether instances show the value in their status. Anyone who can read an instance sees
+                        it, so do not use it for secrets.
                       type: boolean
                   x-kubernetes-validations:
                   - message: cannot be both required and non-overridable
@@ -151,7 +153,7 @@ spec:
                 - name
                 x-kubernetes-list-type: map
               targetNamespaces:
-                description: 'In which namespaces instances may use the Template. Omitted: in its own alone.'
+                description: The namespaces in which instances may use the Template. Defaults to the Template's own namespace.
                 type: object
                 properties:
                   explicit:
@@ -163,48 +165,48 @@ spec:
                         type: object
                         properties:
                           literal:
-                            description: Names of namespaces; `*` stands for all.
+                            description: Names of namespaces. `*` matches all namespaces.
                             type: array
                             items:
                               type: string
                   selector:
-                    description: Namespaces by their labels.
+                    description: Selects namespaces by label.
                     type: object
                     properties:
                       matchLabels:
-                        description: Labels that the namespace must carry with exactly these values.
+                        description: Labels that the namespace must have, with these values.
                         type: object
                         additionalProperties:
                           type: string
                       matchExpressions:
-                        description: Further requirements; all of them must hold.
+                        description: Label selector requirements. All of them must be met.
                         type: array
                         items:
-                          description: 'One requirement: `key` `operator` `values`.'
+                          description: A label selector requirement.
                           type: object
                           required:
                           - key
                           - operator
                           properties:
                             key:
-                              description: The label key that is looked at.
+                              description: The label key that the requirement applies to.
                               type: string
                             operator:
                               description: 'How the value of the key relates to `values`: In, NotIn, Exists or DoesNotExist.'
                               type: string
                             values:
-                              description: The values for `In` and `NotIn`; none for `Exists` and `DoesNotExist`.
+                              description: Required for `In` and `NotIn`, and must be empty for `Exists` and `DoesNotExist`.
                               type: array
                               items:
                                 type: string
               sync:
-                description: 'How drift is met. Omitted: mode off.'
+                description: How drift is handled. Defaults to mode `off`.
                 type: object
                 properties:
                   mode:
-                    description: '`off`: after the first complete apply an instance is frozen. `revert`: edits of the Template
-                      are applied, drift is reverted. `strict`: drift is refused, too. YAML reads a bare off as false: write
-                      it in quotes.'
+                    description: '`off`: an instance is frozen after its first complete apply. `revert`: changes to the Template
+                      are applied and drift is reverted. `strict`: like `revert`, and changes to the objects are also denied.
+                      Quote "off", or YAML reads it as false.'
                     type: string
                     enum:
                     - 'off'
@@ -212,13 +214,13 @@ spec:
                     - strict
                     default: 'off'
                   ignoreFields:
-                    description: 'Fields that others may change: dot paths such as `spec.replicas`, with `[*]` or `[n]` for
-                      elements of lists.'
+                    description: Fields that other clients may change, as dot paths such as `spec.replicas`. Use `[*]` or
+                      `[n]` for list elements.
                     type: array
                     items:
                       type: string
               outputs:
-                description: What instances show of their rendered objects in their status.
+                description: Values from the rendered objects that instances publish in their status.
                 type: array
                 items:
                   description: Values from one object, from every object of a kind, or from every element of a list in one
@@ -229,11 +231,11 @@ spec:
                   - fields
                   properties:
                     name:
-                      description: A name for messages; unique in the Template.
+                      description: The name of the output, used in messages. It must be unique in the Template.
                       type: string
                       minLength: 1
                     from:
-                      description: The one object.
+                      description: Reads from a single rendered object.
                       type: object
                       required:
                       - apiVersion
@@ -256,7 +258,7 @@ spec:
                           type: string
                           minLength: 1
                     fromAll:
-                      description: Every object of a kind.
+                      description: Reads from every rendered object of a kind.
                       type: object
                       required:
                       - apiVersion
@@ -274,31 +276,31 @@ spec:
                           description: The namespace of the objects; may be a JSONPath in braces over `parameters` and `instance`.
                           type: string
                     forEach:
-                      description: The list in that object, as a JSONPath in braces; `fields` are then looked up in each of
-                        its elements.
+                      description: A list in the `from` object, as a JSONPath in braces. `fields` are then read from each
+                        element of the list.
                       type: string
                       minLength: 1
                     keyTemplate:
-                      description: 'The key of each result in `status.outputs.<field>`, as a JSONPath in braces over the object
-                        (the element, with `forEach`). Omitted: the name of the object, the place of the element.'
+                      description: The key of each result in `status.outputs.<field>`, as a JSONPath in braces over the object
+                        (with `forEach`, over the element). Defaults to the name of the object, or to the index of the element.
                       type: string
                       minLength: 1
                     fields:
-                      description: The values that are shown.
+                      description: The values to publish.
                       type: array
                       items:
-                        description: One value that is shown.
+                        description: A value to publish.
                         type: object
                         required:
                         - name
                         - jsonPath
                         properties:
                           name:
-                            description: Its name in `status.outputs`; unique among all outputs of the Template.
+                            description: The key in `status.outputs`. It must be unique across all outputs of the Template.
                             type: string
                             minLength: 1
                           jsonPath:
-                            description: 'Where it is found, as a JSONPath in braces: `{.spec.clusterIP}`.'
+                            description: 'The location of the value, as a JSONPath in braces: `{.spec.clusterIP}`.'
                             type: string
                             minLength: 1
                       minItems: 1
@@ -321,18 +323,18 @@ spec:
               reason: FieldValueInvalid
               rule: has(self.gotemplate) != has(self.helm)
           status:
-            description: What is known of the Template.
+            description: The observed state of the Template.
             type: object
             properties:
               observedGeneration:
-                description: The generation of the spec that this status is about.
+                description: The `metadata.generation` that this status is based on.
                 type: integer
                 format: int64
               phase:
-                description: '`Valid`, `Invalid` (an edit is needed) or `Error` (the chart cannot be had).'
+                description: '`Valid`, `Invalid` (the Template must be edited) or `Error` (the chart cannot be fetched).'
                 type: string
               conditions:
-                description: Valid, SourceAccessible, DryRunRendered and Deleting.
+                description: The Valid, SourceAccessible, DryRunRendered and Deleting conditions.
                 type: array
                 items:
                   description: One aspect of the state of the object.
@@ -346,7 +348,7 @@ spec:
                   - lastTransitionTime
                   properties:
                     type:
-                      description: The aspect, such as Ready, Reconciling or Stalled.
+                      description: The condition type, such as Ready, Reconciling or Stalled.
                       type: string
                       maxLength: 316
                     status:
@@ -357,15 +359,15 @@ spec:
                       - 'False'
                       - Unknown
                     reason:
-                      description: Why, in one word.
+                      description: A machine-readable reason for the condition.
                       type: string
                       maxLength: 1024
                     message:
-                      description: 'Why, in a sentence: object, field and remedy.'
+                      description: A human-readable message that names the object, the field and the fix.
                       type: string
                       maxLength: 32768
                     observedGeneration:
-                      description: The generation of the spec that this is about.
+                      description: The `metadata.generation` that the condition is based on.
                       type: integer
                       format: int64
                     lastTransitionTime:

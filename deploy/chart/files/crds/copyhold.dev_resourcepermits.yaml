@@ -43,7 +43,7 @@ spec:
       jsonPath: .metadata.creationTimestamp
     schema:
       openAPIV3Schema:
-        description: Asks for temporary access, and records how it was given and taken back.
+        description: Requests temporary access, and records how it was granted and revoked.
         type: object
         required:
         - spec
@@ -57,13 +57,13 @@ spec:
           metadata:
             type: object
           spec:
-            description: What is asked for. It never changes.
+            description: The requested access. It is immutable.
             type: object
             required:
             - template
             properties:
               template:
-                description: The template that says what the permit gives.
+                description: The template that defines what the permit grants.
                 type: object
                 required:
                 - kind
@@ -76,16 +76,17 @@ spec:
                     - ResourcePermitTemplate
                     - GlobalResourcePermitTemplate
                   name:
-                    description: Its name.
+                    description: The name of the template.
                     type: string
                     pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     maxLength: 253
               params:
-                description: The parameters of the template, as its `paramSchema` describes them.
+                description: Values for the parameters that the template's `paramSchema` defines.
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
               requester:
-                description: Who asks. Written at admission, whatever is sent.
+                description: The user who requested the permit. The admission webhook sets this field and overwrites any submitted
+                  value.
                 type: object
                 required:
                 - name
@@ -96,14 +97,14 @@ spec:
                     description: The user name.
                     type: string
                   type:
-                    description: User, ServiceAccount, or System for the manager itself.
+                    description: '`User`, `ServiceAccount`, or `System` for the Copyhold controller.'
                     type: string
                     enum:
                     - User
                     - ServiceAccount
                     - System
                   uid:
-                    description: The UID that the authenticator gave, where it gives one.
+                    description: The UID of the user, if the authenticator provides one.
                     type: string
                   groups:
                     description: The groups of the user.
@@ -111,41 +112,42 @@ spec:
                     items:
                       type: string
                   seal:
-                    description: Proves that admission wrote it.
+                    description: A signature that proves that Copyhold's admission webhook set the requester.
                     type: object
                     required:
                     - key
                     - signature
                     properties:
                       key:
-                        description: The id of the key.
+                        description: The ID of the signing key.
                         type: string
                       signature:
-                        description: The Ed25519 signature, in base64.
+                        description: The base64-encoded Ed25519 signature.
                         type: string
               reason:
-                description: Why, for those who review it.
+                description: The justification for the request, shown to reviewers.
                 type: string
                 maxLength: 4096
               duration:
-                description: 'How long the access is wanted. Omitted: what the template says.'
+                description: The requested duration of the access. Defaults to the template's default duration.
                 type: string
                 pattern: ^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h|d|w))+)$
                 maxLength: 32
               startTime:
-                description: 'Not before then (RFC 3339). Omitted: as soon as it is approved.'
+                description: The earliest time at which access starts (RFC 3339). If omitted, access starts as soon as the
+                  permit is approved.
                 type: string
                 format: date-time
           status:
-            description: Where the permit stands, what it gives, and how it came about.
+            description: The phase of the permit, the access that it grants, and its audit trail.
             type: object
             properties:
               observedGeneration:
-                description: The generation of the spec that this status is about.
+                description: The `metadata.generation` that this status is based on.
                 type: integer
                 format: int64
               conditions:
-                description: Ready, Reconciling, Stalled and Cordoned.
+                description: The Ready, Reconciling, Stalled and Cordoned conditions.
                 type: array
                 items:
                   description: One aspect of the state of the object.
@@ -159,7 +161,7 @@ spec:
                   - lastTransitionTime
                   properties:
                     type:
-                      description: The aspect, such as Ready, Reconciling or Stalled.
+                      description: The condition type, such as Ready, Reconciling or Stalled.
                       type: string
                       maxLength: 316
                     status:
@@ -170,15 +172,15 @@ spec:
                       - 'False'
                       - Unknown
                     reason:
-                      description: Why, in one word.
+                      description: A machine-readable reason for the condition.
                       type: string
                       maxLength: 1024
                     message:
-                      description: 'Why, in a sentence: object, field and remedy.'
+                      description: A human-readable message that names the object, the field and the fix.
                       type: string
                       maxLength: 32768
                     observedGeneration:
-                      description: The generation of the spec that this is about.
+                      description: The `metadata.generation` that the condition is based on.
                       type: integer
                       format: int64
                     lastTransitionTime:
@@ -189,27 +191,28 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               size:
-                description: How many targets there are.
+                description: The number of targets.
                 type: integer
                 format: int64
               serviceAccount:
-                description: The ServiceAccount that acts for this object.
+                description: The ServiceAccount that Copyhold impersonates for this object.
                 type: object
                 required:
                 - namespace
                 - name
                 properties:
                   namespace:
-                    description: The namespace of the account.
+                    description: The namespace of the ServiceAccount.
                     type: string
                   name:
-                    description: The name of the account.
+                    description: The name of the ServiceAccount.
                     type: string
               processedItems:
-                description: The targets, up to 200; beyond that the failed ones, up to 50, and all of them in `records`.
+                description: The inventory of targets. With more than 200 targets, it lists up to 50 failed ones, and `records`
+                  locates the rest.
                 type: array
                 items:
-                  description: 'One target: which object, who rendered it, and how it stands.'
+                  description: The inventory entry of one target.
                   type: object
                   required:
                   - kind
@@ -217,10 +220,10 @@ spec:
                   x-kubernetes-preserve-unknown-fields: true
                   properties:
                     group:
-                      description: The group of the target; empty for the core group.
+                      description: The API group of the target. Empty for the core group.
                       type: string
                     version:
-                      description: The version in which the target was written.
+                      description: The API version in which the target was written.
                       type: string
                     kind:
                       description: The kind of the target.
@@ -235,25 +238,26 @@ spec:
                       description: The tenant that the target was rendered for.
                       type: string
                     uid:
-                      description: The UID that the server gave to the target.
+                      description: The UID of the target.
                       type: string
                     resource:
-                      description: The plural of the kind, so that taking down needs no discovery.
+                      description: The plural resource name, which lets Copyhold prune the target without API discovery.
                       type: string
                     unit:
-                      description: The namespace or tenant that rendered the target.
+                      description: The namespace or tenant that the target was rendered for.
                       type: string
                     payload:
-                      description: Digest of what was applied.
+                      description: A digest of the applied manifest.
                       type: string
                     fields:
-                      description: Digest of the set of fields that we own.
+                      description: A digest of the set of fields that this parent owns.
                       type: string
                     seen:
-                      description: What the server last said of the object.
+                      description: The payload digest and resourceVersion at the last conflict. The apply is retried when
+                        they or `force` change.
                       type: string
                     status:
-                      description: How the target stands.
+                      description: The state of the target.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                       properties:
@@ -265,34 +269,36 @@ spec:
                           description: '`True`, `False` or `Unknown`.'
                           type: string
                         reason:
-                          description: Why, in one word.
+                          description: A machine-readable reason for the state.
                           type: string
                         message:
-                          description: Why, in a sentence; cut when long.
+                          description: A human-readable description of the state. Long messages are truncated.
                           type: string
                         verb:
-                          description: 'What was last decided: Create, Adopt, Apply, Skip, Conflict, Remove, Release or Orphan.'
+                          description: 'The last decision: Create, Adopt, Apply, Skip, Conflict, Remove, Release or Orphan.'
                           type: string
                         created:
-                          description: True when this parent (or its kin) created the target, false when it was adopted.
+                          description: True if this parent, or one that it shares the target with, created the target. False
+                            if the target was adopted.
                           type: boolean
                         clusterScoped:
                           description: True when the target has no namespace.
                           type: boolean
                         lastApply:
-                          description: When the target was last written; absent when it never was.
+                          description: When the target was last written. Absent if it was never written.
                           type: string
                           format: date-time
                         pending:
-                          description: True while a request was about to be sent and its answer is not known; what became
-                            of it is settled by proof.
+                          description: True if a write may have been sent and its result is unknown. Copyhold resolves this
+                            from the target's managedFields.
                           type: boolean
                         gone:
-                          description: Since when the removed target is absent; it is read once more before it is forgotten.
+                          description: When the removed target was first seen absent. Copyhold reads it once more before it
+                            drops this entry.
                           type: string
                           format: date-time
                         policy:
-                          description: The policy of the last reconciliation that succeeded.
+                          description: The policy of the last successful reconcile.
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
                           properties:
@@ -303,34 +309,34 @@ spec:
                               description: Whether the target is protected.
                               type: boolean
                             force:
-                              description: Whether fields of other managers are taken over.
+                              description: Whether fields owned by other field managers are taken over.
                               type: boolean
                             deletion:
                               description: '`Remove` or `Orphan`.'
                               type: string
                         account:
-                          description: The ServiceAccount that last acted on the target, as `namespace/name`.
+                          description: The ServiceAccount that was last used for the target, as `namespace/name`.
                           type: string
               records:
-                description: Where the targets are recorded when they are too many for this status.
+                description: Where the inventory is stored when there are too many targets for the status.
                 type: object
                 required:
                 - count
                 properties:
                   count:
-                    description: How many targets are recorded.
+                    description: The number of targets in the inventory.
                     type: integer
                     format: int64
                   ready:
-                    description: How many of them are Ready.
+                    description: The number of targets that are Ready.
                     type: integer
                     format: int64
                   shards:
-                    description: 'The TargetRecords, each with its digest: one that is missing or differs means that nothing
-                      is concluded.'
+                    description: The TargetRecords and their digests. Copyhold never treats a missing or damaged TargetRecord
+                      as empty.
                     type: array
                     items:
-                      description: One TargetRecord that holds a part of the targets.
+                      description: A reference to a TargetRecord that stores part of the inventory.
                       type: object
                       required:
                       - name
@@ -341,10 +347,10 @@ spec:
                           description: The name of the TargetRecord.
                           type: string
                         digest:
-                          description: Digest of its content.
+                          description: A digest of the TargetRecord's content.
                           type: string
                         count:
-                          description: How many targets it holds.
+                          description: The number of targets in the TargetRecord.
                           type: integer
                           format: int64
                     x-kubernetes-list-map-keys:
@@ -361,16 +367,15 @@ spec:
                   - count
                   properties:
                     at:
-                      description: When, in seconds since 1970.
+                      description: The time of the removal, in seconds since the Unix epoch.
                       type: integer
                       format: int64
                     count:
-                      description: How many targets were removed.
+                      description: The number of targets that were removed.
                       type: integer
                       format: int64
               phase:
-                description: Where the permit stands. Asking for a transition means to write this field through the subresource
-                  `status`.
+                description: The current phase. To request a transition, write this field through the `status` subresource.
                 type: string
                 enum:
                 - Created
@@ -383,7 +388,7 @@ spec:
                 - Retrying
                 - Expired
               request:
-                description: The snapshot that is reviewed, applied and taken back.
+                description: 'The snapshot: the rendered request that is reviewed, applied and revoked.'
                 type: object
                 required:
                 - template
@@ -407,50 +412,50 @@ spec:
                         description: ResourcePermitTemplate or GlobalResourcePermitTemplate.
                         type: string
                       name:
-                        description: Its name.
+                        description: The name of the template.
                         type: string
                       uid:
-                        description: Its UID.
+                        description: The UID of the template.
                         type: string
                       generation:
-                        description: The generation of its spec.
+                        description: The generation of the template.
                         type: integer
                         format: int64
                   impersonation:
-                    description: The ServiceAccount that acts.
+                    description: The ServiceAccount that Copyhold impersonates.
                     type: object
                     required:
                     - namespace
                     - name
                     properties:
                       namespace:
-                        description: The namespace of the account.
+                        description: The namespace of the ServiceAccount.
                         type: string
                       name:
-                        description: The name of the account.
+                        description: The name of the ServiceAccount.
                         type: string
                   approvals:
-                    description: The template's rules of approval.
+                    description: The approval rules, copied from the template.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                   duration:
-                    description: 'How long the permit will be active; absent: until somebody ends it.'
+                    description: How long the permit will be active. If absent, it is active until a user ends it.
                     type: string
                   maxDuration:
-                    description: How long it may be at most.
+                    description: The maximum duration of the permit.
                     type: string
                   keepFor:
-                    description: How long the permit is kept as a record after its end.
+                    description: How long the permit is kept for auditing after it ends.
                     type: string
                   startTime:
-                    description: Not to be activated before.
+                    description: The earliest time at which the permit is activated.
                     type: string
                     format: date-time
                   resources:
-                    description: What will be applied.
+                    description: The rendered groups that will be applied.
                     type: array
                     items:
-                      description: One group of the template, rendered.
+                      description: A rendered group of the template.
                       type: object
                       required:
                       - name
@@ -462,7 +467,7 @@ spec:
                           description: The name of the group.
                           type: string
                         policy:
-                          description: Its policy, with the condition.
+                          description: The policy of the group, including its condition.
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
                           properties:
@@ -473,32 +478,32 @@ spec:
                               description: Whether the target is protected.
                               type: boolean
                             force:
-                              description: Whether fields of other managers are taken over.
+                              description: Whether fields owned by other field managers are taken over.
                               type: boolean
                             deletion:
                               description: '`Remove` or `Orphan`.'
                               type: string
                             condition:
-                              description: The condition under which a target is written.
+                              description: The CEL expression that must be true for a target to be written.
                               type: string
                         targets:
-                          description: The manifests that will be applied, whole. The values of Secrets are `sha256:...`.
+                          description: The complete manifests that will be applied. Secret values are shown as `sha256:...`.
                           type: array
                           items:
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                   secret:
-                    description: The Secret, in the manager's namespace, that holds the clear values.
+                    description: The name of the Secret, in the controller's namespace, that stores the unmasked Secret values.
                     type: string
                   digest:
-                    description: 'SHA-256 over all of this, and over the grants and the roles behind them: what an approval
-                      approves.'
+                    description: SHA-256 of this snapshot, its grants and the roles behind them. An approval is valid only
+                      for this digest.
                     type: string
               preview:
-                description: What would happen to each target.
+                description: The result of the server-side dry run for each target.
                 type: array
                 items:
-                  description: What would happen to one target, as a dry run showed.
+                  description: The result of the server-side dry run for one target.
                   type: object
                   required:
                   - kind
@@ -507,10 +512,10 @@ spec:
                   x-kubernetes-preserve-unknown-fields: true
                   properties:
                     group:
-                      description: The group of the target.
+                      description: The API group of the target.
                       type: string
                     version:
-                      description: The version of the target.
+                      description: The API version of the target.
                       type: string
                     kind:
                       description: The kind of the target.
@@ -522,37 +527,37 @@ spec:
                       description: The name of the target.
                       type: string
                     verb:
-                      description: Create, Adopt, Patch, Skip, Conflict or Forbidden.
+                      description: 'The expected action: Create, Adopt, Patch, Skip, Conflict or Forbidden.'
                       type: string
                     paths:
-                      description: The fields that would have another value.
+                      description: The fields that would change.
                       type: array
                       items:
                         type: string
                     taken:
-                      description: The fields that another manager holds.
+                      description: The fields that another field manager owns.
                       type: array
                       items:
                         type: string
                     message:
-                      description: Why, where something stands against it.
+                      description: Why the target cannot be applied, if it cannot.
                       type: string
               grants:
-                description: Which rights the snapshot gives, and to whom.
+                description: The permissions that the snapshot grants, by subject.
                 type: array
                 items:
-                  description: Rights that the snapshot gives to somebody.
+                  description: Permissions that the snapshot grants to a subject.
                   type: object
                   required:
                   - subject
                   x-kubernetes-preserve-unknown-fields: true
                   properties:
                     subject:
-                      description: '`User/alice`, `Group/sre`, `ServiceAccount/ns/name`; `*` where nobody can say who gets
-                        them.'
+                      description: The subject, such as `User/alice`, `Group/sre` or `ServiceAccount/ns/name`. `*` if it cannot
+                        be determined.
                       type: string
                     namespace:
-                      description: 'Where; absent: in the whole cluster.'
+                      description: The namespace in which the permissions apply. If absent, they apply cluster-wide.
                       type: string
                     verbs:
                       description: The verbs of the rule.
@@ -570,26 +575,27 @@ spec:
                       items:
                         type: string
                     resourceNames:
-                      description: The names that the rule is limited to.
+                      description: The object names that the rule is limited to.
                       type: array
                       items:
                         type: string
                     nonResourceURLs:
-                      description: The URLs of the rule.
+                      description: The non-resource URLs of the rule.
                       type: array
                       items:
                         type: string
                     via:
-                      description: By which object.
+                      description: The object that grants the permissions.
                       type: string
                     unresolved:
-                      description: Why the rights could not be found out; they count as all rights.
+                      description: Why the permissions could not be determined. An unresolved grant counts as granting all
+                        permissions.
                       type: string
               roles:
-                description: The roles that the grants stand on.
+                description: The roles that the grants are derived from.
                 type: array
                 items:
-                  description: A role that the grants stand on, as it was when it was looked at.
+                  description: A role that the grants are derived from, as it was when Copyhold read it.
                   type: object
                   required:
                   - kind
@@ -603,16 +609,16 @@ spec:
                       description: The namespace of a Role.
                       type: string
                     name:
-                      description: Its name.
+                      description: The name of the role.
                       type: string
                     uid:
-                      description: Its UID; absent when it is not there, or is a part of the snapshot.
+                      description: The UID of the role. Absent if the role does not exist or is part of the snapshot.
                       type: string
                     rulesDigest:
-                      description: Digest of its rules.
+                      description: A digest of the role's rules.
                       type: string
               review:
-                description: What reviewers said.
+                description: The state of the review.
                 type: object
                 required:
                 - verdict
@@ -622,7 +628,7 @@ spec:
                     description: '`Pending`, `Approved` or `Denied`.'
                     type: string
                   reviewer:
-                    description: Who decided.
+                    description: The reviewer who made the decision.
                     type: object
                     required:
                     - name
@@ -633,14 +639,14 @@ spec:
                         description: The user name.
                         type: string
                       type:
-                        description: User, ServiceAccount, or System for the manager itself.
+                        description: '`User`, `ServiceAccount`, or `System` for the Copyhold controller.'
                         type: string
                         enum:
                         - User
                         - ServiceAccount
                         - System
                       uid:
-                        description: The UID that the authenticator gave, where it gives one.
+                        description: The UID of the user, if the authenticator provides one.
                         type: string
                       groups:
                         description: The groups of the user.
@@ -648,13 +654,13 @@ spec:
                         items:
                           type: string
                   message:
-                    description: What the reviewer said.
+                    description: The reviewer's comment.
                     type: string
                   digest:
-                    description: The digest that the reviewer named.
+                    description: The snapshot digest that the reviewer specified.
                     type: string
                   approvals:
-                    description: The approvals so far; with enough of them the permit is Approved.
+                    description: The approvals so far. The permit becomes Approved when it has the required number.
                     type: array
                     items:
                       description: One reviewer's approval.
@@ -666,7 +672,7 @@ spec:
                       x-kubernetes-preserve-unknown-fields: true
                       properties:
                         reviewer:
-                          description: Who approved.
+                          description: The reviewer who approved.
                           type: object
                           required:
                           - name
@@ -677,14 +683,14 @@ spec:
                               description: The user name.
                               type: string
                             type:
-                              description: User, ServiceAccount, or System for the manager itself.
+                              description: '`User`, `ServiceAccount`, or `System` for the Copyhold controller.'
                               type: string
                               enum:
                               - User
                               - ServiceAccount
                               - System
                             uid:
-                              description: The UID that the authenticator gave, where it gives one.
+                              description: The UID of the user, if the authenticator provides one.
                               type: string
                             groups:
                               description: The groups of the user.
@@ -692,17 +698,17 @@ spec:
                               items:
                                 type: string
                         time:
-                          description: When.
+                          description: The time of the approval.
                           type: string
                           format: date-time
                         digest:
-                          description: What was approved.
+                          description: The digest of the approved snapshot.
                           type: string
                         message:
-                          description: What the reviewer said.
+                          description: The reviewer's comment.
                           type: string
               failure:
-                description: What went wrong.
+                description: Why the permit failed.
                 type: object
                 required:
                 - stage
@@ -712,7 +718,7 @@ spec:
                 x-kubernetes-preserve-unknown-fields: true
                 properties:
                   stage:
-                    description: Preflight or Activation.
+                    description: '`Preflight` (the server-side dry run before the review) or `Activation`.'
                     type: string
                     enum:
                     - Preflight
@@ -731,35 +737,36 @@ spec:
                     - Retrying
                     - Expired
                   reason:
-                    description: Why, in one word.
+                    description: A machine-readable reason for the failure.
                     type: string
                   message:
-                    description: Why, in a sentence.
+                    description: A human-readable description of the failure.
                     type: string
               active:
-                description: When the access is given.
+                description: The period during which access is granted.
                 type: object
                 required:
                 - from
                 x-kubernetes-preserve-unknown-fields: true
                 properties:
                   from:
-                    description: From when.
+                    description: The time at which access starts.
                     type: string
                     format: date-time
                   until:
-                    description: 'Until when; absent: until somebody ends it.'
+                    description: The time at which access ends. If absent, access lasts until a user ends the permit.
                     type: string
                     format: date-time
               keepUntil:
-                description: How long the permit is kept as a record.
+                description: The time until which the ended permit is kept for auditing.
                 type: string
                 format: date-time
               transitions:
-                description: How it came about.
+                description: 'The audit trail: the signed transitions of the permit, oldest first.'
                 type: array
                 items:
-                  description: One step in the life of the permit. Each carries the hash of the one before, and a signature.
+                  description: An entry in the permit's audit trail. Each entry is signed and includes the hash of the previous
+                    entry.
                   type: object
                   required:
                   - index
@@ -771,11 +778,11 @@ spec:
                   x-kubernetes-preserve-unknown-fields: true
                   properties:
                     index:
-                      description: Its number, from 0.
+                      description: The position of the entry, starting at 0.
                       type: integer
                       format: int64
                     type:
-                      description: The phase that the permit has from then on.
+                      description: The phase of the permit after the transition.
                       type: string
                       enum:
                       - Created
@@ -788,11 +795,11 @@ spec:
                       - Retrying
                       - Expired
                     timestamp:
-                      description: When, by the API server's clock.
+                      description: The time of the transition, by the API server's clock.
                       type: string
                       format: date-time
                     actor:
-                      description: Who.
+                      description: The user or controller that made the transition.
                       type: object
                       required:
                       - name
@@ -803,14 +810,14 @@ spec:
                           description: The user name.
                           type: string
                         type:
-                          description: User, ServiceAccount, or System for the manager itself.
+                          description: '`User`, `ServiceAccount`, or `System` for the Copyhold controller.'
                           type: string
                           enum:
                           - User
                           - ServiceAccount
                           - System
                         uid:
-                          description: The UID that the authenticator gave, where it gives one.
+                          description: The UID of the user, if the authenticator provides one.
                           type: string
                         groups:
                           description: The groups of the user.
@@ -818,32 +825,34 @@ spec:
                           items:
                             type: string
                     reason:
-                      description: Why, in one word.
+                      description: A machine-readable reason for the transition.
                       type: string
                     message:
-                      description: Why, in a sentence.
+                      description: A human-readable description of the transition.
                       type: string
                     until:
-                      description: 'The end of the access that it gives; absent: it gives none, or one without end.'
+                      description: When the access granted by this transition ends. Absent if it grants no access, or access
+                        without a time limit.
                       type: string
                       format: date-time
                     digest:
-                      description: The digest of the snapshot at that time.
+                      description: The digest of the snapshot at the time of the transition.
                       type: string
                     previous:
-                      description: The hash of the step before.
+                      description: The hash of the previous entry.
                       type: string
                     hash:
-                      description: SHA-256 over the permit's UID and all of the above.
+                      description: SHA-256 of the permit's UID and all fields of this entry except `hash`, `key`, `signature`
+                        and `eventTime`.
                       type: string
                     key:
-                      description: The id of the key that signed.
+                      description: The ID of the signing key.
                       type: string
                     signature:
-                      description: The Ed25519 signature over the hash, in base64.
+                      description: The base64-encoded Ed25519 signature of the hash.
                       type: string
                     eventTime:
-                      description: When it was told as an Event; outside the hash.
+                      description: When the transition was reported as an Event. The hash does not cover this field.
                       type: string
                       format: date-time
     subresources:

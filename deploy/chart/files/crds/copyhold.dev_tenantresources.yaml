@@ -47,7 +47,7 @@ spec:
           metadata:
             type: object
           spec:
-            description: What is to be applied to the namespaces of the tenant, and as whom.
+            description: The objects to apply to the tenant's namespaces, and the ServiceAccount to use.
             type: object
             required:
             - resources
@@ -56,7 +56,7 @@ spec:
                 description: Objects of the same kind (and namespace) that must be Ready before this one is applied.
                 type: array
                 items:
-                  description: Another object of the same kind, in the same namespace.
+                  description: A reference to another object of the same kind in the same namespace.
                   type: object
                   required:
                   - name
@@ -71,62 +71,66 @@ spec:
                 - name
                 x-kubernetes-list-type: map
               resyncPeriod:
-                description: 'How often everything is compared although nothing happened: a Go duration (`10m`, `1h30m`),
-                  `0s` for never. A safety net; events drive.'
+                description: Interval of a periodic full reconcile, as a Go duration (`10m`, `1h30m`); `0s` disables it. It
+                  is only a safety net, because changes trigger a reconcile.
                 type: string
                 default: 10m
                 pattern: ^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$
                 maxLength: 32
               cordoned:
-                description: 'Suspends everything but deletion: nothing is applied and nothing is taken back.'
+                description: 'Suspends reconciliation: no targets are applied or pruned. Deleting this object still cleans
+                  up its targets.'
                 type: boolean
                 default: false
               resources:
-                description: The groups of targets; each is rendered for every unit of the scope.
+                description: Groups of targets (the objects to manage). Each group is rendered once for every namespace or
+                  tenant in the scope.
                 type: array
                 items:
-                  description: A group of targets with one policy. What its sources render to is applied; what they no longer
-                    render to is taken back.
+                  description: A group of targets with one policy. Copyhold applies what the sources render and prunes what
+                    they no longer render.
                   type: object
                   properties:
                     name:
-                      description: A name for messages; unique among the groups of the object.
+                      description: The name of the group, used in messages. It must be unique within the object.
                       type: string
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                       maxLength: 63
                     policy:
-                      description: How the targets of this group are written and taken back.
+                      description: How the targets of this group are applied and pruned.
                       type: object
                       default: {}
                       properties:
                         creation:
-                          description: '`Owner`: a target must be absent, or belong to this family of parents. `Merge`: a
-                            target that is there is adopted.'
+                          description: '`Owner`: the target must not exist yet, unless this parent created it. TenantResources
+                            and GlobalTenantResources may also share targets that one of them created. `Merge`: an existing
+                            object is adopted.'
                           type: string
                           enum:
                           - Owner
                           - Merge
                           default: Owner
                         protect:
-                          description: Refuse updates and deletion of the targets by anybody but the parent and its ServiceAccount.
+                          description: Denies updates and deletion of the targets, except by Copyhold and the parent's ServiceAccount.
                           type: boolean
                           default: true
                         force:
-                          description: Take fields over that another field manager holds with another value, instead of reporting
-                            a conflict.
+                          description: Takes over fields that another field manager owns with a different value, instead of
+                            reporting a conflict.
                           type: boolean
                           default: false
                         deletion:
-                          description: 'What happens to a target that is no longer wanted. `Remove`: what was created is deleted,
-                            what was adopted is given back. `Orphan`: the content stays, our marks go.'
+                          description: 'What happens to a target that is no longer desired. `Remove`: a created target is
+                            deleted, and the fields of an adopted one are released. `Orphan`: the content is kept, and Copyhold''s
+                            labels and annotations are removed.'
                           type: string
                           enum:
                           - Remove
                           - Orphan
                           default: Remove
                         condition:
-                          description: 'A CEL expression over `object` (the live target, or null) and `now`: the target is
-                            written only while it is true. Omit the field to apply always.'
+                          description: A CEL expression over `object` (the live target or null) and `now`. If set, the target
+                            is written only while it is true.
                           type: string
                           maxLength: 4096
                       x-kubernetes-validations:
@@ -135,11 +139,12 @@ spec:
                         reason: FieldValueInvalid
                         rule: '!has(self.condition) || self.condition.matches(''\\S'')'
                     namespaceSelector:
-                      description: 'Only namespaces with these labels, of those that the scope gives. Omitted: all of them.'
+                      description: Restricts the group to the namespaces in the scope that match this selector. Defaults to
+                        all of them.
                       type: object
                       properties:
                         matchLabels:
-                          description: Labels that the object must carry with exactly these values.
+                          description: Labels that the object must have, with these values.
                           type: object
                           additionalProperties:
                             type: string
@@ -147,17 +152,17 @@ spec:
                             maxLength: 63
                           maxProperties: 64
                         matchExpressions:
-                          description: Further requirements; all of them must hold.
+                          description: Label selector requirements. All of them must be met.
                           type: array
                           items:
-                            description: 'One requirement: `key` `operator` `values`.'
+                            description: A label selector requirement.
                             type: object
                             required:
                             - key
                             - operator
                             properties:
                               key:
-                                description: The label key that is looked at.
+                                description: The label key that the requirement applies to.
                                 type: string
                                 maxLength: 317
                                 minLength: 1
@@ -171,7 +176,7 @@ spec:
                                 - Exists
                                 - DoesNotExist
                               values:
-                                description: The values for `In` and `NotIn`; none for `Exists` and `DoesNotExist`.
+                                description: Required for `In` and `NotIn`, and must be empty for `Exists` and `DoesNotExist`.
                                 type: array
                                 items:
                                   type: string
@@ -186,14 +191,14 @@ spec:
                               rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                           maxItems: 32
                     context:
-                      description: Existing objects that the templates of this group read.
+                      description: Existing objects that the templates of this group can read.
                       type: object
                       properties:
                         resources:
                           description: The objects to read, each under its own index.
                           type: array
                           items:
-                            description: Existing objects that templates see as the list `context.<index>`.
+                            description: Existing objects that templates can read as the list `context.<index>`.
                             type: object
                             required:
                             - apiVersion
@@ -211,41 +216,42 @@ spec:
                                 pattern: ^[A-Za-z][-A-Za-z0-9]*$
                                 maxLength: 63
                               namespace:
-                                description: 'The namespace that is read. Omitted: the namespace that is iterated over; for
-                                  copies of a TenantResource, its own. A template over `tenant`, `namespace` and `parent`.'
+                                description: The namespace to read from, as a template over `tenant`, `namespace` and `parent`.
+                                  Defaults to the namespace being rendered or, for the `namespacedItems` of a TenantResource,
+                                  to the TenantResource's own namespace.
                                 type: string
                                 maxLength: 1024
                                 minLength: 1
                               name:
-                                description: The name of the one object. A template over `tenant`, `namespace` and `parent`.
+                                description: The name of a single object, as a template over `tenant`, `namespace` and `parent`.
                                 type: string
                                 maxLength: 1024
                                 minLength: 1
                               selector:
-                                description: Selects many objects by their labels. Without `name` and `selector`, all objects
+                                description: Selects objects by label. If neither `name` nor `selector` is set, all objects
                                   of the kind are read.
                                 type: object
                                 properties:
                                   matchLabels:
-                                    description: Labels that the object must carry with exactly these values. Templates over
-                                      `tenant`, `namespace` and `parent`.
+                                    description: Labels that the object must have, with these values. Values are templates
+                                      over `tenant`, `namespace` and `parent`.
                                     type: object
                                     additionalProperties:
                                       type: string
                                       maxLength: 1024
                                     maxProperties: 64
                                   matchExpressions:
-                                    description: Further requirements; all of them must hold.
+                                    description: Label selector requirements. All of them must be met.
                                     type: array
                                     items:
-                                      description: 'One requirement: `key` `operator` `values`.'
+                                      description: A label selector requirement.
                                       type: object
                                       required:
                                       - key
                                       - operator
                                       properties:
                                         key:
-                                          description: The label key that is looked at.
+                                          description: The label key that the requirement applies to.
                                           type: string
                                           maxLength: 317
                                           minLength: 1
@@ -259,8 +265,8 @@ spec:
                                           - Exists
                                           - DoesNotExist
                                         values:
-                                          description: The values for `In` and `NotIn`; none for `Exists` and `DoesNotExist`.
-                                            Templates as `name` is one.
+                                          description: Required for `In` and `NotIn`, and must be empty for `Exists` and `DoesNotExist`.
+                                            Each is a template, like `name`.
                                           type: array
                                           items:
                                             type: string
@@ -275,13 +281,13 @@ spec:
                                           > 0)
                                     maxItems: 32
                               optional:
-                                description: Whether the object called `name` may be missing. If not, its absence holds what
-                                  would be rendered from it.
+                                description: Whether the object given by `name` may be missing. If false, a missing object
+                                  blocks the targets rendered from it.
                                 type: boolean
                                 default: true
                               index:
-                                description: 'The name in templates: `context.<index>` is the list of the objects. Letters,
-                                  digits, underscores; unique in the group.'
+                                description: Templates read the objects as the list `context.<index>`. Letters, digits and
+                                  underscores only; unique in the group.
                                 type: string
                                 pattern: ^[A-Za-z][A-Za-z0-9_]*$
                                 maxLength: 63
@@ -301,12 +307,12 @@ spec:
                           - index
                           x-kubernetes-list-type: map
                     targets:
-                      description: Manifests whose strings are templates (Jinja2). A string that is one whole expression becomes
-                        the typed value.
+                      description: Manifests whose strings are Jinja2 templates. A string that is a single expression keeps
+                        the type of its result.
                       type: array
                       items:
-                        description: A manifest whose strings are templates; a string that is one whole expression becomes
-                          the typed value.
+                        description: A manifest whose strings are templates. A string that is a single expression keeps the
+                          type of its result.
                         type: object
                         required:
                         - apiVersion
@@ -330,23 +336,24 @@ spec:
                             x-kubernetes-preserve-unknown-fields: true
                             properties:
                               name:
-                                description: The name of the target; `generateName` is not possible, since a target is found
-                                  again by its name.
+                                description: The name of the target. `generateName` is not supported, because Copyhold tracks
+                                  targets by name.
                                 type: string
                                 minLength: 1
                       maxItems: 256
                       minItems: 1
                     template:
-                      description: A template (Jinja2) of YAML text, which may render any number of documents.
+                      description: A Jinja2 template that renders any number of YAML documents.
                       type: string
                       pattern: \S
                       maxLength: 262144
                     namespacedItems:
-                      description: Existing objects that are copied into each namespace of the scope, and follow their source.
+                      description: Existing objects to copy into each namespace in the scope. The copies are kept in sync
+                        with their source.
                       type: array
                       items:
-                        description: 'Existing objects: one by name, many by selector, or all of the kind. They are read as
-                          the ServiceAccount of the parent.'
+                        description: Selects existing objects by name, by label, or all of a kind. They are read as the parent's
+                          ServiceAccount.
                         type: object
                         required:
                         - apiVersion
@@ -363,41 +370,42 @@ spec:
                             pattern: ^[A-Za-z][-A-Za-z0-9]*$
                             maxLength: 63
                           namespace:
-                            description: 'The namespace that is read. Omitted: the namespace that is iterated over; for copies
-                              of a TenantResource, its own. A template over `tenant`, `namespace` and `parent`.'
+                            description: The namespace to read from, as a template over `tenant`, `namespace` and `parent`.
+                              Defaults to the namespace being rendered or, for the `namespacedItems` of a TenantResource,
+                              to the TenantResource's own namespace.
                             type: string
                             maxLength: 1024
                             minLength: 1
                           name:
-                            description: The name of the one object. A template over `tenant`, `namespace` and `parent`.
+                            description: The name of a single object, as a template over `tenant`, `namespace` and `parent`.
                             type: string
                             maxLength: 1024
                             minLength: 1
                           selector:
-                            description: Selects many objects by their labels. Without `name` and `selector`, all objects
-                              of the kind are read.
+                            description: Selects objects by label. If neither `name` nor `selector` is set, all objects of
+                              the kind are read.
                             type: object
                             properties:
                               matchLabels:
-                                description: Labels that the object must carry with exactly these values. Templates over `tenant`,
-                                  `namespace` and `parent`.
+                                description: Labels that the object must have, with these values. Values are templates over
+                                  `tenant`, `namespace` and `parent`.
                                 type: object
                                 additionalProperties:
                                   type: string
                                   maxLength: 1024
                                 maxProperties: 64
                               matchExpressions:
-                                description: Further requirements; all of them must hold.
+                                description: Label selector requirements. All of them must be met.
                                 type: array
                                 items:
-                                  description: 'One requirement: `key` `operator` `values`.'
+                                  description: A label selector requirement.
                                   type: object
                                   required:
                                   - key
                                   - operator
                                   properties:
                                     key:
-                                      description: The label key that is looked at.
+                                      description: The label key that the requirement applies to.
                                       type: string
                                       maxLength: 317
                                       minLength: 1
@@ -411,8 +419,8 @@ spec:
                                       - Exists
                                       - DoesNotExist
                                     values:
-                                      description: The values for `In` and `NotIn`; none for `Exists` and `DoesNotExist`.
-                                        Templates as `name` is one.
+                                      description: Required for `In` and `NotIn`, and must be empty for `Exists` and `DoesNotExist`.
+                                        Each is a template, like `name`.
                                       type: array
                                       items:
                                         type: string
@@ -426,8 +434,8 @@ spec:
                                     rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                                 maxItems: 32
                           optional:
-                            description: Whether the object called `name` may be missing. If not, its absence holds what would
-                              be rendered from it.
+                            description: Whether the object given by `name` may be missing. If false, a missing object blocks
+                              the targets rendered from it.
                             type: boolean
                             default: true
                         x-kubernetes-validations:
@@ -460,14 +468,14 @@ spec:
                 maxItems: 100
                 minItems: 1
               serviceAccount:
-                description: 'The ServiceAccount, in the same namespace, that everything is read and written as. Omitted:
-                  the configured default.'
+                description: The ServiceAccount in this namespace that Copyhold impersonates for reads and writes. Defaults
+                  to the configured one.
                 type: object
                 required:
                 - name
                 properties:
                   name:
-                    description: The name of the account.
+                    description: The name of the ServiceAccount.
                     type: string
                     pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     maxLength: 253
@@ -481,15 +489,15 @@ spec:
               reason: FieldValueInvalid
               rule: duration(self.resyncPeriod) == duration('0s') || duration(self.resyncPeriod) >= duration('1s')
           status:
-            description: What the manager did, and how it stands.
+            description: The observed state of this object and its targets.
             type: object
             properties:
               observedGeneration:
-                description: The generation of the spec that this status is about.
+                description: The `metadata.generation` that this status is based on.
                 type: integer
                 format: int64
               conditions:
-                description: Ready, Reconciling, Stalled and Cordoned.
+                description: The Ready, Reconciling, Stalled and Cordoned conditions.
                 type: array
                 items:
                   description: One aspect of the state of the object.
@@ -503,7 +511,7 @@ spec:
                   - lastTransitionTime
                   properties:
                     type:
-                      description: The aspect, such as Ready, Reconciling or Stalled.
+                      description: The condition type, such as Ready, Reconciling or Stalled.
                       type: string
                       maxLength: 316
                     status:
@@ -514,15 +522,15 @@ spec:
                       - 'False'
                       - Unknown
                     reason:
-                      description: Why, in one word.
+                      description: A machine-readable reason for the condition.
                       type: string
                       maxLength: 1024
                     message:
-                      description: 'Why, in a sentence: object, field and remedy.'
+                      description: A human-readable message that names the object, the field and the fix.
                       type: string
                       maxLength: 32768
                     observedGeneration:
-                      description: The generation of the spec that this is about.
+                      description: The `metadata.generation` that the condition is based on.
                       type: integer
                       format: int64
                     lastTransitionTime:
@@ -533,27 +541,28 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               size:
-                description: How many targets there are.
+                description: The number of targets.
                 type: integer
                 format: int64
               serviceAccount:
-                description: The ServiceAccount that acts for this object.
+                description: The ServiceAccount that Copyhold impersonates for this object.
                 type: object
                 required:
                 - namespace
                 - name
                 properties:
                   namespace:
-                    description: The namespace of the account.
+                    description: The namespace of the ServiceAccount.
                     type: string
                   name:
-                    description: The name of the account.
+                    description: The name of the ServiceAccount.
                     type: string
               processedItems:
-                description: The targets, up to 200; beyond that the failed ones, up to 50, and all of them in `records`.
+                description: The inventory of targets. With more than 200 targets, it lists up to 50 failed ones, and `records`
+                  locates the rest.
                 type: array
                 items:
-                  description: 'One target: which object, who rendered it, and how it stands.'
+                  description: The inventory entry of one target.
                   type: object
                   required:
                   - kind
@@ -561,10 +570,10 @@ spec:
                   x-kubernetes-preserve-unknown-fields: true
                   properties:
                     group:
-                      description: The group of the target; empty for the core group.
+                      description: The API group of the target. Empty for the core group.
                       type: string
                     version:
-                      description: The version in which the target was written.
+                      description: The API version in which the target was written.
                       type: string
                     kind:
                       description: The kind of the target.
@@ -579,25 +588,26 @@ spec:
                       description: The tenant that the target was rendered for.
                       type: string
                     uid:
-                      description: The UID that the server gave to the target.
+                      description: The UID of the target.
                       type: string
                     resource:
-                      description: The plural of the kind, so that taking down needs no discovery.
+                      description: The plural resource name, which lets Copyhold prune the target without API discovery.
                       type: string
                     unit:
-                      description: The namespace or tenant that rendered the target.
+                      description: The namespace or tenant that the target was rendered for.
                       type: string
                     payload:
-                      description: Digest of what was applied.
+                      description: A digest of the applied manifest.
                       type: string
                     fields:
-                      description: Digest of the set of fields that we own.
+                      description: A digest of the set of fields that this parent owns.
                       type: string
                     seen:
-                      description: What the server last said of the object.
+                      description: The payload digest and resourceVersion at the last conflict. The apply is retried when
+                        they or `force` change.
                       type: string
                     status:
-                      description: How the target stands.
+                      description: The state of the target.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                       properties:
@@ -609,34 +619,36 @@ spec:
                           description: '`True`, `False` or `Unknown`.'
                           type: string
                         reason:
-                          description: Why, in one word.
+                          description: A machine-readable reason for the state.
                           type: string
                         message:
-                          description: Why, in a sentence; cut when long.
+                          description: A human-readable description of the state. Long messages are truncated.
                           type: string
                         verb:
-                          description: 'What was last decided: Create, Adopt, Apply, Skip, Conflict, Remove, Release or Orphan.'
+                          description: 'The last decision: Create, Adopt, Apply, Skip, Conflict, Remove, Release or Orphan.'
                           type: string
                         created:
-                          description: True when this parent (or its kin) created the target, false when it was adopted.
+                          description: True if this parent, or one that it shares the target with, created the target. False
+                            if the target was adopted.
                           type: boolean
                         clusterScoped:
                           description: True when the target has no namespace.
                           type: boolean
                         lastApply:
-                          description: When the target was last written; absent when it never was.
+                          description: When the target was last written. Absent if it was never written.
                           type: string
                           format: date-time
                         pending:
-                          description: True while a request was about to be sent and its answer is not known; what became
-                            of it is settled by proof.
+                          description: True if a write may have been sent and its result is unknown. Copyhold resolves this
+                            from the target's managedFields.
                           type: boolean
                         gone:
-                          description: Since when the removed target is absent; it is read once more before it is forgotten.
+                          description: When the removed target was first seen absent. Copyhold reads it once more before it
+                            drops this entry.
                           type: string
                           format: date-time
                         policy:
-                          description: The policy of the last reconciliation that succeeded.
+                          description: The policy of the last successful reconcile.
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
                           properties:
@@ -647,34 +659,34 @@ spec:
                               description: Whether the target is protected.
                               type: boolean
                             force:
-                              description: Whether fields of other managers are taken over.
+                              description: Whether fields owned by other field managers are taken over.
                               type: boolean
                             deletion:
                               description: '`Remove` or `Orphan`.'
                               type: string
                         account:
-                          description: The ServiceAccount that last acted on the target, as `namespace/name`.
+                          description: The ServiceAccount that was last used for the target, as `namespace/name`.
                           type: string
               records:
-                description: Where the targets are recorded when they are too many for this status.
+                description: Where the inventory is stored when there are too many targets for the status.
                 type: object
                 required:
                 - count
                 properties:
                   count:
-                    description: How many targets are recorded.
+                    description: The number of targets in the inventory.
                     type: integer
                     format: int64
                   ready:
-                    description: How many of them are Ready.
+                    description: The number of targets that are Ready.
                     type: integer
                     format: int64
                   shards:
-                    description: 'The TargetRecords, each with its digest: one that is missing or differs means that nothing
-                      is concluded.'
+                    description: The TargetRecords and their digests. Copyhold never treats a missing or damaged TargetRecord
+                      as empty.
                     type: array
                     items:
-                      description: One TargetRecord that holds a part of the targets.
+                      description: A reference to a TargetRecord that stores part of the inventory.
                       type: object
                       required:
                       - name
@@ -685,10 +697,10 @@ spec:
                           description: The name of the TargetRecord.
                           type: string
                         digest:
-                          description: Digest of its content.
+                          description: A digest of the TargetRecord's content.
                           type: string
                         count:
-                          description: How many targets it holds.
+                          description: The number of targets in the TargetRecord.
                           type: integer
                           format: int64
                     x-kubernetes-list-map-keys:
@@ -705,11 +717,11 @@ spec:
                   - count
                   properties:
                     at:
-                      description: When, in seconds since 1970.
+                      description: The time of the removal, in seconds since the Unix epoch.
                       type: integer
                       format: int64
                     count:
-                      description: How many targets were removed.
+                      description: The number of targets that were removed.
                       type: integer
                       format: int64
     subresources:

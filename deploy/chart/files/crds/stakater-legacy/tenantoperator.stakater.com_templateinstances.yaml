@@ -22,7 +22,7 @@ spec:
       jsonPath: .metadata.creationTimestamp
     schema:
       openAPIV3Schema:
-        description: Renders a Template into its own namespace.
+        description: Renders a Template into the instance's namespace.
         type: object
         required:
         - spec
@@ -36,14 +36,14 @@ spec:
           metadata:
             type: object
           spec:
-            description: Which Template is rendered into this namespace, and what it is given.
+            description: The Template to render into this namespace, and its parameter values.
             type: object
             required:
             - template
             properties:
               sync:
-                description: Whether edits of the Template and of what it copies are applied again, and drift is repaired.
-                  Otherwise each namespace keeps what it was first given.
+                description: Whether to apply changes to the Template and its copied objects, and to repair drift. If false,
+                  each namespace keeps the objects as they were first applied.
                 type: boolean
               parameters:
                 description: Values for the Template's parameters.
@@ -56,43 +56,43 @@ spec:
                       description: The name of the parameter, as the Template declares it.
                       type: string
                     value:
-                      description: Its value.
+                      description: The value of the parameter.
                       type: string
               template:
-                description: The name of the Template. To change it, delete the instance and create it anew.
+                description: The name of the Template. To change it, delete and recreate the instance.
                 type: string
           status:
-            description: How the instance stands.
+            description: The observed state of the instance.
             type: object
             properties:
               observedGeneration:
-                description: The generation of the spec that this status is about.
+                description: The `metadata.generation` that this status is based on.
                 type: integer
                 format: int64
               size:
-                description: How many targets there are.
+                description: The number of targets.
                 type: integer
                 format: int64
               records:
-                description: Where the targets are recorded.
+                description: Where the inventory of targets is stored.
                 type: object
                 required:
                 - count
                 properties:
                   count:
-                    description: How many targets are recorded.
+                    description: The number of targets in the inventory.
                     type: integer
                     format: int64
                   ready:
-                    description: How many of them are Ready.
+                    description: The number of targets that are Ready.
                     type: integer
                     format: int64
                   shards:
-                    description: 'The TargetRecords, each with its digest: one that is missing or differs means that nothing
-                      is concluded.'
+                    description: The TargetRecords and their digests. Copyhold never treats a missing or damaged TargetRecord
+                      as empty.
                     type: array
                     items:
-                      description: One TargetRecord that holds a part of the targets.
+                      description: A reference to a TargetRecord that stores part of the inventory.
                       type: object
                       required:
                       - name
@@ -103,62 +103,62 @@ spec:
                           description: The name of the TargetRecord.
                           type: string
                         digest:
-                          description: Digest of its content.
+                          description: A digest of the TargetRecord's content.
                           type: string
                         count:
-                          description: How many targets it holds.
+                          description: The number of targets in the TargetRecord.
                           type: integer
                           format: int64
                     x-kubernetes-list-map-keys:
                     - name
                     x-kubernetes-list-type: map
               status:
-                description: '`Deployed` or `Failed`; empty while nothing is known yet.'
+                description: '`Deployed` or `Failed`. Empty until the result is known.'
                 type: string
               reason:
-                description: Why, in one word.
+                description: A machine-readable reason for the state.
                 type: string
               message:
-                description: Why, in a sentence.
+                description: A human-readable description of the state.
                 type: string
               templateHash:
-                description: Digest of what was last rendered.
+                description: A digest of the last rendered manifests.
                 type: string
               templateManifests:
-                description: What was last rendered, as YAML; the values of Secrets as digests.
+                description: The last rendered manifests, as YAML. Secret values are shown as digests.
                 type: string
               mappedSecrets:
-                description: How the copies of Secrets stand, by name.
+                description: The state of each copied Secret, by name.
                 type: object
                 additionalProperties:
-                  description: How one copy stands.
+                  description: The state of one copied object.
                   type: object
                   properties:
                     status:
                       description: '`Deployed` or `Failed`.'
                       type: string
                     reason:
-                      description: Why it failed.
+                      description: Why the copy failed.
                       type: string
               mappedConfigmaps:
-                description: How the copies of ConfigMaps stand, by name.
+                description: The state of each copied ConfigMap, by name.
                 type: object
                 additionalProperties:
-                  description: How one copy stands.
+                  description: The state of one copied object.
                   type: object
                   properties:
                     status:
                       description: '`Deployed` or `Failed`.'
                       type: string
                     reason:
-                      description: Why it failed.
+                      description: Why the copy failed.
                       type: string
               observedAt:
-                description: When something was last applied.
+                description: When a target was last applied.
                 type: string
                 format: date-time
               conditions:
-                description: Ready, Reconciling and Stalled.
+                description: The Ready, Reconciling and Stalled conditions.
                 type: array
                 items:
                   description: One aspect of the state of the object.
@@ -172,7 +172,7 @@ spec:
                   - lastTransitionTime
                   properties:
                     type:
-                      description: The aspect, such as Ready, Reconciling or Stalled.
+                      description: The condition type, such as Ready, Reconciling or Stalled.
                       type: string
                       maxLength: 316
                     status:
@@ -183,15 +183,15 @@ spec:
                       - 'False'
                       - Unknown
                     reason:
-                      description: Why, in one word.
+                      description: A machine-readable reason for the condition.
                       type: string
                       maxLength: 1024
                     message:
-                      description: 'Why, in a sentence: object, field and remedy.'
+                      description: A human-readable message that names the object, the field and the fix.
                       type: string
                       maxLength: 32768
                     observedGeneration:
-                      description: The generation of the spec that this is about.
+                      description: The `metadata.generation` that the condition is based on.
                       type: integer
                       format: int64
                     lastTransitionTime:

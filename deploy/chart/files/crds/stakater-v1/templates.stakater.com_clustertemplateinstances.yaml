@@ -22,7 +22,7 @@ spec:
       jsonPath: .metadata.creationTimestamp
     schema:
       openAPIV3Schema:
-        description: Renders a Template into every namespace that its selector matches, for each anew.
+        description: Renders a Template separately into each namespace that matches its selector.
         type: object
         required:
         - spec
@@ -36,12 +36,12 @@ spec:
           metadata:
             type: object
           spec:
-            description: Which Template is rendered, into which namespaces, and what it is given.
+            description: The Template to render, its parameter values, and the namespaces to render it into.
             type: object
             properties:
               sync:
-                description: Whether edits of the Template and of what it copies are applied again, and drift is repaired.
-                  Otherwise each namespace keeps what it was first given.
+                description: Whether to apply changes to the Template and its copied objects, and to repair drift. If false,
+                  each namespace keeps the objects as they were first applied.
                 type: boolean
               parameters:
                 description: Values for the Template's parameters.
@@ -54,74 +54,74 @@ spec:
                       description: The name of the parameter, as the Template declares it.
                       type: string
                     value:
-                      description: Its value.
+                      description: The value of the parameter.
                       type: string
               template:
                 description: The name of the Template.
                 type: string
               selector:
-                description: 'Which namespaces, by their labels. Omitted: none; `{}`: all but those of Kubernetes and of the
-                  manager.'
+                description: Selects namespaces by label. If omitted, none are selected. `{}` selects all but those of Kubernetes
+                  and Copyhold.
                 type: object
                 properties:
                   matchLabels:
-                    description: Labels that the namespace must carry with exactly these values.
+                    description: Labels that the namespace must have, with these values.
                     type: object
                     additionalProperties:
                       type: string
                   matchExpressions:
-                    description: Further requirements; all of them must hold.
+                    description: Label selector requirements. All of them must be met.
                     type: array
                     items:
-                      description: 'One requirement: `key` `operator` `values`.'
+                      description: A label selector requirement.
                       type: object
                       required:
                       - key
                       - operator
                       properties:
                         key:
-                          description: The label key that is looked at.
+                          description: The label key that the requirement applies to.
                           type: string
                         operator:
                           description: 'How the value of the key relates to `values`: In, NotIn, Exists or DoesNotExist.'
                           type: string
                         values:
-                          description: The values for `In` and `NotIn`; none for `Exists` and `DoesNotExist`.
+                          description: Required for `In` and `NotIn`, and must be empty for `Exists` and `DoesNotExist`.
                           type: array
                           items:
                             type: string
           status:
-            description: How the instance stands, by namespace.
+            description: The observed state of the instance, by namespace.
             type: object
             properties:
               observedGeneration:
-                description: The generation of the spec that this status is about.
+                description: The `metadata.generation` that this status is based on.
                 type: integer
                 format: int64
               size:
-                description: How many targets there are.
+                description: The number of targets.
                 type: integer
                 format: int64
               records:
-                description: Where the targets are recorded.
+                description: Where the inventory of targets is stored.
                 type: object
                 required:
                 - count
                 properties:
                   count:
-                    description: How many targets are recorded.
+                    description: The number of targets in the inventory.
                     type: integer
                     format: int64
                   ready:
-                    description: How many of them are Ready.
+                    description: The number of targets that are Ready.
                     type: integer
                     format: int64
                   shards:
-                    description: 'The TargetRecords, each with its digest: one that is missing or differs means that nothing
-                      is concluded.'
+                    description: The TargetRecords and their digests. Copyhold never treats a missing or damaged TargetRecord
+                      as empty.
                     type: array
                     items:
-                      description: One TargetRecord that holds a part of the targets.
+                      description: A reference to a TargetRecord that stores part of the inventory.
                       type: object
                       required:
                       - name
@@ -132,17 +132,17 @@ spec:
                           description: The name of the TargetRecord.
                           type: string
                         digest:
-                          description: Digest of its content.
+                          description: A digest of the TargetRecord's content.
                           type: string
                         count:
-                          description: How many targets it holds.
+                          description: The number of targets in the TargetRecord.
                           type: integer
                           format: int64
                     x-kubernetes-list-map-keys:
                     - name
                     x-kubernetes-list-type: map
               conditions:
-                description: InstallSucceeded, Ready and Running; also Reconciling and Stalled.
+                description: The InstallSucceeded, Ready, Running, Reconciling and Stalled conditions.
                 type: array
                 items:
                   description: One aspect of the state of the object.
@@ -156,7 +156,7 @@ spec:
                   - lastTransitionTime
                   properties:
                     type:
-                      description: The aspect, such as Ready, Reconciling or Stalled.
+                      description: The condition type, such as Ready, Reconciling or Stalled.
                       type: string
                       maxLength: 316
                     status:
@@ -167,15 +167,15 @@ spec:
                       - 'False'
                       - Unknown
                     reason:
-                      description: Why, in one word.
+                      description: A machine-readable reason for the condition.
                       type: string
                       maxLength: 1024
                     message:
-                      description: 'Why, in a sentence: object, field and remedy.'
+                      description: A human-readable message that names the object, the field and the fix.
                       type: string
                       maxLength: 32768
                     observedGeneration:
-                      description: The generation of the spec that this is about.
+                      description: The `metadata.generation` that the condition is based on.
                       type: integer
                       format: int64
                     lastTransitionTime:
@@ -186,65 +186,66 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               deployedNamespaces:
-                description: How each namespace stands.
+                description: The state of the instance in each namespace.
                 type: object
                 additionalProperties:
-                  description: How the instance stands in one namespace.
+                  description: The state of the instance in one namespace.
                   type: object
                   properties:
                     status:
                       description: '`Deployed` or `Failed`.'
                       type: string
                     uid:
-                      description: 'The UID of the namespace: another one of this name gets its share anew.'
+                      description: The UID of the namespace. If the namespace is recreated, the Template is applied to it
+                        again.
                       type: string
                     templateManifests:
-                      description: What was last rendered for the namespace, as YAML; the values of Secrets as digests.
+                      description: The manifests last rendered for the namespace, as YAML. Secret values are shown as digests.
                       type: string
                     reason:
-                      description: Why, in one word.
+                      description: A machine-readable reason for the state.
                       type: string
                     message:
-                      description: Why, in a sentence.
+                      description: A human-readable description of the state.
                       type: string
               mappedSecrets:
-                description: How the copies of Secrets stand, by namespace and name.
+                description: The state of each copied Secret, by namespace and name.
                 type: object
                 additionalProperties:
                   type: object
                   additionalProperties:
-                    description: How one copy stands.
+                    description: The state of one copied object.
                     type: object
                     properties:
                       status:
                         description: '`Deployed` or `Failed`.'
                         type: string
                       reason:
-                        description: Why it failed.
+                        description: Why the copy failed.
                         type: string
               mappedConfigmaps:
-                description: How the copies of ConfigMaps stand, by namespace and name.
+                description: The state of each copied ConfigMap, by namespace and name.
                 type: object
                 additionalProperties:
                   type: object
                   additionalProperties:
-                    description: How one copy stands.
+                    description: The state of one copied object.
                     type: object
                     properties:
                       status:
                         description: '`Deployed` or `Failed`.'
                         type: string
                       reason:
-                        description: Why it failed.
+                        description: Why the copy failed.
                         type: string
               templateManifestsHash:
-                description: Digest of what was last rendered.
+                description: A digest of the last rendered manifests.
                 type: string
               templateResourceMappingHash:
-                description: Digest of what is copied.
+                description: A digest of the copied Secrets and ConfigMaps.
                 type: string
               namespaceCount:
-                description: How many namespaces match.
+                description: The number of namespaces that match the selector.
                 type: integer
                 format: int64
     subresources:

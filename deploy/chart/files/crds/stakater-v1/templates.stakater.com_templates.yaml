@@ -22,7 +22,7 @@ spec:
       jsonPath: .metadata.creationTimestamp
     schema:
       openAPIV3Schema:
-        description: What instances render. Its fields stand beside `metadata`, not under `spec`.
+        description: Defines the objects that instances render. Its fields are at the top level, not under `spec`.
         type: object
         properties:
           apiVersion:
@@ -34,32 +34,32 @@ spec:
           metadata:
             type: object
           parameters:
-            description: The values that an instance may set.
+            description: The parameters that an instance may set.
             type: array
             items:
-              description: One value that an instance may set.
+              description: A parameter that an instance may set.
               type: object
               properties:
                 name:
-                  description: 'How the template refers to it: `${NAME}`, in Go templates `.NAME`.'
+                  description: The name of the parameter. Refer to it as `${NAME}`, or as `.NAME` in a Go template.
                   type: string
                 value:
-                  description: The value where an instance sets none.
+                  description: The default value, used if the instance sets none.
                   type: string
                 required:
-                  description: Whether every instance must set it.
+                  description: Whether every instance must set the parameter.
                   type: boolean
                 validation:
-                  description: A regular expression (RE2) that must be found in the value that an instance sets; `^` and `$`
-                    make it match the whole.
+                  description: A regular expression (RE2) that a value set by an instance must match. Use `^` and `$` to match
+                    the whole value.
                   type: string
           resources:
-            description: What is rendered.
+            description: The sources to render.
             type: object
             properties:
               manifests:
-                description: Objects whose texts may hold `${NAME}`; a text that is `${{NAME}}` alone becomes what YAML reads
-                  in the value.
+                description: Manifests whose strings may contain `${NAME}`. A string that is exactly `${{NAME}}` becomes the
+                  value parsed as YAML.
                 type: array
                 items:
                   description: 'A manifest: kept as it is, nulls too.'
@@ -67,7 +67,8 @@ spec:
                   x-kubernetes-preserve-unknown-fields: true
                   x-kubernetes-embedded-resource: true
               gotemplate:
-                description: A Go template of YAML documents, with the functions of Sprig; parameters are its root fields.
+                description: A Go template that renders YAML documents. It can use the Sprig functions, and parameters are
+                  its root fields.
                 type: string
               helm:
                 description: A Helm chart.
@@ -78,7 +79,7 @@ spec:
                     type: object
                     properties:
                       repository:
-                        description: Where the chart is found.
+                        description: The location of the chart.
                         type: object
                         required:
                         - name
@@ -87,57 +88,56 @@ spec:
                             description: The name of the chart.
                             type: string
                           version:
-                            description: 'The version of the chart. Omitted: the latest one of the repository.'
+                            description: The version of the chart. Defaults to the latest version in the repository.
                             type: string
                           repoUrl:
-                            description: 'The address of the repository: `https://...`, or `oci://...` for a registry.'
+                            description: 'The URL of the repository: `https://...`, or `oci://...` for a registry.'
                             type: string
                           username:
-                            description: Where the user name for the repository is read.
+                            description: The Secret key that contains the user name for the repository.
                             type: object
                             required:
                             - key
                             - name
                             properties:
                               key:
-                                description: The key.
+                                description: The key in the Secret's data.
                                 type: string
                               name:
                                 description: The name of the Secret.
                                 type: string
                               namespace:
-                                description: 'The namespace of the Secret. Omitted: the one that is rendered for. Of references
-                                  only those to it (`${NAMESPACE}`) mean something here.'
+                                description: The namespace of the Secret. Defaults to the target namespace. Only references
+                                  to the target namespace, such as `${NAMESPACE}`, are substituted in this field.
                                 type: string
                           password:
-                            description: Where the password for the repository is read.
+                            description: The Secret key that contains the password for the repository.
                             type: object
                             required:
                             - key
                             - name
                             properties:
                               key:
-                                description: The key.
+                                description: The key in the Secret's data.
                                 type: string
                               name:
                                 description: The name of the Secret.
                                 type: string
                               namespace:
-                                description: 'The namespace of the Secret. Omitted: the one that is rendered for. Of references
-                                  only those to it (`${NAMESPACE}`) mean something here.'
+                                description: The namespace of the Secret. Defaults to the target namespace. Only references
+                                  to the target namespace, such as `${NAMESPACE}`, are substituted in this field.
                                 type: string
                   releaseName:
-                    description: 'The name of the release. Omitted: the name of the Template.'
+                    description: The name of the release. Defaults to the name of the Template.
                     type: string
                   values:
-                    description: Values for the chart, as YAML text; `${NAME}` without quotes is read as YAML reads such a
-                      value.
+                    description: Values for the chart, as a YAML string. An unquoted `${NAME}` is parsed as a YAML value.
                     type: string
                   setValues:
-                    description: Single values, which win over `values`.
+                    description: Individual values that override `values`.
                     type: array
                     items:
-                      description: One value of the chart, as `helm --set` takes it.
+                      description: A chart value, as passed to `helm --set`.
                       type: object
                       required:
                       - name
@@ -147,21 +147,23 @@ spec:
                           description: The path of the value, such as `image.tag`.
                           type: string
                         value:
-                          description: The value. What a parameter puts in stays one value, whatever is in it.
+                          description: The value. A substituted parameter always stays a single value, whatever characters
+                            it contains.
                           type: string
                         forceString:
-                          description: Whether the value stays text although it looks like a number, as with `--set-string`.
+                          description: Whether to treat the value as a string even if it looks like a number, as `--set-string`
+                            does.
                           type: boolean
               resourceMappings:
-                description: Existing Secrets and ConfigMaps that are copied; for an instance in a namespace only those of
-                  the namespace's tenant, and where there are no tenants all.
+                description: Existing Secrets and ConfigMaps to copy. A TemplateInstance can copy only from namespaces of
+                  its own tenant, or from any namespace if there are no tenants.
                 type: object
                 properties:
                   secrets:
                     description: Secrets to copy.
                     type: array
                     items:
-                      description: An existing object that is copied.
+                      description: An existing object to copy.
                       type: object
                       required:
                       - name
@@ -177,7 +179,7 @@ spec:
                     description: ConfigMaps to copy.
                     type: array
                     items:
-                      description: An existing object that is copied.
+                      description: An existing object to copy.
                       type: object
                       required:
                       - name
@@ -190,11 +192,11 @@ spec:
                           description: The namespace of the object.
                           type: string
           spec:
-            description: 'Empty: the fields of a Template stand beside `metadata`.'
+            description: Always empty. The fields of a Template are at the top level, next to `metadata`.
             type: object
             properties: {}
           status:
-            description: Empty.
+            description: Always empty.
             type: object
             properties: {}
     subresources:

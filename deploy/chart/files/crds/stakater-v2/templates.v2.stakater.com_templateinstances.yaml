@@ -22,7 +22,7 @@ spec:
       jsonPath: .status.phase
     schema:
       openAPIV3Schema:
-        description: Renders a Template that allows its namespace, and owns what comes out.
+        description: Renders a Template that allows the instance's namespace, and manages the resulting objects.
         type: object
         required:
         - spec
@@ -36,13 +36,13 @@ spec:
           metadata:
             type: object
           spec:
-            description: Which Template is rendered, and what it is given.
+            description: The Template to render and its parameter values.
             type: object
             required:
             - templateRef
             properties:
               templateRef:
-                description: The Template.
+                description: The Template to render.
                 type: object
                 required:
                 - name
@@ -52,13 +52,13 @@ spec:
                     type: string
                     minLength: 1
                   namespace:
-                    description: 'The namespace of the Template. Omitted: that of the instance.'
+                    description: The namespace of the Template. Defaults to the namespace of the instance.
                     type: string
               parameters:
                 description: Values for the Template's parameters.
                 type: array
                 items:
-                  description: 'A value for one parameter of the Template: given, or read from an object.'
+                  description: A value for one parameter of the Template, either literal or read from an object.
                   type: object
                   required:
                   - name
@@ -77,14 +77,14 @@ spec:
                       type: string
                       minLength: 1
                     value:
-                      description: 'Its value: text, a number, or true or false.'
+                      description: 'A literal value: a string, a number or a boolean.'
                       maxItems: 0
                       maxProperties: 0
                       minItems: 1
                       minProperties: 1
                       x-kubernetes-preserve-unknown-fields: true
                     valueFrom:
-                      description: Where its value is read; it is followed from then on.
+                      description: The source to read the value from. Copyhold watches the source for changes.
                       type: object
                       maxProperties: 1
                       minProperties: 1
@@ -101,11 +101,11 @@ spec:
                               type: string
                               minLength: 1
                             key:
-                              description: The key in its data.
+                              description: The key in the object's data.
                               type: string
                               minLength: 1
                             namespace:
-                              description: 'The namespace of the object. Omitted: that of the instance.'
+                              description: The namespace of the object. Defaults to the namespace of the instance.
                               type: string
                         configMapKeyRef:
                           description: A key of a ConfigMap.
@@ -119,14 +119,14 @@ spec:
                               type: string
                               minLength: 1
                             key:
-                              description: The key in its data.
+                              description: The key in the object's data.
                               type: string
                               minLength: 1
                             namespace:
-                              description: 'The namespace of the object. Omitted: that of the instance.'
+                              description: The namespace of the object. Defaults to the namespace of the instance.
                               type: string
                         objectFieldRef:
-                          description: Something in any object.
+                          description: A field of any object.
                           type: object
                           required:
                           - apiVersion
@@ -142,18 +142,18 @@ spec:
                               type: string
                               minLength: 1
                             name:
-                              description: 'The name of the object. Omitted: the list of all is read, and the value is always
-                                a list.'
+                              description: The name of the object. If omitted, all objects of the kind are listed, and the
+                                value is always a list.
                               type: string
                             namespace:
-                              description: 'The namespace of the object. Omitted for a list: all namespaces.'
+                              description: The namespace of the object. If omitted for a list, all namespaces are read.
                               type: string
                             namespaceSelector:
-                              description: 'Not supported: name one namespace, or filter in `jsonPath`.'
+                              description: Not supported. Set `namespace`, or filter in `jsonPath`.
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
                             jsonPath:
-                              description: 'What of the object, as a JSONPath that starts with a dot, without braces: `.spec.clusterIP`,
+                              description: 'The field to read, as a JSONPath with a leading dot and no braces: `.spec.clusterIP`,
                                 `.items[*].metadata.name`.'
                               type: string
                               minLength: 1
@@ -163,28 +163,28 @@ spec:
                             reason: FieldValueForbidden
                             rule: '!has(self.namespaceSelector)'
                     defaultValue:
-                      description: The value where it cannot be read. Only with `valueFrom`.
+                      description: The value to use if the source cannot be read. Allowed only with `valueFrom`.
                       maxItems: 0
                       maxProperties: 0
                       minItems: 1
                       minProperties: 1
                       x-kubernetes-preserve-unknown-fields: true
           status:
-            description: How the instance stands.
+            description: The observed state of the instance.
             type: object
             properties:
               observedGeneration:
-                description: The generation of the spec that was last reconciled.
+                description: The `metadata.generation` that was last reconciled.
                 type: integer
                 format: int64
               phase:
                 description: '`Ready` or `Failed`.'
                 type: string
               resolvedParameters:
-                description: Where the value of each parameter came from.
+                description: The source of each parameter's value.
                 type: array
                 items:
-                  description: Where the value of a parameter came from.
+                  description: The source of a parameter's value.
                   type: object
                   required:
                   - name
@@ -193,10 +193,10 @@ spec:
                       description: The name of the parameter.
                       type: string
                     value:
-                      description: The value, if the Template says `exposeInStatus`.
+                      description: The value, if the Template sets `exposeInStatus` for the parameter.
                       type: string
                     valueFrom:
-                      description: Where it was read; absent for a literal value.
+                      description: The source that the value was read from. Absent for a literal value.
                       type: object
                       maxProperties: 1
                       minProperties: 1
@@ -213,11 +213,11 @@ spec:
                               type: string
                               minLength: 1
                             key:
-                              description: The key in its data.
+                              description: The key in the object's data.
                               type: string
                               minLength: 1
                             namespace:
-                              description: 'The namespace of the object. Omitted: that of the instance.'
+                              description: The namespace of the object. Defaults to the namespace of the instance.
                               type: string
                         configMapKeyRef:
                           description: A key of a ConfigMap.
@@ -231,14 +231,14 @@ spec:
                               type: string
                               minLength: 1
                             key:
-                              description: The key in its data.
+                              description: The key in the object's data.
                               type: string
                               minLength: 1
                             namespace:
-                              description: 'The namespace of the object. Omitted: that of the instance.'
+                              description: The namespace of the object. Defaults to the namespace of the instance.
                               type: string
                         objectFieldRef:
-                          description: Something in any object.
+                          description: A field of any object.
                           type: object
                           required:
                           - apiVersion
@@ -254,18 +254,18 @@ spec:
                               type: string
                               minLength: 1
                             name:
-                              description: 'The name of the object. Omitted: the list of all is read, and the value is always
-                                a list.'
+                              description: The name of the object. If omitted, all objects of the kind are listed, and the
+                                value is always a list.
                               type: string
                             namespace:
-                              description: 'The namespace of the object. Omitted for a list: all namespaces.'
+                              description: The namespace of the object. If omitted for a list, all namespaces are read.
                               type: string
                             namespaceSelector:
-                              description: 'Not supported: name one namespace, or filter in `jsonPath`.'
+                              description: Not supported. Set `namespace`, or filter in `jsonPath`.
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
                             jsonPath:
-                              description: 'What of the object, as a JSONPath that starts with a dot, without braces: `.spec.clusterIP`,
+                              description: 'The field to read, as a JSONPath with a leading dot and no braces: `.spec.clusterIP`,
                                 `.items[*].metadata.name`.'
                               type: string
                               minLength: 1
@@ -275,10 +275,10 @@ spec:
                             reason: FieldValueForbidden
                             rule: '!has(self.namespaceSelector)'
               renderedResources:
-                description: The objects that the instance holds.
+                description: The objects that the instance manages.
                 type: array
                 items:
-                  description: One object that the instance holds.
+                  description: An object that the instance manages.
                   type: object
                   required:
                   - apiVersion
@@ -300,15 +300,15 @@ spec:
                       type: string
                       maxLength: 63
                     observedGeneration:
-                      description: The generation of the instance with which it was applied.
+                      description: The generation of the instance when the object was applied.
                       type: integer
                       format: int64
                     status:
-                      description: 'Empty: applied. `Failed`: it could not be removed, which is tried again.'
+                      description: Empty if the object is applied. `Failed` if it could not be deleted; the deletion is retried.
                       type: string
                 maxItems: 500
               trackedGVKs:
-                description: Every kind that was ever rendered, as `<group>/<version>/<kind>`.
+                description: Every kind that the instance has ever rendered, as `<group>/<version>/<kind>`.
                 type: array
                 items:
                   type: string
@@ -330,18 +330,19 @@ spec:
                     type: integer
                     format: int64
               firstAppliedAt:
-                description: 'When everything was first applied: from then on an instance of a Template in mode off is frozen.'
+                description: When all objects were first applied. If the Template's sync mode is `off`, the instance is frozen
+                  from then on.
                 type: string
                 format: date-time
               outputs:
-                description: The values that the Template's outputs show, by field and object.
+                description: The values of the Template's outputs, by field and object.
                 type: object
                 additionalProperties:
                   type: object
                   additionalProperties:
                     type: string
               conditions:
-                description: How far the last reconciliation came, from TemplateResolved to Ready.
+                description: One condition for each stage that the last reconcile reached, from TemplateResolved to Ready.
                 type: array
                 items:
                   description: One aspect of the state of the object.
@@ -355,7 +356,7 @@ spec:
                   - lastTransitionTime
                   properties:
                     type:
-                      description: The aspect, such as Ready, Reconciling or Stalled.
+                      description: The condition type, such as Ready, Reconciling or Stalled.
                       type: string
                       maxLength: 316
                     status:
@@ -366,15 +367,15 @@ spec:
                       - 'False'
                       - Unknown
                     reason:
-                      description: Why, in one word.
+                      description: A machine-readable reason for the condition.
                       type: string
                       maxLength: 1024
                     message:
-                      description: 'Why, in a sentence: object, field and remedy.'
+                      description: A human-readable message that names the object, the field and the fix.
                       type: string
                       maxLength: 32768
                     observedGeneration:
-                      description: The generation of the spec that this is about.
+                      description: The `metadata.generation` that the condition is based on.
                       type: integer
                       format: int64
                     lastTransitionTime:
@@ -385,29 +386,29 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               size:
-                description: How many targets there are.
+                description: The number of targets.
                 type: integer
                 format: int64
               records:
-                description: Where the targets are recorded.
+                description: Where the inventory of targets is stored.
                 type: object
                 required:
                 - count
                 properties:
                   count:
-                    description: How many targets are recorded.
+                    description: The number of targets in the inventory.
                     type: integer
                     format: int64
                   ready:
-                    description: How many of them are Ready.
+                    description: The number of targets that are Ready.
                     type: integer
                     format: int64
                   shards:
-                    description: 'The TargetRecords, each with its digest: one that is missing or differs means that nothing
-                      is concluded.'
+                    description: The TargetRecords and their digests. Copyhold never treats a missing or damaged TargetRecord
+                      as empty.
                     type: array
                     items:
-                      description: One TargetRecord that holds a part of the targets.
+                      description: A reference to a TargetRecord that stores part of the inventory.
                       type: object
                       required:
                       - name
@@ -418,10 +419,10 @@ spec:
                           description: The name of the TargetRecord.
                           type: string
                         digest:
-                          description: Digest of its content.
+                          description: A digest of the TargetRecord's content.
                           type: string
                         count:
-                          description: How many targets it holds.
+                          description: The number of targets in the TargetRecord.
                           type: integer
                           format: int64
                     x-kubernetes-list-map-keys:
