@@ -1,4 +1,4 @@
-"""Who acts for a parent: the account that it names, or the configured default; some are never lent."""
+"""Chooses the ServiceAccount for a parent: the one it names, or the configured default. Guarded ServiceAccounts are refused."""
 
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace

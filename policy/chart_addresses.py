@@ -1,4 +1,4 @@
-"""Which addresses charts are never pulled from: those that would lend an author the manager's own place in the network."""
+"""The addresses that charts are never pulled from, so that a Template's author cannot exploit the controller's network access."""
 
 from collections.abc import Collection, Sequence
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_address, ip_network

@@ -1,18 +1,14 @@
-"""How memory is stored: as status items while records are few, as deflated shards when they are many, and in which order.
+"""Stores an inventory inline in `status.processedItems` or, if it is large, in compressed shards that the status indexes.
 
-A parent's records are either inline (`status.processedItems`) or in shards, of which the status keeps an index. One order serves
-every change of memory:
+Every change (1) writes the changed shards, (2) writes the status, and (3) deletes the shards that the status no longer lists.
+This order gives the following guarantees for a crash between any two writes:
 
-    1. put the shards that changed     2. write the status     3. drop the shards that the status no longer counts
+- A record that exists both before and after the change is not lost. Within a layout, a target is in exactly one shard, which is
+  replaced as a whole. A new layout uses new names, so the old shards stay intact until the status lists the new ones.
+- If a shard's digest differs from the one in the status, the shard is newer and is used.
+- A listed shard that is missing or damaged is Unresolved. It is never read as empty.
 
-Guarantees, for a crash between any two of these writes:
-
-- What was remembered before and after is remembered: within one layout a target has exactly one shard, which is replaced as
-  a whole; another layout uses other names, so that the old shards stand untouched until the status names the new ones.
-- A shard whose digest differs from the counted one was put after the status was written: the shard is right.
-- A shard that is counted and absent, or that is damaged, is Unresolved. It never reads as empty.
-
-Assumption: one writer at a time (the Lease of the parent's shard); every put carries the resourceVersion of what it replaces.
+This assumes a single writer (the holder of the Lease for the parent). Each write has the resourceVersion of what it replaces.
 """
 
 from base64 import b64decode, b64encode

@@ -1,8 +1,7 @@
-"""What `${X}` stands for in one namespace. Pure, and light: the worker processes import it.
+"""Resolves `${X}` references for one namespace. Worker processes import this module, so keep its imports light.
 
-predefined   `NAMESPACE`, `TENANT`, `namespace.metadata.labels.<key>`, `namespace.metadata.annotations.<key>`, in any case
-given        what the instance sets, else what its Template has as default
-neither      the reference stays as it is written
+`NAMESPACE`, `TENANT`, `namespace.metadata.labels.<key>` and `namespace.metadata.annotations.<key>` are predefined and
+case-insensitive. Other names take the instance's value or the Template's default. An unknown reference is left unchanged.
 """
 
 from collections.abc import Mapping

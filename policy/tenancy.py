@@ -1,4 +1,4 @@
-"""Which namespace belongs to which tenant, and which units a scope has. Pure: from the lists alone."""
+"""Assigns namespaces to tenants, and lists the units (namespaces or tenants) in a parent's scope."""
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field

@@ -1,6 +1,6 @@
-"""`copyhold cel`: evaluate an expression as a condition would be, and show its type, its value and its cost.
+"""`copyhold cel`: evaluates an expression like a policy condition, and prints its type, value and cost.
 
-Values come from the command line or from files, as kubectl reads YAML. `now` is there without being given, and a timestamp.
+Variables come from the command line or from YAML files, which are parsed as kubectl does. `now` is a predefined timestamp.
 """
 
 import base64

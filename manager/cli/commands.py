@@ -1,8 +1,7 @@
-"""The commands. Each one reads its options, asks one module to do the work, and turns problems into one line and an exit code.
+"""The `copyhold` command group. Each command parses its options and calls one module to do the work.
 
-A problem is one line on stderr that names what and the remedy, without a traceback (`copyhold --debug COMMAND` shows it).
-Usage errors of a command exit with 2, except in `plan`, where 2 means changes: there, and where no command could be made out,
-everything that goes wrong is 1.
+An error is one line on stderr that includes the fix; `copyhold --debug COMMAND` adds the traceback. Usage errors exit with 2. In
+`plan`, where 2 means that there are changes, and when no command is recognized, every error exits with 1.
 """
 
 import sys

@@ -1,4 +1,4 @@
-"""What the commands have in common: options, problems and exit codes, questions, progress, an event loop."""
+"""Code that the commands share: options, errors and exit codes, prompts, progress output and the event loop."""
 
 import asyncio
 import sys

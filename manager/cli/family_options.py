@@ -1,4 +1,4 @@
-"""Options of commands that run families of Template Operator."""
+"""Command-line options for the Template Operator API groups."""
 
 import ipaddress
 from collections.abc import Iterable, Mapping

@@ -1,4 +1,4 @@
-"""The command `copyhold plan`, and what it looks at: files, a server, or a server with files on top."""
+"""The command `copyhold plan` and its inputs: files, a cluster, or a cluster overlaid with files."""
 
 import json
 from collections.abc import AsyncIterator, Callable, Sequence

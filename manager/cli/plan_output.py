@@ -1,7 +1,6 @@
-"""Sheets written down: as the text that people read, and as the document that programs read.
+"""Formats plan reports as text, or as the document below for `-o json` and `-o yaml`.
 
-The document of `-o json` and `-o yaml` (fields are only ever added within `plan.copyhold.dev/v1`; empty ones are left out, except
-in `summary`):
+Within `plan.copyhold.dev/v1`, fields are only ever added. Empty fields are omitted, except in `summary`.
 
     apiVersion: plan.copyhold.dev/v1
     kind: Plan
@@ -9,24 +8,24 @@ in `summary`):
     summary: {create, adopt, apply, remove, release, orphan, conflict, failed, unchanged, skipped}   # numbers of targets
     parents:
     - kind, namespace, name
-      group: text                      # of kinds that are not our own: families share their names
+      group: text                      # only outside copyhold.dev, where API groups share kind names
       state: Planned | Deleting | Cordoned | Held
-      account: NAMESPACE/NAME          # who acts
-      problem: {reason, message}       # what holds it
+      account: NAMESPACE/NAME          # the impersonated ServiceAccount
+      problem: {reason, message}       # what blocks the parent
       notes: [text]
       troubles: [{unit, source, reason, message}]
-      targets:                         # in the order in which they are carried out
+      targets:                         # in execution order
       - verb: Create | Adopt | Apply | Skip | Conflict | Remove | Release | Orphan
         reason, message
         group, version, kind, namespace, name, tenant
-        unit: text                     # the namespace or tenant that rendered it; "*" for several
-        sources: [text]                # where it is rendered
+        unit: text                     # the namespace or tenant it was rendered for; "*" for several
+        sources: [text]                # the sources that render it
         force: true
-        changes: [{path, before, after}]   # values only where they may be shown
-        marks: true                    # our labels and annotations on it change
-        taken: {path: manager}         # fields that others hold: why it is in Conflict, or what `force` takes
-        falls: [path]                  # fields that fall to their defaults when they are given back
-        problem: {reason, message}     # why the server refuses it
+        changes: [{path, before, after}]   # values only if they may be shown
+        marks: true                    # Copyhold's labels and annotations on it change
+        taken: {path: manager}         # fields of other field managers: the cause of a Conflict, or what `force` takes over
+        falls: [path]                  # fields that revert to their defaults when they are released
+        problem: {reason, message}     # why the server rejects it
 """
 
 import json

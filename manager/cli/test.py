@@ -1,4 +1,4 @@
-"""The command `copyhold test`: which folders are run, where, and how that is told on a terminal, in a pipe and as JUnit."""
+"""The command `copyhold test`: runs example folders and reports the results on a terminal, to a pipe or as JUnit XML."""
 
 from collections.abc import Sequence
 from pathlib import Path

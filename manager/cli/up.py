@@ -1,7 +1,4 @@
-"""The command `copyhold up`: an embedded cluster in this process, how to reach it, and what runs on it, until a signal comes.
-
-The line that points kubectl at the cluster shall be out at once, so this imports no more than it needs until then.
-"""
+"""The command `copyhold up`: runs an embedded cluster. Imports are deferred so that the kubectl hint is printed immediately."""
 
 import asyncio
 import contextlib

@@ -1,4 +1,4 @@
-"""Which parents are this replica's, and for how long: alone, or by the Leases of shards."""
+"""Decides which parents this replica reconciles and for how long: all of them, or those of the shards whose Leases it holds."""
 
 from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext

@@ -1,4 +1,4 @@
-"""Replicas that do the same work form a crowd, with Leases of its own: one that works for other kinds excludes nobody."""
+"""Replicas that reconcile the same kinds form an election group. Each group has its own Leases, so groups do not compete."""
 
 from collections.abc import Iterable
 from dataclasses import dataclass

@@ -1,10 +1,8 @@
-"""Which shards this replica may work on, and until when: the Leases of `policy.election.leases`, kept in a thread of their own.
+"""Acquires and renews shard Leases by the protocol in `policy.election.leases`.
 
-The thread has its own event loop and connections, so that a busy main loop does not cost a Lease. What it learns reaches the
-main loop as callbacks; what it grants is read from the `Fence`, by any thread, right before each write.
-
-Caveat: the Fence bounds when a write is sent and how long its answer is waited for. A server may carry out later what it had
-received by then.
+This runs in a thread with its own event loop and connections, so that a busy main loop cannot lose a Lease. The main loop is
+notified through callbacks. Any thread can check the `Fence` just before a write. The Fence limits when a write is sent and how
+long its response is awaited, but the server may still execute a request later that it received in time.
 """
 
 import asyncio

@@ -1,1 +1,1 @@
-"""Example folders: documentation, a test and something to start from, in one; `copyhold test` runs them."""
+"""Runs example folders for `copyhold test`. Each folder serves as documentation, a test and a starting point."""

@@ -1,4 +1,4 @@
-"""Asking for a transition of a permit, as a person does: by writing `status.phase`, with the digest of what is approved."""
+"""Requests a permit transition as a user does: by writing `status.phase` and the digest of the approved snapshot."""
 
 from datetime import datetime, timedelta
 from typing import Any

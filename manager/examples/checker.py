@@ -1,4 +1,4 @@
-"""Looks at a cluster and says in which points it is not as an `expect` step wants it; values that were kept are remembered."""
+"""Compares a cluster with an `expect` step and reports the differences. It stores captured values for later steps."""
 
 from collections.abc import Iterable, Mapping
 from typing import Any

@@ -1,11 +1,7 @@
-"""Does an object look as it is expected to, and where not? Pure: partial comparison, and a diff that shows no Secret.
+"""Compares an object with a partial expectation, and produces a diff that hides Secret values.
 
-| expected | matches |
-| --- | --- |
-| a map | a map that has at least these keys, each with a value that matches |
-| a list | a list of the same length, entry by entry |
-| null | nothing: the field is absent |
-| anything else | the same value of the same type |
+A map matches if it has at least the expected keys, with matching values. A list must have the same length and matches entry by
+entry. An expected null matches an absent field. Any other value must be equal and of the same type.
 """
 
 import base64

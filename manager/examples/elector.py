@@ -1,4 +1,4 @@
-"""What the manager of an example looks after: that which the example makes, whatever else the cluster has."""
+"""Restricts the controller of an example to the objects of that example, whatever else is in the cluster."""
 
 from collections.abc import Iterable
 

@@ -1,11 +1,9 @@
-"""An example folder as data: what is there before, the parents, and the steps of its expect.yaml; read and judged, nothing run.
+"""Reads and validates an example folder without running it.
 
-    README.md       what it shows (for people)
-    cluster/*.yaml  what is there before: namespaces, accounts, Tenants ...
-    parent.yaml     the parents
-    expect.yaml     steps: requests, time that passes, and expectations
-
-The format of expect.yaml is manager.examples.script.
+README.md       what the example shows
+cluster/*.yaml  the objects that exist beforehand: namespaces, ServiceAccounts, Tenants ...
+parent.yaml     the parents
+expect.yaml     the steps: requests, time that passes, and expectations (see `manager.examples.script`)
 """
 
 from collections.abc import Iterator, Mapping

@@ -1,4 +1,4 @@
-"""Results of examples as JUnit XML, which CI systems show: an example is a test suite, a step a test case."""
+"""Formats the results of examples as JUnit XML. An example is a test suite, and a step is a test case."""
 
 import re
 from collections.abc import Iterable, Sequence

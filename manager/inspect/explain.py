@@ -1,8 +1,7 @@
-"""Where an object, or a field of it, comes from: who holds it, what renders it, what reaches it; and what a parent has made.
+"""Explains where an object or one of its fields comes from. For a parent, it lists the targets in its inventory.
 
-Of a target: the parents whose marks stand on it, what memory says of it, the place in the Template or the spec that renders it,
-the parameters that reach it (`manager.inspect.influence`), and the field managers that own it. Of a parent: all its targets, from
-memory. Values of Secrets are shown as digests.
+For a target, it reports its parents and their inventory records, the place in the Template or spec that renders it, the
+parameters that affect it (`manager.inspect.influence`) and its field managers. Secret values are shown as digests.
 """
 
 from collections.abc import Iterator

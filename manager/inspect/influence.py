@@ -1,7 +1,6 @@
-"""Which parameters of a Template reach an object, or a field of it: found out by trying.
+"""Finds the Template parameters that affect an object or a field, by changing each one and comparing the renderings.
 
-Each parameter in turn is given another value, the Template is rendered again, and the two renderings are compared. That holds for
-every way to write a Template, and says nothing of what a value means. What never renders with another value is not known.
+This works for every type of Template. The effect of a parameter stays unknown if no other value renders.
 """
 
 import json

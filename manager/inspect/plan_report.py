@@ -1,11 +1,9 @@
-"""The plan of one parent: what would be done to each of its targets, and whether all of it would come true.
+"""The plan of one parent: the action for each target, and whether it would succeed. All output formats use these exit codes:
 
-Exit codes, the same for every output format:
-
-    1   something would not come true: a parent that is held (invalid, no account, no tenant), a source or document that fails,
-        a target that is in Conflict, refused by the server, or whose removal the delete budget holds; or the command failed
-    2   otherwise, when at least one target would be written
-    0   otherwise: nothing to do
+1   the command failed, a parent is blocked (invalid, no ServiceAccount, no tenant), a source or document fails, or a
+    target is in Conflict, is rejected by the server, or has its removal blocked by the delete budget
+2   otherwise, if at least one target would be written
+0   there is nothing to do
 """
 
 from collections import Counter

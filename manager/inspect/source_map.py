@@ -1,7 +1,4 @@
-"""The place in a Template where a field of a target is written, as it is written there.
-
-Of manifests that is the field in `resources.manifests`, with its references; of a Go template the line of its text.
-"""
+"""Locates a target's field in its Template: the unsubstituted field in `resources.manifests`, or the line of a Go template."""
 
 import json
 from dataclasses import dataclass

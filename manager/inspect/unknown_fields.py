@@ -1,4 +1,4 @@
-"""Fields that a kind does not have: a server leaves them out, so that what somebody meant by them does not happen."""
+"""Warns about fields that a kind does not define. The API server prunes them, so they have no effect."""
 
 from collections.abc import Iterator
 from functools import cache

@@ -1,4 +1,4 @@
-"""Makes a cluster know our kinds and obey our policies, and takes away again what was put there."""
+"""Installs Copyhold's CRDs and admission policies, and removes what it installed."""
 
 import asyncio
 from collections.abc import AsyncIterator, Callable

@@ -1,8 +1,8 @@
-"""An administrator frees an object: the marks of dead parents go, those of living ones if that is forced; the content stays.
+"""Unlocks an object by removing the labels and annotations of deleted parents (if forced, of existing ones). Content is kept.
 
-The protection policy lets a request pass that carries the extra `copyhold.dev/parent`. Who sends it impersonates oneself, by the
-name and groups that the server knows (SelfSubjectReview), so that RBAC judges the same person and the audit log names them, with
-the parent in `impersonatedUser.extra`. That needs the verb `impersonate` on users, groups and userextras/copyhold.dev/parent,
+The protection policy admits requests with the user extra `copyhold.dev/parent`. To set it, administrators impersonate themselves,
+with the name and groups from a SelfSubjectReview. RBAC thus checks the same user, and the audit log names that user, with the
+parent in `impersonatedUser.extra`. This requires the verb `impersonate` on users, groups and userextras/copyhold.dev/parent,
 which `cluster-admin` has.
 """
 

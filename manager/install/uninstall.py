@@ -1,12 +1,11 @@
-"""Takes Copyhold out of a cluster, so that nothing is left that only it could take away: finalizers, marks, policies.
+"""Uninstalls Copyhold, including its finalizers, labels, annotations and policies. If interrupted, it can be run again.
 
-    --remove   1. delete all parents     the running manager takes their targets back and the finalizers off; wait for that
-    --keep     0. with --stop, the manager's Deployment is scaled to zero
-               1. of each parent: marks off its targets, finalizer off, delete it, drop its TargetRecords
-    both       2. marks that are still somewhere, TargetRecords of parents that are gone, admission policies, CRDs if asked
+    --remove   1. delete all parents, and wait until the running controller has pruned their targets and removed the finalizers
+    --keep     0. with --stop, scale the controller's Deployment to zero
+               1. for each parent: unlabel its targets, remove its finalizer, delete it, and delete its TargetRecords
+    both       2. remove leftover labels and annotations, orphaned TargetRecords, admission policies and, if requested, CRDs
 
-Every step starts from what is there, so an uninstall that was interrupted is simply run again.
-Assumption of `--keep`: no manager runs, since it would apply again what is let go; its Leases say whether one does.
+`--keep` requires that no controller runs, because it would apply the targets again. The Leases show whether one does.
 """
 
 import asyncio

@@ -1,4 +1,4 @@
-"""A Kubernetes API server as a Cluster: each method is one request, and each answer a value or a problem."""
+"""Implements `Cluster` for a Kubernetes API server. Each method sends one request, and returns a value or raises a Problem."""
 
 import random
 import re

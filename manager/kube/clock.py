@@ -1,12 +1,11 @@
-"""The time of the API server, as the `Date` headers of its answers tell it: permits live by its clock, not by the host's.
+"""Estimates the API server's time from the `Date` headers of its responses. Permits use this clock instead of the host's.
 
-A header has whole seconds: at some moment between sending the request and receiving the answer, the server's clock stood in
-[Date, Date + 1 s). That bounds the offset between its clock and our monotonic one; the bounds of many answers are intersected,
-so that the estimate is soon much better than a second.
+At some moment during a request, the server's clock was in [Date, Date + 1 s), which bounds its offset from the local monotonic
+clock. Intersecting the bounds of many responses soon gives an estimate that is much better than a second. As long as the clock
+rates differ by at most `DRIFT`, the error is at most `uncertainty`.
 
-Guarantee: while both clocks keep within `DRIFT` of each other, the estimate is at most `uncertainty` off.
-Caveats: a server whose clock was set, or several servers that differ by more than their bounds, give bounds that do not meet;
-then what the latest answer says is all that counts. A suspended host is behind until the next answer.
+If the bounds do not overlap (the server's clock was set, or several servers disagree), only the latest response counts. After the
+host was suspended, the estimate is behind until the next response.
 """
 
 from collections.abc import Callable

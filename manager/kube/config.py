@@ -1,10 +1,9 @@
-"""Where the API server is and who we are there: from a kubeconfig, or from the Pod that we run in.
+"""Loads the API server's address and the credentials from a kubeconfig, or from the Pod's ServiceAccount.
 
-A kubeconfig is read by the `kubernetes` package, which knows exec plugins, OIDC and the rest. Importing it costs more than a
-second and 16 MB, so that happens in a short-lived child process: this module run as a program. What it finds comes back over
-a pipe; secrets are never in arguments, in the environment or in a file that outlives the moment.
-
-The child is run again when an exec plugin's credentials near their end and after a 401, at most every `PACE` seconds.
+The `kubernetes` package reads the kubeconfig, because it supports exec plugins and OIDC. Importing it takes over a second and 16
+MB, so this module runs it in a short-lived child process. The result is returned over a pipe: secrets are never put in arguments,
+the environment or a lasting file. The child runs again when an exec plugin's credentials are about to expire and after a 401, at
+most every `PACE` seconds.
 """
 
 import asyncio

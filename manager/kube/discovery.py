@@ -1,10 +1,7 @@
-"""Which kinds a server has: aggregated discovery, read once, and again when somebody asks for what is not there.
+"""Caches the kinds that a server serves. It requires aggregated discovery (v2 or v2beta1, Kubernetes 1.26 and later).
 
-Guarantees
-    A kind that is created later is found, without a restart: a miss reads again, at most every `REFRESH_INTERVAL` seconds.
-    A group whose server is down makes its kinds Unavailable, never unknown and never gone.
-Assumptions
-    The server speaks aggregated discovery (v2 or v2beta1: Kubernetes 1.26 and later).
+A cache miss reloads discovery at most every `REFRESH_INTERVAL` seconds, so new kinds are found without a restart. If the server
+of an API group is down, its kinds are reported as Unavailable, never as unknown or deleted.
 """
 
 import asyncio

@@ -1,4 +1,4 @@
-"""What a person does to a cluster: read, apply, edit and delete one object, under his own name or another's."""
+"""A client that reads, applies, edits and deletes single objects of any kind, optionally impersonating a user."""
 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable

@@ -1,21 +1,21 @@
-"""What an answer of the API server means: status code and Status body become a problem that says who must act.
+"""Maps the status code and the Status body of an API server response to a Problem.
 
-| Answer | Problem |
+| Response | Problem |
 | --- | --- |
-| 409 with causes FieldManagerConflict | Conflict, naming field and manager |
+| 409 with causes FieldManagerConflict | Conflict, naming the field and the field manager |
 | other 409; 422 for a failed JSON patch test or another object's UID | Stale |
-| any 4xx by an admission webhook or policy | Blocked(Refused); as 403 it is Forbidden(Refused) |
-| `failed to create typed patch object`, whatever its code (500 in practice) | Invalid, naming the field |
+| any 4xx from an admission webhook or policy | Blocked(Refused); for 403, Forbidden(Refused) |
+| `failed to create typed patch object`, with any code (500 in practice) | Invalid, naming the field |
 | 400, 405, 413, 422; `request is too large` | Invalid |
 | 415 for an apply | Invalid(ApplyUnsupported) |
-| 403, since the definition of the kind is being deleted | Blocked(KindUnknown) |
+| 403 because the kind's CRD is being deleted | Blocked(KindUnknown) |
 | 401, other 403 | Forbidden |
 | 404 | Gone: the object, its namespace or its kind |
 | 410 | Expired |
 | 429, 5xx and everything else | Unavailable |
 
-Pure. Messages are bounded. Those about Secrets are built anew out of parts that cannot hold content (names, fields, reasons):
-the server's own text may echo values, in quotes, in braces or bare, so none of it is passed on.
+Messages are limited in length. For Secrets, the server's message is never passed on, because it may echo values in any form. A
+new message is built from names, fields and reasons instead.
 """
 
 import json

@@ -1,7 +1,4 @@
-"""The protocols between the path and the world: a World is read, a Cluster is also written.
-
-Every method raises the problems of `apis.problems`, never an exception of a library.
-"""
+"""The `ClusterReader` and `Cluster` protocols. Their methods raise only `apis.problems` errors, never a library's exceptions."""
 
 from collections.abc import AsyncIterator
 from dataclasses import dataclass, field

@@ -1,4 +1,4 @@
-"""The kind that somebody means, found as kubectl finds it: by kind, plural or short name, and by its group where need be."""
+"""Resolves a kind as kubectl does: by kind, plural or short name, optionally qualified by its API group."""
 
 from collections.abc import Iterable, Iterator
 

@@ -1,13 +1,11 @@
-"""Follows one collection: what is there, then every change, across ended, cut and silent watches and expired versions.
+"""Lists and watches one collection, and recovers from closed, dropped or silent watches and expired resourceVersions.
 
-Guarantees
-    The handler first gets one `Replace` with everything, then an `Event` for each change; never an event before the list.
-    After a gap it gets what the gap hid: a new list is compared with what was known, and objects that vanished come as DELETED.
-    Nothing is polled: an open watch waits for the server, and only failures are tried again.
-Caveats
-    DELETED also means that an object no longer matches the selector. After a gap its object holds only apiVersion, kind,
-    name, namespace and the last known uid and resourceVersion.
-    Several changes of one object during a gap come as one event; one that came and went in it, as none.
+The handler first receives one `Replace` with all objects, then an `Event` for each change. Nothing is polled; only failures are
+retried. DELETED can also mean that an object no longer matches the selector.
+
+After a gap, a new list is compared with the known objects. Several changes to an object become one event, and an object that
+existed only during the gap produces none. A missing object is reported as DELETED, with only its apiVersion, kind, name,
+namespace and last known uid and resourceVersion.
 """
 
 import asyncio

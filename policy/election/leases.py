@@ -1,16 +1,14 @@
-"""Who holds which shard: from what one replica has seen of the Leases and its own clock to what it should do next.
+"""The Lease protocol: computes a replica's next action from the Leases it has observed and its monotonic clock (`now`).
 
-Each shard has a Lease; each replica (member) has one more, which says that it lives. A shard should be with the live member that
-the rendezvous hash names. Everything here is one replica's view; `now` is always its own monotonic clock, in seconds.
-
-Guarantees, while clocks run at rates that differ by less than `margin / lease`, and the server serialises writes of a Lease by
-its resourceVersion:
+Each shard has a Lease. Each replica (member) has one more, which shows that it is alive. A rendezvous hash assigns each shard to
+a live member. The following holds while clock rates differ by less than `margin / lease`, and the server serializes the writes to
+a Lease by resourceVersion:
 
 - At most one member's fence for a shard is open at any time. A holder's fence closes `lease - margin` after the *start* of its
-  last renewal that was answered; another member takes the Lease only after it has seen it unchanged for `lease`.
-- A fence that closed stays closed until the Lease is acquired anew, which is a new tenure.
+  last successful renewal. Another member takes the Lease only after it has seen it unchanged for `lease`.
+- A closed fence stays closed until the Lease is acquired again, which starts a new term.
 
-Caveat: a fence bounds when a write is sent. What a server does with a write that it received in time is its own affair.
+A fence limits only when a write is sent. The server may execute a write later that it received in time.
 """
 
 from collections.abc import Iterable, Mapping

@@ -1,4 +1,4 @@
-"""Who should work on what: the rendezvous hash that shares the shards evenly among the live members."""
+"""Assigns parents to shards, and spreads the shards evenly over the live replicas with a rendezvous hash."""
 
 from collections.abc import Iterable, Mapping
 from functools import lru_cache

@@ -1,11 +1,7 @@
-"""One text for one JSON value, so that a hash over it means the value and not the way it was written.
+"""Canonical JSON, so that a hash depends on a value and not on its formatting.
 
-| Value | Written |
-| --- | --- |
-| object | keys sorted by code point, no spaces |
-| string | as UTF-8, escaped only where JSON demands it |
-| number | as Python writes it; a float that is a whole number as the integer (the API server does not tell 1.0 from 1) |
-| list, true, false, null | as they are |
+Keys are sorted by code point, there are no spaces, and strings are UTF-8 with only the escapes that JSON requires. Numbers are
+formatted as in Python, but a whole float becomes an integer, because the API server does not distinguish 1.0 from 1.
 """
 
 import json

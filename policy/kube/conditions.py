@@ -1,4 +1,4 @@
-"""One condition of a status, as all kinds of ours tell it. Pure."""
+"""Builds status conditions for all Copyhold kinds."""
 
 from collections.abc import Mapping
 from typing import Any

@@ -1,4 +1,4 @@
-"""What Go's strconv takes for a number or a boolean (https://pkg.go.dev/strconv)."""
+"""Recognizes numbers and booleans as Go's strconv does (https://pkg.go.dev/strconv)."""
 
 import math
 import re

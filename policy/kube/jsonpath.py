@@ -1,10 +1,10 @@
-"""The JSONPath of Kubernetes (https://kubernetes.io/docs/reference/kubectl/jsonpath/), as far as one path goes.
+"""Parses and evaluates a single Kubernetes JSONPath expression (https://kubernetes.io/docs/reference/kubectl/jsonpath/).
 
     .spec.nodes[0].name   .metadata.annotations.a\\.b/c   ['a']   [-1]   [0:2]   [*]   .*   ..name
     [?(@.type=="Ready")].status   [?(@.count>1)]   [?(@.name)]
 
-A path finds any number of values. What is not there is not found; an index outside of its list finds nothing at all. Paths come
-from users: how long one is, and how many values it looks at, is bounded.
+A path matches any number of values. A missing key is skipped, but an index out of range makes the whole path match nothing. Paths
+come from users, so their length and the number of values that they visit are limited.
 """
 
 import re

@@ -1,13 +1,13 @@
-"""Kubernetes quantities: exact decimal numbers with a suffix, read and written as the API server reads and writes them.
+"""Parses and formats Kubernetes quantities exactly as the API server does (`k8s.io/apimachinery/pkg/api/resource`).
 
-The grammar is that of `k8s.io/apimachinery/pkg/api/resource`: a signed decimal number, then nothing, a decimal suffix
-(`n u m k M G T P E`), a binary one (`Ki Mi Gi Ti Pi Ei`) or an exponent (`e3`, `E-2`).
+A quantity is a signed decimal number, optionally followed by a decimal suffix (`n u m k M G T P E`), a binary suffix (`Ki Mi Gi
+Ti Pi Ei`) or an exponent (`e3`, `E-2`).
 
     parse("1000m") -> 1        parse("1024Mi") -> 1Gi      parse("1.5Gi") -> 1536Mi
     parse("0.5")   -> 500m     parse("1e4")    -> 10e3     parse("0.1n")  -> 1n
 
-The server keeps a number in one of two forms, and what it answers depends on the form: *small* (64 bits and a power of
-ten) or *big* (a decimal rounded away from zero to nano). Only a small one is ever an integer: `1Ei` and `1.5Gi` are not.
+The server stores a number in one of two forms, which affects its results: *small* (64 bits and a power of ten) or *big* (a
+decimal, rounded away from zero to nano). Only a small quantity can be an integer, so `1Ei` and `1.5Gi` are not integers.
 """
 
 from dataclasses import dataclass

@@ -1,4 +1,4 @@
-"""Points in time as the API writes them: RFC 3339, UTC, whole seconds."""
+"""Parses and formats Kubernetes timestamps: RFC 3339, UTC, whole seconds."""
 
 import re
 from datetime import UTC, datetime, timedelta

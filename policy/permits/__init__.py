@@ -1,1 +1,1 @@
-"""The life of a permit: phases, approvals, grants, trail. Pure."""
+"""The permit lifecycle as pure functions: phases, approvals, grants and the audit trail."""

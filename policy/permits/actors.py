@@ -1,4 +1,4 @@
-"""Who does something: {name, type, uid, groups}, as the API server authenticated them."""
+"""The actors of a permit, as authenticated by the API server: {name, type, uid, groups}."""
 
 from collections.abc import Mapping
 from typing import Any

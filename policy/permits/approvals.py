@@ -1,8 +1,7 @@
-"""Who may approve a permit, and under which conditions. Pure.
+"""Decides who may approve a permit. The reviewer must match one of the approvers, and one of the conditions must be true.
 
-Approvers and conditions must both agree; of several approvers or conditions one is enough. A condition sees `request` (the
-whole permit), `requester` (also as `requestor`), `reviewer` (`groups` is always there; nothing else when nobody reviews) and
-`grants`.
+A condition can use `request` (the whole permit), `requester` (also spelled `requestor`), `grants` and `reviewer`.
+`reviewer.groups` is always set, and it is the only field of `reviewer` when there is no reviewer.
 """
 
 from collections.abc import Mapping, Sequence

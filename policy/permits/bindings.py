@@ -1,10 +1,10 @@
-"""Who gets the rules of which role by a snapshot: its own bindings, existing ones to roles that it changes, lent accounts.
+"""Resolves which subjects receive the rules of which roles when a snapshot is applied.
 
-| In the snapshot | gives | to |
+| In the snapshot | grants | to |
 | --- | --- | --- |
 | RoleBinding, ClusterRoleBinding | the rules of its role | its subjects |
-| Role, ClusterRole | its rules | whom an existing binding names, to it or to a ClusterRole that takes its rules |
-| what runs or signs in as an account | the rules of every role that existing bindings give the account | the account |
+| Role, ClusterRole | its rules | the subjects of existing bindings to it, or to a ClusterRole that aggregates it |
+| a workload or token of a ServiceAccount | the rules of every role that is already bound to it | the ServiceAccount |
 """
 
 from collections.abc import Iterator, Mapping, Sequence

@@ -1,4 +1,4 @@
-"""The condition Ready of a permit. What each phase says of itself is this table; who works on the permit may say more."""
+"""The Ready condition of a permit. Each phase has a default, which the controller can replace with a more specific one."""
 
 from datetime import datetime
 

@@ -1,4 +1,4 @@
-"""The digest of a snapshot: what an approval approves."""
+"""Computes the digest of a snapshot. An approval is valid only for this digest."""
 
 from collections.abc import Sequence
 from hashlib import sha256

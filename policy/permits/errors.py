@@ -1,4 +1,4 @@
-"""A client's mistake: what admission answers instead of doing what was asked."""
+"""The error with which the admission webhook denies a client's request."""
 
 
 class Refused(Exception):

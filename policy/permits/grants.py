@@ -1,13 +1,9 @@
-"""The rights that a permit gives, a row for each subject and rule; and the question that conditions of approval ask of them.
+"""The permissions that a permit grants, as one row per subject and rule, and the queries that approval conditions run on them.
 
-A row is a map with `subject`, `namespace`, `verbs`, `apiGroups`, `resources`, `resourceNames`, `nonResourceURLs`, `via` and
-`unresolved` (apis.copyhold.permitstatus.Grant). The status leaves out what is empty; conditions see every key (`visible`).
-
-| A row with | counts as |
-| --- | --- |
-| `unresolved` | every right |
-| `escalate` or `bind` on roles; `impersonate`; `create` on `serviceaccounts/token` | every right: by them one gets all others |
-| `resourceNames` | the right without names |
+A row is a dict with the fields of `apis.copyhold.permitstatus.Grant`. The status omits empty fields, but conditions see every key
+(`visible`). A row with `resourceNames` counts as the same permission without names. A row counts as all permissions if it is
+`unresolved`, or if it allows privilege escalation: `escalate` or `bind` on roles, `impersonate`, or `create` on
+`serviceaccounts/token`.
 """
 
 from collections.abc import Iterable, Mapping, Sequence

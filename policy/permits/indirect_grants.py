@@ -1,13 +1,8 @@
-"""Targets that lend rights without being RBAC: what runs or signs in as a ServiceAccount, and what gives rights in its own way.
+"""Finds targets that grant permissions without being RBAC objects.
 
-| Target | lends |
-| --- | --- |
-| Pod, and what makes Pods | the rights of the account that they run as |
-| another kind with a field `serviceAccountName` | the rights of that account in its namespace |
-| Secret that holds the token of an account | the rights of that account |
-| what gives rights in its own way (`otherwise`) | nobody knows: unresolved |
-
-Caveats: what a Pod mounts, and what it may do to its node, are not rights of RBAC and not told here.
+These targets grant the permissions of a ServiceAccount: a Pod or a workload that creates Pods, another kind with a
+`serviceAccountName` field (resolved in its namespace), and a token Secret. Kinds that grant permissions by their own mechanism
+(`otherwise`) are unresolved. What a Pod mounts and what it can do to its node are outside RBAC and are not reported.
 """
 
 import re

@@ -1,30 +1,29 @@
-"""The life of a permit: which phase follows which, who brings it there, and what becomes of its status. Pure.
+"""The state machine of a permit.
 
-| From | To | Who | When | Reason |
+| From | To | Actor | When | Reason |
 | --- | --- | --- | --- | --- |
-| - | Created | manager, for the requester | at once | CreatedBy<Type> |
-| Created | Requested | manager | rendered and tried | PendingReview |
-| Created | Approved | manager | likewise, `approvals.auto` | ApprovedBySystem |
-| Created | Created | manager | it does not render: Ready False, no transition | - |
-| Created, Retrying | Failed (Preflight) | manager | the trial fails | of the failure |
-| Requested, Pending | Requested | reviewer asks for Approved | more approvals are needed | ApprovalRecorded |
-| Requested, Pending | Approved | reviewer | this was the last one needed | ApprovedBy<Type> |
+| - | Created | controller, for the requester | immediately | CreatedBy<Type> |
+| Created | Requested | controller | rendering and the dry run succeed | PendingReview |
+| Created | Approved | controller | the same, with `approvals.auto` | ApprovedBySystem |
+| Created | Created | controller | rendering fails: Ready is False, and there is no transition | - |
+| Created, Retrying | Failed (Preflight) | controller | the dry run fails | that of the failure |
+| Requested, Pending | Requested | reviewer requests Approved | more approvals are needed | ApprovalRecorded |
+| Requested, Pending | Approved | reviewer | this is the last required approval | ApprovedBy<Type> |
 | Requested, Pending | Denied | reviewer | | DeniedByReviewer |
-| Requested, Pending | Expired | manager | deadline | DeadlineExceeded |
-| Approved | Approved | manager | before the first write: `from` and `until` are fixed | ActivationBegun |
-| Approved | Active | manager | every target is applied | ActivatedBySystem |
-| Approved | Failed (Activation) | manager | a target is not; all are taken back | of the failure |
-| Approved | Requested | manager | it would do, or give, something else | PreviewChanged, GrantsChanged |
-| Approved | Expired | manager | the approvals are too old | ApprovalLapsed |
-| Approved, Active | Expired | manager | `until` | ExpiredBySystem |
-| Approved (begun), Active | Expired | manager | the permit is deleted | Deleted |
+| Requested, Pending | Expired | controller | the deadline is reached | DeadlineExceeded |
+| Approved | Approved | controller | before the first write, to fix `from` and `until` | ActivationBegun |
+| Approved | Active | controller | every target is applied | ActivatedBySystem |
+| Approved | Failed (Activation) | controller | a target fails; all targets are revoked | that of the failure |
+| Approved | Requested | controller | the preview or the grants have changed | PreviewChanged, GrantsChanged |
+| Approved | Expired | controller | the approvals are too old | ApprovalLapsed |
+| Approved, Active | Expired | controller | `until` is reached | ExpiredBySystem |
+| Approved (begun), Active | Expired | controller | the permit is deleted | Deleted |
 | Failed | Retrying | user | | RetryPermittedBy<Type> |
-| Retrying | Requested, Approved | manager | the trial succeeds; after an activation at once | RetrySucceeded |
+| Retrying | Requested, Approved | controller | the dry run succeeds; immediately after a failed activation | RetrySucceeded |
 | any but Expired | Expired | user | | ExpiredBy<Type> |
 
-A user asks by writing `status.phase`; `asked` answers with the whole new status, made from the one that is stored. The functions
-of the manager answer the new status and the step, and raise ValueError in a phase that is not in the table. Nobody here touches
-`transitions`: the step is appended by policy.permits.trail.
+A user requests a transition by writing `status.phase`, and `apply_request` computes the new status from the stored one. The
+controller's transitions are in `policy.permits.manager_steps`. Only `policy.permits.trail` appends to `transitions`.
 """
 
 from collections.abc import Callable

@@ -1,7 +1,4 @@
-"""The steps that the manager takes with a permit: status and step of each. The table is in policy.permits.lifecycle.
-
-Each raises ValueError in a phase from which it does not lead: that is a defect of the caller.
-"""
+"""The controller's transitions in `policy.permits.lifecycle`. Each raises ValueError if it is called in the wrong phase."""
 
 from datetime import datetime
 

@@ -1,7 +1,4 @@
-"""Why a permit passed from one phase to the next: the reasons of its transitions, each defined once.
-
-A failure has a reason of its own (`ResourceDryRunFailed`, say), which is that of its transition too.
-"""
+"""The reasons of permit transitions. A transition to Failed uses the failure's reason instead, such as `ResourceDryRunFailed`."""
 
 from collections.abc import Mapping
 from enum import StrEnum

@@ -1,4 +1,4 @@
-"""Somebody asks something of a permit that is in some phase; and the answers when it does not lead there."""
+"""A user's request for a phase transition, and the errors for a transition that is not allowed."""
 
 from dataclasses import dataclass
 from datetime import datetime

@@ -1,4 +1,4 @@
-"""A review: what becomes of a permit when somebody approves or denies it. Pure."""
+"""Computes the status of a permit after a reviewer approves or denies it."""
 
 from dataclasses import replace
 from datetime import datetime

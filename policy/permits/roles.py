@@ -1,7 +1,4 @@
-"""Roles and bindings as RBAC reads them: who is bound to what, and which rules an aggregated ClusterRole has.
-
-Source: https://kubernetes.io/docs/reference/access-authn-authz/rbac/
-"""
+"""Evaluates roles, bindings and ClusterRole aggregation (https://kubernetes.io/docs/reference/access-authn-authz/rbac/)."""
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass

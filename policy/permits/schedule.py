@@ -1,4 +1,4 @@
-"""What is to be done with a permit now, and when to look again: the one place that reads the rules of the clock.
+"""Decides the next action for a permit and when to reconcile it again. All time-based rules are in this module.
 
 | Phase | Until | Then |
 | --- | --- | --- |
@@ -9,12 +9,10 @@
 | Approved and begun, Active | `active.until` | EXPIRE ExpiredBySystem |
 | Retrying | - | RETRY |
 | Denied, Failed | - | TAKE_BACK |
-| Expired | all is gone (TAKE_BACK), then `keepUntil` (RETAIN) | DELETE |
+| Expired | all targets are deleted (TAKE_BACK), then `keepUntil` (RETAIN) | DELETE |
 
-Where nothing may be desired and something is recorded, that is taken back before anything else is done. A permit that is being
-deleted has ended: where access was given, that is an EXPIRE of its own (Deleted), so that the record which is kept says so.
-
-A moment that is reached has passed: at `until` the access is over.
+Recorded targets that the phase does not allow are revoked before any other action. Deleting a permit that has granted access
+causes an EXPIRE (Deleted), so that the audit trail shows it. Deadlines are inclusive: at `until`, access has ended.
 """
 
 from collections.abc import Mapping

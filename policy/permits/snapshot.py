@@ -1,4 +1,4 @@
-"""The snapshot of a permit and what was found out about it, on their way into the status."""
+"""The snapshot of a permit together with its preview, grants and roles, before they are written to the status."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass

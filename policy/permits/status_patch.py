@@ -1,4 +1,4 @@
-"""What a client wants of a permit: the few fields of the status that it sends which count. All others are not even looked at."""
+"""Extracts the few status fields that a client may set on a permit. All other fields that it sends are ignored."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass

@@ -1,15 +1,13 @@
-"""The trail of a permit: every transition carries the hash of the one before and a signature, so that no change goes unseen.
+"""The tamper-evident audit trail of a permit. Each transition is signed and includes the hash of the previous one.
 
     text       canonical JSON of {"permit": <uid>, "transition": <all fields but hash, key, signature and eventTime>}
     hash       "sha256:" and the hexadecimal SHA-256 of that text
-    previous   the hash of the transition before; the first has none
-    signature  over the ASCII bytes of `hash`, by the key whose id `key` names
+    previous   the hash of the previous transition; absent in the first one
+    signature  of the ASCII bytes of `hash`, made with the key whose ID is `key`
 
-The end of an access (`until`) is part of the transition that gives it, and the digest of the snapshot part of every one. Whoever
-knows the hash of any transition (Events and logs have them) sees also when those after it were cut away.
-
-Guarantee: what `verify` finds nothing in was signed link by link for this permit, in this order.
-Caveat: a tail that was cut shows only against a hash that was noted elsewhere.
+Every transition includes the digest of the snapshot, and one that grants access includes its end (`until`). If `verify` finds no
+flaw, each entry was signed for this permit, in this order. Entries that were removed from the end can be detected only with a
+hash that was recorded elsewhere, such as in Events or logs.
 """
 
 from collections.abc import Callable, Mapping, Sequence

@@ -1,4 +1,4 @@
-"""One step in the life of a permit, before it is written into the trail."""
+"""A transition of a permit, before it is appended to the audit trail."""
 
 from dataclasses import dataclass
 

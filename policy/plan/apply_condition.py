@@ -1,4 +1,4 @@
-"""Apply conditions: one CEL text that sees the live `object` (null when absent) and `now`, and nothing else."""
+"""Evaluates `policy.condition`: a CEL expression whose only variables are the live `object` (null if absent) and `now`."""
 
 import re
 from datetime import datetime
@@ -8,15 +8,15 @@ from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from policy import cel
 
-if TYPE_CHECKING:  # the models behind it cost the render workers 12 MB
+if TYPE_CHECKING:  # importing the models would cost each render worker 12 MB
     from apis.meta import Manifest
 
-LONGEST = 4096  # characters, after trimming (seed 003, "Apply conditions")
+LONGEST = 4096  # characters, after trimming
 VARIABLES = {"object": "dyn", "now": "timestamp"}
 FAILED = "ConditionEvaluationFailed: expression could not be evaluated"
 TOO_MUCH = f"{FAILED}: it takes too much time or memory"
 
-# Comments and string literals, raw and triple ones too: what stands in them is no name.
+# Matches comments and string literals, including raw and triple-quoted ones. Their content is not an identifier.
 _LITERAL = re.compile(
     r"""//[^\n]*|[bB]?[rR]["']{3}.*?["']{3}|[bB]?\"\"\"(?:\\.|.)*?\"\"\"|[bB]?'''(?:\\.|.)*?'''"""
     r"""|[rR]"[^"\n]*"|[rR]'[^'\n]*'|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'""",
@@ -26,7 +26,7 @@ _NOW = re.compile(r"(?<![\w.])now(?!\w)")
 
 
 def check(text: str) -> None:
-    """Raise Invalid unless the text is a condition: not blank, at most 4096 characters, CEL over `object` and `now`."""
+    """Raise Invalid unless the text is a boolean CEL expression over `object` and `now` of at most 4096 characters."""
     trimmed = text.strip()
     if not trimmed:
         raise Invalid(Reason.INVALID, "the CEL expression is blank: omit the field for an unconditional apply")
@@ -41,11 +41,10 @@ def check(text: str) -> None:
 
 
 def holds(text: str, object: "Manifest | None", now: datetime) -> bool:
-    """The verdict for one target: its live object (None when absent) at `now` (UTC).
+    """Evaluate the condition for a live object (None if absent) at `now` (UTC).
 
-    Raises Blocked(ConditionEvaluationFailed) with one fixed text when there is no strict boolean: details could be the
-    content of a Secret. The object has to change before another try makes sense. Raises Invalid for what `check` refuses, and
-    for what costs more than one evaluation may.
+    Raises Blocked(ConditionEvaluationFailed) unless the result is a boolean; a retry helps only after the object changes. The
+    message is fixed, because details could reveal a Secret. Raises Invalid if `check` fails or the cost limit is exceeded.
     """
     check(text)
     try:
@@ -60,8 +59,8 @@ def holds(text: str, object: "Manifest | None", now: datetime) -> bool:
 
 
 def uses_now(text: str) -> bool:
-    """Can the verdict change by time alone? Read off the words, so that nobody has to load the CEL library for it.
+    """Whether the result can change with time alone. This scans the text, to avoid loading the CEL library.
 
-    May say yes for a field or a loop variable of that name, never no for a text that reads `now`.
+    A field or loop variable named `now` can cause a false positive. There are no false negatives.
     """
     return _NOW.search(re.sub(r"\s*\.\s*", ".", _LITERAL.sub("''", text))) is not None

@@ -1,7 +1,4 @@
-"""How long to wait before trying again, by who must act; when two writers fight; and when what is read keeps changing.
-
-Pure: time is a number of seconds.
-"""
+"""Delays, in seconds, for retries, for fields that two writers contest, and for sources that keep changing."""
 
 from collections.abc import Sequence
 
@@ -20,10 +17,10 @@ FOLLOW_EVERY = 1.0
 
 
 def backoff(problem: Problem, attempt: int, jitter: float) -> float | None:
-    """Seconds until the next try; None: no try before something changes.
+    """Return the delay before the next retry, or None if there is no retry until something changes.
 
-    `attempt` counts the failures in a row, from 0. `jitter` in [0, 1) spreads those that failed together.
-    Rights have no event: 1, 2, 4 ... 30 s. A server that named a time is obeyed.
+    `attempt` counts consecutive failures from 0. `jitter` in [0, 1) spreads out retries that failed together. RBAC changes
+    produce no event, so Blocked is retried after 1, 2, 4 ... 30 s. A delay that the server requested is honoured.
     """
     step = min(attempt, 16)
     match problem:
@@ -31,7 +28,7 @@ def backoff(problem: Problem, attempt: int, jitter: float) -> float | None:
             return None
         case Blocked():
             return min(FORBIDDEN_CAP, float(2**step))
-        case Unavailable(retry_after=float() as wanted) if wanted > 0:  # "now" is no pace: that would be a hot loop
+        case Unavailable(retry_after=float() as wanted) if wanted > 0:  # a delay of 0 would cause a hot loop
             return wanted * (1 + jitter / 2)
         case Stale():
             return float(STALE_STEP * 2 ** min(step, 6) * (1 + jitter))
@@ -40,9 +37,9 @@ def backoff(problem: Problem, attempt: int, jitter: float) -> float | None:
 
 
 def repair_delay(repairs: Sequence[float], now: float) -> float:
-    """Seconds to leave a target alone that was repaired at these times; 0.0 when nobody fights.
+    """Return the delay before repairing a target again, given its past repairs. It is 0.0 unless the target is contested.
 
-    Up to five repairs within a minute are normal life. After that each further one waits twice as long as the one before.
+    Up to five repairs within a minute are normal. After that, each repair waits twice as long as the previous one.
     """
     recent = [at for at in repairs if now - at < FIGHT_WINDOW + FIGHT_CAP]
     excess = len(recent) - FIGHT_LIMIT
@@ -52,10 +49,10 @@ def repair_delay(repairs: Sequence[float], now: float) -> float:
 
 
 def follow(mark: float, now: float) -> tuple[float, float]:
-    """The next mark, and the seconds to wait before one more change of what somebody reads is followed.
+    """Rate-limit the reconciles that source changes trigger. Return the next `mark` (initially 0.0) and the delay.
 
-    Twenty changes in a row are followed at once, further ones once a second: who reads what it writes itself, or what another
-    writes who reads from it, would never come to rest. `mark` is the answer for the change before, 0.0 at first.
+    Twenty consecutive changes are handled immediately, and further ones once a second. Without this limit, a parent that reads
+    its own output, directly or through another parent, would reconcile in a hot loop.
     """
     furthest = now + (FOLLOW_BURST + 1) * FOLLOW_EVERY
     ahead = min(max(mark, now) + FOLLOW_EVERY, furthest)

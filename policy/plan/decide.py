@@ -1,22 +1,24 @@
-"""The table: one target -> one verb and one reason.
+"""The decision table, which maps a target to a verb and a reason.
+
+"Ours" means managed by this parent, "going" means being deleted, and "marks" are Copyhold's labels and annotations.
 
 | desired | live | ours? | verb, reason |
 | --- | --- | --- | --- |
 | yes, condition false | any | any | Skip ConditionNotMet (marks may change) |
 | yes | no | - | Create Missing |
-| yes | yes | no | Adopt Foreign under Merge (Conflict FieldTaken); Conflict Foreign under Owner; kin: as ours |
+| yes | yes | no | Adopt Foreign under Merge (Conflict FieldTaken); Conflict Foreign under Owner; as ours if kin created it |
 | yes | yes | yes | Apply Drifted or Changed; Conflict FieldTaken; Skip Unchanged, Terminating |
 | yes | yes | by the shared manager, for another living parent | Conflict TakenOver |
 | any | going, and our finalizer holds it | yes | Remove Terminating |
 | no, Orphan | yes | yes | Orphan |
-| no | yes | yes, created | Remove; Release while another parent holds it |
+| no | yes | yes, created | Remove; Release while another parent manages it |
 | no | yes | yes, adopted | Release |
 | no | yes | not any more | Skip Replaced |
 | no | no | - | Skip Absent |
 | not known | any | any | Skip Unresolved |
 
-A target's `apis.intent.WriteOptions` change three rows. With `take`, Adopt counts as created. Without `repair`, what only
-drifted is Skip Unchanged. With `owner`, what another controller owns is Conflict ControllerTaken, once that was found out.
+A target's `apis.intent.WriteOptions` change three rows. With `take`, Adopt counts as created. Without `repair`, drift alone is
+Skip Unchanged. With `owner`, an object is Conflict ControllerTaken once an attempt shows that another controller owns it.
 """
 
 from dataclasses import dataclass
@@ -32,7 +34,7 @@ from policy.ssa.payload import Desired, payload
 
 
 class Verb(StrEnum):
-    """What is done to one target."""
+    """The action to take on a target."""
 
     CREATE = "Create"
     ADOPT = "Adopt"
@@ -49,22 +51,21 @@ PRUNES = frozenset({Verb.REMOVE, Verb.RELEASE, Verb.ORPHAN})
 
 
 FOREIGN = "it exists and was not created for this parent: delete it, or set policy.creation: Merge to adopt it"
-"""What the author is told about an object that is not ours."""
 
 TAKEN_OVER = "another living instance holds it: render it under another name, or delete that instance"
-"""What the author is told about an object that another parent holds by the field manager that both share."""
+"""The message for an object that another parent manages through a field manager that both parents share."""
 
 TRIED = frozenset({Reason.FIELD_TAKEN, Reason.CONTROLLER_TAKEN})
-"""Conflicts that only an attempt shows; it is made again when object, payload or `force` have changed."""
+"""Conflicts that only an attempted write reveals. The write is retried when the object, the payload or `force` changes."""
 
 
 @dataclass(frozen=True, slots=True)
 class Owner:
-    """Who decides: the parent's field manager, its UID, and the account ("namespace/name") that acts for it.
+    """The parent that a decision is made for: its field manager, its UID and its ServiceAccount ("namespace/name").
 
-    What a `temporary` parent created is removed at its end, whoever has joined it meanwhile. `itself`: the manager acts with its
-    own rights, which it does only to take back what it gave when the account cannot any more. `finalizer` stands on its targets,
-    and goes when one of them is removed. `final`: what counts as done now may never be looked at again.
+    `temporary`: targets that the parent created are deleted when it ends, even if other parents have joined them. `itself`: the
+    controller uses its own permissions, only to revoke targets when the ServiceAccount no longer can. `finalizer` is set on each
+    target until the target is removed. `final`: a target that counts as done may never be reconciled again.
     """
 
     manager: str
@@ -78,29 +79,29 @@ class Owner:
 
 @dataclass(frozen=True, slots=True)
 class Item:
-    """All that the decision about one target may look at."""
+    """The inputs of the decision about one target."""
 
     key: Key
     desired: Desired | None
     live: Live | None
     record: Record | None
-    condition: bool | Problem = True  # a Problem: the condition failed, or the object could not be looked at
-    known: bool = True  # False: what would be desired could not be found out
-    kin: bool = False  # another living parent of the family created it: its record says so and the object bears its proof
-    held: tuple[Holding, ...] = ()  # the proven holds of other living parents
+    condition: bool | Problem = True  # a Problem if the condition failed to evaluate or the object could not be read
+    known: bool = True  # False if the desired state could not be determined
+    kin: bool = False  # an existing kin parent created it, according to that parent's record and the object's managedFields
+    held: tuple[Holding, ...] = ()  # other existing parents that manage it, proven by managedFields
     namespace_terminating: bool = False
 
 
 @dataclass(frozen=True, slots=True)
 class Decision:
-    """One verb for one target, and why. `created` is what the mark says when something is applied."""
+    """The verb and the reason for one target. `created` is the value to write to the parent label on an apply."""
 
     item: Item
     verb: Verb
     reason: Reason
     message: str = ""
     created: bool = False
-    remark: bool = False  # Skip by condition, but our marks on the object have to change
+    remark: bool = False  # skipped by its condition, but Copyhold's labels and annotations must still be updated
 
     @property
     def key(self) -> Key:
@@ -109,17 +110,17 @@ class Decision:
 
     @property
     def joins(self) -> bool:
-        """True when it takes hold of what kin created: its marks go on the object also while its content has to wait."""
+        """Whether the parent joins a target that kin created. Its labels are applied even if the content has to wait."""
         return self.verb == Verb.APPLY and self.item.kin
 
     @property
     def writes(self) -> bool:
-        """True when carrying it out sends a write to the target."""
+        """Whether executing the decision writes to the target."""
         return self.verb in WRITES or self.remark
 
 
 def decide(item: Item, owner: Owner) -> Decision:
-    """The verb for one target. Pure: the same item gives the same decision."""
+    """Choose the verb and the reason for one target. The same item always gives the same decision."""
     if item.desired is not None:
         return _keep(item, item.desired, owner)
     return _let_go(item, owner)
@@ -156,7 +157,7 @@ def _keep(item: Item, desired: Desired, owner: Owner) -> Decision:
 
 
 def _refused(item: Item, desired: Desired, live: Live, *, created: bool) -> Decision | None:
-    """Somebody else holds what we want to write, and nothing has changed since it was tried."""
+    """Repeat the recorded Conflict if nothing has changed since the last attempt."""
     record = item.record
     if record is None or record.reason not in TRIED or record.seen != conflict_basis(desired, live):
         return None
@@ -164,7 +165,7 @@ def _refused(item: Item, desired: Desired, live: Live, *, created: bool) -> Deci
 
 
 def _hold(item: Item, desired: Desired, owner: Owner) -> Decision:
-    """The condition is false: content stays as it is, only marks may follow the policy."""
+    """The condition is false: leave the content alone, but keep Copyhold's labels and annotations in line with the policy."""
     mine = item.live.held_by(owner.manager) if item.live and not item.live.terminating else None
     stale = mine is not None and item.record is not None and item.record.policy.protect != desired.policy.protect
     created = _created(item, owner)
@@ -172,7 +173,7 @@ def _hold(item: Item, desired: Desired, owner: Owner) -> Decision:
 
 
 def _claim(item: Item, desired: Desired, live: Live) -> Decision:
-    """The object is there and not ours."""
+    """Decide about an existing object that this parent does not manage."""
     if desired.policy.creation == Creation.MERGE:
         created = desired.write_options.take
         return _refused(item, desired, live, created=created) or Decision(item, Verb.ADOPT, Reason.FOREIGN, created=created)
@@ -202,31 +203,31 @@ def _let_go(item: Item, owner: Owner) -> Decision:
 
 
 def _lingers(live: Live, owner: Owner) -> bool:
-    """Is it going away, held and kept from being gone by nobody but us? Then it is let go, whether it is wanted or not."""
+    """Whether the object is terminating with this parent's finalizer on it. It is then removed, even if it is still desired."""
     return live.terminating and owner.finalizer in live.finalizers and live.held_by(owner.manager) is not None
 
 
 def _given_away(live: Live, owner: Owner) -> bool:
-    """Has somebody taken off all that makes it a target of v2, its proof and its finalizer? Then it is not ours to delete."""
+    """Whether a v2 target has lost both its finalizer and its proof of ownership. It must then not be deleted."""
     return bool(owner.finalizer) and owner.finalizer not in live.finalizers and live.held_by(owner.manager) is None
 
 
 def _taken_over(item: Item, owner: Owner) -> bool:
-    """Does another living parent hold it by the field manager that we would send too? An apply of ours would end its hold."""
+    """Whether another existing parent manages the object with the same field manager. An apply would displace that parent."""
     ours = field_manager(owner.manager)
     return any(field_manager(hold.manager) == ours for hold in item.held)
 
 
 def _ours(item: Item, owner: Owner) -> bool:
-    """Proven by managedFields, or by memory: the UID that the server answered when we wrote this very object."""
-    assert item.live is not None  # noqa: S101 - the rows above have dealt with absence
+    """Whether this parent manages the object, according to managedFields or to the UID recorded when it was written."""
+    assert item.live is not None  # noqa: S101 - the callers have handled an absent object
     if item.live.held_by(owner.manager) is not None:
         return True
     return item.record is not None and bool(item.record.uid) and item.record.uid == item.live.uid
 
 
 def _created(item: Item, owner: Owner) -> bool:
-    """What the server answered, as recorded for this very object; without a record what our proven mark says."""
+    """Whether the parent created the object, according to the record for this UID or else to the proven parent label."""
     if item.live is None:
         return False
     if item.record is not None and item.record.uid == item.live.uid and not item.record.pending:
@@ -236,15 +237,15 @@ def _created(item: Item, owner: Owner) -> bool:
 
 
 def conflict_basis(desired: Desired, live: Live) -> str:
-    """What a Conflict was judged on: it waits until the object, the payload or `force` changes."""
+    """The state on which a Conflict was decided. The Conflict stands until the object, the payload or `force` changes."""
     return f"{desired.digest}:{live.version}:{'force' if desired.policy.force else ''}"
 
 
 def to_apply(decision: Decision, owner: Owner, *, pinned: bool) -> Manifest:
-    """The payload of a Create, Adopt or Apply: create-only where nothing was seen, else only for the object that was seen.
+    """Build the payload of a Create, Adopt or Apply. It is bound to the observed object's UID, or else create-only.
 
-    `pinned` also binds a conditional target to the state on which its condition was evaluated, and what is taken for good to the
-    state in which nobody else had it: of two that share a field manager the second shall see the first.
+    `pinned` also binds it to the observed resourceVersion if the target has a condition or is adopted with `take`. Of two parents
+    that share a field manager, the second then sees that the first has adopted the object.
     """
     desired, live = decision.item.desired, decision.item.live
     assert desired is not None  # noqa: S101 - the table applies only what is desired

@@ -1,4 +1,4 @@
-"""Which parents must be Ready before this one: a missing or unready one blocks, a cycle is the author's mistake."""
+"""Checks `spec.dependsOn`, the parents that must be Ready before this one is applied."""
 
 from collections.abc import Mapping, Sequence
 
@@ -9,10 +9,10 @@ from apis.reasons import Reason
 def check_dependencies(
     name: str, depends_on: Sequence[str], graph: Mapping[str, Sequence[str]], ready: Mapping[str, bool]
 ) -> None:
-    """Judge the dependencies of one parent among the parents of its kind (and namespace).
+    """Raise Invalid for a cycle through this parent, or Blocked for the first dependency that is missing or not Ready.
 
-    `graph` maps each existing parent to what it depends on, `ready` to whether it is Ready in its present generation.
-    Raises Invalid for a cycle through this parent, Blocked for the first dependency that is missing or not ready.
+    `graph` maps each existing parent of the same kind and namespace to its dependencies. `ready` maps it to whether it is Ready
+    at its current generation.
     """
     cycle = _cycle(name, graph)
     if cycle:
@@ -25,7 +25,7 @@ def check_dependencies(
 
 
 def _cycle(start: str, graph: Mapping[str, Sequence[str]]) -> list[str]:
-    """A path from `start` back to itself, or nothing. Iterative: a chain of any length is fine."""
+    """Return a path from `start` back to itself, or an empty list. The search is iterative, so a chain can have any length."""
     came_from: dict[str, str] = {}
     waiting = [start]
     while waiting:

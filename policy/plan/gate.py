@@ -1,4 +1,4 @@
-"""May this intent have objects now? Temporary access is a gate: closed or over means that nothing is desired."""
+"""Decides whether a permit may have targets now. Unless its gate is open, no targets are desired."""
 
 from dataclasses import dataclass
 from datetime import datetime
@@ -7,38 +7,38 @@ from apis.intent import Gate
 from policy.kube.timestamps import parse_time
 
 WAITING = frozenset({"", "Created", "Requested", "Pending", "Approved", "Failed", "Retrying"})
-"""Phases in which nothing is given yet, or nothing any more."""
+"""Phases in which access is not granted now but may be later."""
 
 
 @dataclass(frozen=True, slots=True)
 class Open:
-    """It may. `until` None: until somebody ends it."""
+    """Targets are allowed until `until`. None means until a user ends the permit."""
 
     until: datetime | None = None
 
 
 @dataclass(frozen=True, slots=True)
 class Waiting:
-    """Not yet: the phase says what for."""
+    """Targets are not allowed yet. The phase shows what the permit is waiting for."""
 
     phase: str
 
 
 @dataclass(frozen=True, slots=True)
 class Denied:
-    """It never will."""
+    """The permit was denied and will never have targets."""
 
 
 @dataclass(frozen=True, slots=True)
 class Closed:
-    """Not any more."""
+    """The permit has ended."""
 
 
 Opening = Open | Waiting | Denied | Closed
 
 
 def gate(of: Gate | None, now: datetime) -> Opening:
-    """The state of a gate at `now`; an intent without one is always open. From the second of `until` on it is closed."""
+    """Return the state of a gate at `now`. It is closed from `until` on. An intent without a gate is always open."""
     if of is None:
         return Open()
     if of.phase in WAITING:

@@ -1,4 +1,4 @@
-"""All targets of a parent -> decisions, in the order in which they are carried out."""
+"""Merges duplicate targets, and sorts a parent's decisions into the order in which they are executed."""
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
@@ -12,7 +12,7 @@ from policy.ssa.payload import Desired, digest_of, merge, stands
 
 RBAC = "rbac.authorization.k8s.io"
 
-# What others stand on comes first; within a rank the order does not matter.
+# Kinds that others depend on are applied first. The order within a rank does not matter.
 RANKS: dict[tuple[str, str], int] = {
     ("", "Namespace"): 0,
     ("apiextensions.k8s.io", "CustomResourceDefinition"): 1,
@@ -31,20 +31,20 @@ LAST = 6
 
 
 def rank(key: Key) -> int:
-    """The step of the apply order in which a kind is written; removal goes the other way."""
+    """The position of a kind in the apply order. Pruning uses the reverse order."""
     return RANKS.get((key.group, key.kind), LAST)
 
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """What will be done for one parent: for whom, and each target's decision, in order."""
+    """The decisions for a parent's targets, in execution order."""
 
     owner: Owner
     decisions: tuple[Decision, ...]
 
     @property
     def removals(self) -> tuple[Decision, ...]:
-        """The decisions that take something back."""
+        """The decisions that prune a target."""
         return tuple(decision for decision in self.decisions if decision.verb in PRUNES)
 
     @property
@@ -54,9 +54,9 @@ class Plan:
 
 
 def in_apply_order(decisions: Iterable[Decision], *, temporary: bool = False) -> tuple[Decision, ...]:
-    """Apply in the order of ranks, then take back in the reverse order; equal ranks by identity, so that two runs are alike.
+    """Sort applies by rank, followed by prunes in reverse rank order. Ties are sorted by key, so the order is deterministic.
 
-    `temporary` access: rights are given last, and taken back first and all at once, so that no removal waits for another.
+    For `temporary` access, RBAC objects are applied last. All prunes come first, in one step, so that none waits for another.
     """
     if temporary:
         return tuple(sorted(decisions, key=lambda each: (_temporary_step(each), each.key.group != RBAC, each.key)))
@@ -64,7 +64,7 @@ def in_apply_order(decisions: Iterable[Decision], *, temporary: bool = False) ->
 
 
 def steps(decisions: Sequence[Decision], *, temporary: bool = False) -> list[list[Decision]]:
-    """The same decisions in groups that may run side by side: one group per rank and direction."""
+    """Split the decisions into groups that can run concurrently: one group per rank and direction."""
     step = _temporary_step if temporary else _step
     groups: dict[int, list[Decision]] = {}
     for decision in decisions:
@@ -85,7 +85,7 @@ def _temporary_step(decision: Decision) -> int:
 
 
 def held_back(decisions: Iterable[Decision], message: str) -> tuple[Decision, ...]:
-    """The same plan with its removals held by the delete budget; applies stay."""
+    """Turn the prunes into Skip PruneBlocked because the delete budget is exceeded. Other decisions are unchanged."""
     return tuple(
         replace(decision, verb=Verb.SKIP, reason=Reason.PRUNE_BLOCKED, message=message) if decision.verb in PRUNES else decision
         for decision in decisions
@@ -93,10 +93,7 @@ def held_back(decisions: Iterable[Decision], message: str) -> tuple[Decision, ..
 
 
 def distinct(targets: Iterable[Desired]) -> tuple[dict[Key, Desired], dict[Key, Invalid]]:
-    """One desired state per identity: what agrees is merged, what does not is an error that names both sources.
-
-    Two renderings disagree when a field has two values, or when their policies differ, or their versions.
-    """
+    """Merge renderings of the same target. If a field, the policy or the version differs, return an error naming both sources."""
     renderings: dict[Key, list[Desired]] = {}
     for target in targets:
         renderings.setdefault(target.key, []).append(target)
@@ -111,7 +108,7 @@ def distinct(targets: Iterable[Desired]) -> tuple[dict[Key, Desired], dict[Key, 
 
 
 def _joined(several: Sequence[Desired]) -> Desired:
-    """All renderings of one target as one. Its digest does not depend on their order: reordering sources changes nothing."""
+    """Merge all renderings of one target. The digest does not depend on their order, so reordering sources changes nothing."""
     both = several[0]
     for other in several[1:]:
         manifest, clash = _merged(both, other)
@@ -143,6 +140,6 @@ def _merged(first: Desired, second: Desired) -> tuple[Manifest, str]:
 
 def _duplicate(first: Desired, second: Desired, clash: str) -> str:
     here, there = ", ".join(first.sources), ", ".join(second.sources)
-    if first.unit != second.unit:  # one source, rendered twice: only the units tell the two apart
+    if first.unit != second.unit:  # one source can be rendered twice, so name the units to tell the two apart
         here, there = f"{here} for {first.unit}", f"{there} for {second.unit}"
     return f"{first.ref} is rendered by {here} and by {there}, which disagree in {clash}: rename one, or make them equal"

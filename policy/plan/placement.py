@@ -1,4 +1,4 @@
-"""Where a rendered document may live: scope rules and refusals, pure. One document -> one Desired, or the author's mistake."""
+"""Validates a rendered document, assigns its namespace according to the scope, and turns it into a Desired."""
 
 import re
 from dataclasses import dataclass
@@ -15,7 +15,7 @@ NEEDED_VERBS = frozenset({"get", "patch", "delete"})
 
 @dataclass(frozen=True, slots=True)
 class KindInfo:
-    """What placing needs to know of a served kind."""
+    """The discovery information that placement needs about a kind."""
 
     plural: str
     namespaced: bool
@@ -24,7 +24,7 @@ class KindInfo:
 
 @dataclass(frozen=True, slots=True)
 class Place:
-    """Who renders, for what, and under which rules."""
+    """The context in which a document was rendered, and the rules that apply to it."""
 
     unit: Unit
     scope: ScopeKind
@@ -33,13 +33,13 @@ class Place:
     policy: Policy
     source: str  # "resources[0] (quota) targets[1]"
     until: str = ""  # the end of temporary access
-    trusted: bool = False  # a namespaced parent may have more than its own namespace: it was reviewed, or is a Template's affair
-    elsewhere: bool = False  # a document may name another namespace than the unit's
+    trusted: bool = False  # a namespaced parent may have cluster-scoped targets: it is a reviewed permit or a Template instance
+    elsewhere: bool = False  # a document may name a namespace other than the unit's
     write_options: WriteOptions = PLAIN
 
 
 def check_document(manifest: Manifest, source: str) -> Ref:
-    """The identity that a document states. Raises Invalid when it states none that server-side apply can use."""
+    """Return the reference to a document. Raises Invalid if server-side apply cannot use the document."""
     metadata = manifest.get("metadata")
     for field in ("apiVersion", "kind"):
         if not isinstance(manifest.get(field), str) or not manifest[field]:
@@ -66,7 +66,7 @@ def check_document(manifest: Manifest, source: str) -> Ref:
 
 
 def _check_lists(metadata: Manifest, what: str) -> None:
-    """What we add to: owner references, and finalizers."""
+    """Check the metadata lists that Copyhold appends to."""
     for field, item in (("ownerReferences", dict), ("finalizers", str)):
         found = metadata.get(field) or []
         if not (isinstance(found, list) and all(isinstance(one, item) for one in found)):
@@ -74,13 +74,13 @@ def _check_lists(metadata: Manifest, what: str) -> None:
 
 
 _ENCODED = {"Secret": ("data", "stringData"), "ConfigMap": ("binaryData", "data")}
-"""The field whose values are base64, and the one that takes them as they are."""
+"""For each kind, the field with base64 values and the field with plain values."""
 
 _BASE64 = re.compile(r"(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?")
 
 
 def _check_encoded(manifest: Manifest, what: str) -> None:
-    """A server answers 500 to what it cannot decode, as if it might the next time. Keys may be secret: none is named."""
+    """Reject invalid base64, for which the server would return a retryable 500. The message omits keys, which may be secret."""
     field, plain = _ENCODED.get(manifest["kind"], ("", "")) if manifest["apiVersion"] == "v1" else ("", "")
     values = manifest.get(field)
     for value in values.values() if isinstance(values, dict) else ():
@@ -89,13 +89,13 @@ def _check_encoded(manifest: Manifest, what: str) -> None:
 
 
 def place(ref: Ref, manifest: Manifest, served: KindInfo, where: Place) -> Desired:
-    """Put a document where its scope says; `ref` is what it states.
+    """Assign a document to the namespace that its scope requires. `ref` is the reference that the document itself states.
 
-    Raises, naming source, object and remedy: Invalid; Blocked(KindUnknown) while the definition of the kind is being deleted.
+    Raises Invalid, or Blocked(KindUnknown) while the kind's CRD is being deleted. Messages name the source, object and fix.
     """
     what = f"{where.source}: {ref.api_version}/{ref.kind} {ref.name}"
     missing = sorted(NEEDED_VERBS - served.verbs)
-    if missing == ["patch"]:  # what a server says of a kind that goes: all can be read and deleted, and nothing written
+    if missing == ["patch"]:  # while a CRD is being deleted, its objects can be read and deleted but not written
         why = "the CustomResourceDefinition is being deleted: install it again when it is gone, or leave the target out"
         raise Blocked(Reason.KIND_UNKNOWN, f"{what}: {why}")
     if missing:
@@ -124,7 +124,7 @@ def place(ref: Ref, manifest: Manifest, served: KindInfo, where: Place) -> Desir
 
 
 def _further(where: Place, gone: tuple[tuple[str, ...], ...]) -> list[object]:
-    """What else makes another payload of the same manifest: a list that is empty for most targets."""
+    """The inputs of the payload digest besides the manifest. The list is empty for most targets."""
     write_options = where.write_options
     told = {"nulls": gone, "owner": write_options.owner, "ignore": write_options.ignore, "salt": write_options.salt}
     said = {name: value for name, value in told.items() if value}
@@ -132,7 +132,7 @@ def _further(where: Place, gone: tuple[tuple[str, ...], ...]) -> list[object]:
 
 
 def _check_plain(manifest: Manifest, what: str) -> None:
-    """What becomes `data` is no text of our making: `[a]` and `True` are refused, as a server does."""
+    """Reject `stringData` values that are not strings, such as `[a]` or `True`, as the API server does."""
     if (manifest["apiVersion"], manifest["kind"]) != ("v1", "Secret"):
         return
     if not all(value is None or isinstance(value, str) for value in (manifest.get("stringData") or {}).values()):

@@ -1,4 +1,4 @@
-"""The delete budget: how much of a parent may vanish within an hour before somebody has to confirm it."""
+"""The delete budget: how many of a parent's targets may be pruned within an hour without a user's confirmation."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -13,7 +13,7 @@ FLOOR = 10
 
 @dataclass(frozen=True, slots=True)
 class Pruned:
-    """How many targets were taken back, and when (seconds since the epoch)."""
+    """How many targets were pruned, and when (seconds since the epoch)."""
 
     at: float
     count: int
@@ -21,7 +21,7 @@ class Pruned:
 
 @dataclass(frozen=True, slots=True)
 class BudgetVerdict:
-    """Whether the removals may go, and the digest by which they can be confirmed."""
+    """Whether the removals are allowed, and the digest that confirms them."""
 
     allowed: bool
     digest: str = ""
@@ -29,11 +29,10 @@ class BudgetVerdict:
 
 
 def budget(removals: Sequence[Decision], *, total: int, recent: Sequence[Pruned], confirmed: str, now: float) -> BudgetVerdict:
-    """Judge the removals of one pass.
+    """Check the removals of one reconcile. Pruning more than half *and* more than ten targets in an hour needs confirmation.
 
-    `total` counts the targets that the parent holds now, `recent` what was already removed, `confirmed` is the value of
-    the annotation `copyhold.dev/confirm-prune`. More than half *and* more than ten within an hour need a confirmation of
-    exactly these removals.
+    `total` is the current number of targets, `recent` the earlier removals, and `confirmed` the value of the annotation
+    `copyhold.dev/confirm-prune`, which confirms exactly these removals.
     """
     gone = sum(entry.count for entry in recent if now - entry.at < WINDOW)
     planned = len(removals)
@@ -50,5 +49,5 @@ def budget(removals: Sequence[Decision], *, total: int, recent: Sequence[Pruned]
 
 
 def _what(removal: Decision) -> tuple[str, ...]:
-    """A confirmation is for these very objects: what is made anew under the same name has another UID and asks again."""
+    """Include the UID, so that an object that is recreated with the same name needs a new confirmation."""
     return (*removal.key, removal.item.live.uid if removal.item.live else "")

@@ -1,4 +1,4 @@
-"""What memory says after a decision that wrote nothing, or after an attempt that failed. Pure."""
+"""Computes a target's inventory record before a write, after a failed write, and after a decision that wrote nothing."""
 
 from dataclasses import replace
 
@@ -11,11 +11,11 @@ from policy.ssa.ownership import Live
 from policy.ssa.payload import Desired
 
 MESSAGE_LIMIT = 1024
-"""Characters that one target's message may have."""
+"""The maximum length of a target's message."""
 
 
 def first_record(desired: Desired) -> Record:
-    """The record of a target before anything is known of it."""
+    """Return the initial record of a target."""
     return Record(
         ref=desired.ref,
         resource=desired.resource,
@@ -27,9 +27,9 @@ def first_record(desired: Desired) -> Record:
 
 
 def announce(decision: Decision, owner: Owner) -> Record | None:
-    """What is remembered before a target is made: wider than what will be true. None when memory knows the target already.
+    """Return the pending record to store before a target is first written, or None if the inventory already has the target.
 
-    A refusal is told until the next attempt has an answer; what was said of an object that has changed since (`seen`) is not.
+    An earlier failure stays reported until the next attempt completes, unless it was about an object that has changed (`seen`).
     """
     desired, record = decision.item.desired, decision.item.record
     if desired is None or decision.verb not in (Verb.CREATE, Verb.ADOPT, Verb.APPLY):
@@ -42,10 +42,9 @@ def announce(decision: Decision, owner: Owner) -> Record | None:
 
 
 def settle(decision: Decision, owner: Owner, problem: Problem | None = None) -> Record | None:
-    """The record after a decision without a write, or after a failed one. None: forgotten.
+    """Return the record after a failed write or a decision without a write. None drops the record.
 
-    The policy in memory is that of the last success, so that a failing change does not decide how the target is taken back;
-    before a first success it is the wanted one.
+    The record keeps the policy of the last success (initially the desired one), so that a failed change cannot affect pruning.
     """
     if problem is not None:
         return _after_failure(decision, owner, problem)
@@ -55,9 +54,9 @@ def settle(decision: Decision, owner: Owner, problem: Problem | None = None) -> 
 
 
 def joined_record(decision: Decision, owner: Owner, problem: Conflict, live: Live) -> Record:
-    """The record of a target that kin created and whose fields are taken: we hold it, by our marks alone, and wait."""
+    """Return the record of a target that kin created, when its fields conflict. The parent owns only its labels and waits."""
     desired = decision.item.desired
-    assert desired is not None  # noqa: S101 - only what is desired is joined
+    assert desired is not None  # noqa: S101 - only desired targets are joined
     record = _unfinished(replace(decision, item=replace(decision.item, live=live)), desired, owner, problem)
     mine = live.held_by(owner.manager)
     fields = mine.fields if mine else ""
@@ -85,7 +84,7 @@ def _kept(decision: Decision, desired: Desired, owner: Owner) -> Record | None:
         case Reason.CONDITION_NOT_MET:
             mine = live.held_by(owner.manager) if live is not None else None
             if live is not None and mine is not None and record.uid != live.uid:
-                # Made by us, and the answer never came: the proof on the object settles what memory left open.
+                # This parent wrote the object, but the response was lost. Complete the record from managedFields.
                 placed = replace(placed, uid=live.uid, fields=mine.fields, created=decision.created)
             replaced = live is not None and not mine and record.uid != live.uid
             return replace(
@@ -142,7 +141,7 @@ def _unfinished(decision: Decision, desired: Desired, owner: Owner, problem: Pro
 
 
 def _makes(decision: Decision, owner: Owner) -> bool:
-    """Would this write make an object, or a hold, that memory does not know? (A recorded UID is that of the object before.)"""
+    """Whether this write would create or claim an object that is not in the inventory. A Create always makes a new UID."""
     return decision.verb == Verb.CREATE or announce(decision, owner) is not None
 
 

@@ -1,7 +1,7 @@
-"""One field of an object by its path: its value, and which field managers own it. Pure.
+"""Looks up the value and the field managers of a field by its path.
 
-A path is written `data.key`, `spec.ports[0].port` or `spec.ports[name=web].port`, `metadata.annotations[example.com/made-at]`;
-a dot before it says nothing. kubectl's `metadata.annotations.example\\.com/made-at` and quotes within brackets are taken too.
+Examples: `data.key`, `spec.ports[0].port`, `spec.ports[name=web].port`, `metadata.annotations[example.com/made-at]`. A leading
+dot, quotes within brackets and kubectl's `metadata.annotations.example\\.com/made-at` are also accepted.
 """
 
 import re

@@ -1,8 +1,7 @@
-"""What an ignored path carries after the first apply: what our entry still owns there, as it is now. Pure.
+"""Computes the payload for an ignored path after the first apply: the live values of the fields that Copyhold still owns.
 
-A field that somebody else sets is dropped from our entry, and is sent no more: it keeps its value, and no later apply of ours
-takes it back. Elements of a list that the server merges by key are told apart by that key; a list that it replaces as a whole is
-written with what is there, place by place. An element that was not there before is written as rendered.
+A field that another client sets leaves Copyhold's managedFields entry and is no longer sent, so it keeps its value. Elements of a
+merged list are matched by key, and those of an atomic list by position. A new element is written as rendered.
 """
 
 from typing import Any

@@ -1,7 +1,6 @@
-"""Secrets in a snapshot: everybody who may read the permit sees which values there are, nobody what they are.
+"""Masks the Secret values in a snapshot as SHA-256 digests, so that readers of the permit see only the keys.
 
-A value is shown as the SHA-256 of its bytes, so that a reviewer can see whether two of them are the same. Caveat: whoever can
-guess a value can prove the guess.
+A reviewer can still see whether two values are equal. Anyone who can guess a value can also confirm the guess.
 """
 
 import base64

@@ -1,7 +1,6 @@
-"""Field sets of `metadata.managedFields`: which entry is ours, what it proves, and who else holds an object.
+"""Reads `metadata.managedFields` to find which parents manage an object and which fields they own.
 
-An object is ours when its managedFields hold an Apply entry of our manager and that entry owns our parent label. A label
-alone proves nothing: anybody can copy it.
+A parent manages an object if its field manager's Apply entry owns the parent label. The label alone could have been copied.
 """
 
 from collections.abc import Callable, Iterable, Iterator

@@ -1,11 +1,7 @@
-"""Paths of fields that keep their live value (`sync.ignoreFields`): how they are written, and what they cover. Pure.
+"""Parses the paths in `sync.ignoreFields`, which name the fields that keep their live value.
 
-| written | means |
-| --- | --- |
-| `spec.replicas` | a field; so is each key of a map, as it stands |
-| `metadata.annotations["example.com/x"]` | a key that holds dots or brackets |
-| `spec.containers[*].env` | the field of every element of a list |
-| `spec.containers[0].env` | that of one element, counted from 0 |
+`spec.replicas` names a field or a map key. `metadata.annotations["example.com/x"]` names a key with dots or brackets.
+`spec.containers[*].env` names a field of every list element, and `spec.containers[0].env` that of the first element.
 """
 
 import re

@@ -1,6 +1,6 @@
-"""From a rendered manifest to the payload that is applied: normalised, free of forged marks, carrying ours.
+"""Builds the apply payload: normalizes a manifest, and replaces any forged Copyhold labels and annotations with the real ones.
 
-All of this stands on what the API server does with a payload (docs/architecture.md, "What a target carries").
+This relies on the API server behaviour described in docs/architecture.md, "What a target carries".
 """
 
 import base64

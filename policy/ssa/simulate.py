@@ -1,7 +1,6 @@
-"""Server-side apply on paper: what managedFields say of one payload, without a server. Pure.
+"""Simulates a server-side apply from managedFields, without a server and without defaulting.
 
-A list is merged by the keys that somebody's entry names and replaced otherwise, and a field that only we owned and no longer
-apply goes. Defaults are not known here.
+A list is merged if an entry names its keys, else replaced. A field that its only owner no longer applies is removed.
 """
 
 from collections.abc import Iterator

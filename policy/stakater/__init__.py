@@ -1,1 +1,1 @@
-"""What the front ends of Template Operator decide, pure."""
+"""The decisions for the Template Operator APIs, as pure functions."""

@@ -1,20 +1,19 @@
-"""May somebody change or delete an output of a Template in mode strict? (specification, 4.10, and design, section 7.) Pure.
+"""Decides whether a client may change or delete a target of a Template in `strict` mode.
 
 | Request | Verdict |
 | --- | --- |
-| the object has not the output finalizer, or no entry of ours proves whose it is | allowed |
-| by the operator's account | allowed |
+| the object lacks the output finalizer, or no managedFields entry proves its instance | allowed |
+| by the operator's ServiceAccount | allowed |
 | in a terminating namespace | allowed |
-| instance or Template is missing, or the Template is not strict | allowed |
-| deletion of what is terminating already | allowed |
-| deletion, and the instance is being deleted | allowed |
+| the instance or the Template is missing, or the Template is not strict | allowed |
+| deletes an object that is already terminating, or whose instance is being deleted | allowed |
 | any other deletion | denied |
-| takes our finalizer, our marks or our managedFields entry away | denied |
-| a terminating object lets go of other finalizers | allowed |
-| touches ignored fields, `status` and what the server sets, and nothing else | allowed |
+| removes Copyhold's finalizer, labels, annotations or managedFields entry | denied |
+| removes other finalizers from a terminating object | allowed |
+| changes only ignored fields, `status` and fields that the server sets | allowed |
 | any other change | denied |
 
-System components are let out before anybody is asked (`manager/stakater/admission/hooks.py`), and so is the manager itself.
+System components and the controller are exempted before the webhook is called (`manager/stakater/admission/hooks.py`).
 """
 
 from collections.abc import Iterator, Sequence

@@ -1,4 +1,4 @@
-"""Which units of an instance of a Template keep exactly what they have, because they were given it once and for all."""
+"""Finds the namespaces in which an instance is frozen: its targets were applied once and are not updated or repaired."""
 
 from collections.abc import Collection, Iterable, Mapping
 

@@ -1,4 +1,4 @@
-"""The hashes that the status of v1 shows of what was rendered: equal exactly when the same objects were."""
+"""The hashes in the status of a v1 instance. Two hashes are equal exactly when the same objects were rendered."""
 
 import hashlib
 from collections.abc import Iterable

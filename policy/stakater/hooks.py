@@ -1,4 +1,4 @@
-"""Which of a chart's hooks are part of what an instance wants."""
+"""Decides which Helm hooks of a chart an instance applies."""
 
 from apis.meta import Manifest
 

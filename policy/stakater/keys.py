@@ -1,4 +1,4 @@
-"""What a Secret or a ConfigMap holds under a key: the one place where the former is decoded. Pure; no message shows any of it."""
+"""Reads a key of a Secret or a ConfigMap. Secret data is decoded only here, and no message includes it."""
 
 import base64
 

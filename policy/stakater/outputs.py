@@ -1,13 +1,7 @@
-"""What a v2 Template's `outputs` read back from the objects of an instance: which objects, which keys, which values. Pure.
+"""Extracts the `outputs` of a v2 Template. It reads only objects that the instance applied, and never the data of a Secret.
 
-| set | from | keys |
-| --- | --- | --- |
-| `from` | one object | its name |
-| `fromAll` | every object of the kind | the name of each; `<namespace>/<name>` where two have the same |
-| `from` and `forEach` | each element of an array in one object | its place, from 0 |
-
-`keyTemplate` makes the key of the object (of the element, with `forEach`) instead. Only what the instance applied is looked at,
-never another object of the cluster; of a Secret only what is not its content.
+Results are keyed by object name, or by `<namespace>/<name>` if two objects of `fromAll` have the same name. With `forEach`, they
+are keyed by the element's index from 0. `keyTemplate` computes the key from the object or element instead.
 """
 
 import re

@@ -1,4 +1,4 @@
-"""What an instance of v1 gives for the parameters of its Template: judged, and completed by their defaults."""
+"""Validates the parameter values of a v1 instance, and fills in the Template's defaults."""
 
 from collections.abc import Mapping, Sequence
 

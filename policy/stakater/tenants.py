@@ -1,4 +1,4 @@
-"""To which tenant a namespace belongs for Template Operator, and what an instance may copy into it."""
+"""Finds the tenant of a namespace for the Template Operator APIs, and checks which objects an instance may copy into it."""
 
 from apis.problems import Blocked
 from apis.reasons import Reason

@@ -1,13 +1,12 @@
-"""What becomes of the targets of an instance of version 1, or of the legacy group, that is being deleted. Pure.
+"""Decides what happens to the targets of a v1 or legacy instance that is being deleted.
 
-| target | then |
+| Target | Action |
 | --- | --- |
-| created, and the instance controls it | left to Kubernetes' garbage collection: nothing is written |
-| the same, and another parent holds it | Release: with our fields goes our owner reference, so that it is not collected |
-| the same, and the deletion orphans its dependents | Orphan |
-| created, and something else controls it, or nothing | Orphan: so do cluster-scoped objects stay, which belong to the Template |
-| adopted | Release, by the ordinary table |
-| going already | as if collected |
+| created, and either controlled by the instance or already terminating | none: garbage collection deletes it |
+| created and controlled, but another parent also manages it | Release, which drops the owner reference, so it is kept |
+| created and controlled, but the deletion orphans dependents | Orphan |
+| created, with another controller or none | Orphan; this keeps cluster-scoped objects, which belong to the Template |
+| adopted | Release, as in `policy.plan.decide` |
 """
 
 from dataclasses import replace

@@ -1,7 +1,7 @@
-"""What the status of an instance of version 1, or of the legacy group, shows of its targets, in the room that a status has. Pure.
+"""Builds the status of a v1 or legacy instance within the size limit of a status.
 
-Manifests are shown as JSON documents between `---` lines, so that `kubectl apply -f -` reads them; values of Secrets as
-`sha256:<hex>`. What there is no room for is named in a comment.
+Manifests are shown as JSON documents separated by `---`, so that `kubectl apply -f -` can read them. Secret values are shown as
+`sha256:<hex>`. A comment names the manifests that do not fit.
 """
 
 from collections.abc import Callable, Iterable, Mapping, Sequence

@@ -1,4 +1,4 @@
-"""How the targets of an instance of v1 or its legacy group are written: who owns them, and what drift is left alone."""
+"""The WriteOptions for the targets of a v1 or legacy instance: their owner reference, and which drift is ignored."""
 
 from apis.intent import Family, WriteOptions
 from apis.kind import Parent

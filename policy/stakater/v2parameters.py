@@ -1,9 +1,6 @@
-"""The parameters of a v2 Template: what an instance gives for them is checked, completed and typed. Pure.
+"""Validates, defaults and converts the parameters of a v2 Template. Templates see scalars as strings; lists and maps are kept.
 
-check     before anything is read: unknown, given twice, locked, missing; literals of another type than declared
-resolve   with what was read: the value of every parameter, as templates see it
-
-Scalars are text for templates, whatever their type; lists and maps are what they are.
+`check` rejects unknown, duplicate, locked, missing and mistyped parameters before any source is read. `resolve` runs afterwards.
 """
 
 from collections.abc import Mapping, Sequence

@@ -1,11 +1,10 @@
-"""What a v2 TemplateInstance says of itself after a pass: its conditions in the order of the pipeline, and its phase. Pure.
+"""Builds the phase and the conditions of a v2 TemplateInstance after a reconcile. The conditions are in pipeline order:
 
-    TemplateResolved, TargetNamespaceAllowed, ParametersValid, Rendered, Applied     up to the first that is False
-    OutputsResolved, Synced                                                          what never changes the phase
-    Ready                                                                            with the reason of the first that is False
+    TemplateResolved, TargetNamespaceAllowed, ParametersValid, Rendered, Applied     omitted after the first that is False
+    OutputsResolved, Synced                                                          never affect the phase
+    Ready                                                                            has the reason of the first that is False
 
-Stages behind one that failed are absent: nothing is said of what was not looked at. A frozen instance is Ready whatever happened
-to its inputs since, and says so.
+A frozen instance reports that it is frozen, and stays Ready whatever happens to its inputs.
 """
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping

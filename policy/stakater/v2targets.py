@@ -1,4 +1,4 @@
-"""In which namespaces a v2 Template may be used, as `spec.targetNamespaces` says, and where its objects may not live. Pure."""
+"""Enforces `spec.targetNamespaces` of a v2 Template, and keeps its objects out of reserved namespaces."""
 
 from collections.abc import Mapping
 

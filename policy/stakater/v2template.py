@@ -1,4 +1,4 @@
-"""What the status of a v2 Template says: whether it can be rendered, and who keeps it from being deleted. Pure."""
+"""Builds the status of a v2 Template: whether it can be rendered, and which instances block its deletion."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass

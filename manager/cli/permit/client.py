@@ -1,4 +1,4 @@
-"""What a person does with permits: read them, make them, and ask for transitions. Each function is one request, in their name."""
+"""Reads and creates permits and requests transitions. Each function sends one request with the user's credentials."""
 
 from collections.abc import Mapping
 from typing import Any

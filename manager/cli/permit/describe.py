@@ -1,7 +1,6 @@
-"""How people see a permit: as lines of text, from nothing but the object. Pure.
+"""Formats a permit as lines of text, with Secret values shown as digests.
 
-What stands in a permit was written by its requester, its template and its reviewers: a line is shown as one that a terminal does
-not obey (`manager.cli.common.plain`), and values of Secrets are in it as digests only.
+The content comes from users, so `manager.cli.common.plain` neutralizes terminal control characters when a line is printed.
 """
 
 from collections.abc import Iterator, Mapping, Sequence

@@ -1,7 +1,7 @@
-"""A permit outside of its cluster: what is exported, and what is read back to be verified without one.
+"""Exports a permit and reads the export back, so that it can be verified without a cluster.
 
-An export is a `List` of the permit and of the ConfigMap with the public keys, so that kubectl and jq know it. The keys in it say
-who signed only to those who got the file from somebody they trust; `verify` takes them from where it is told, and nowhere else.
+An export is a `List` of the permit and the ConfigMap with the public keys, so kubectl and jq can read it. Those keys prove who
+signed only if the file comes from a trusted source, so `verify` uses only the keys that the user points it to.
 """
 
 import sys

@@ -1,7 +1,4 @@
-"""Grants as people read them: a line for each subject, place and rule.
-
-User/alice may get, list pods in solar-prod (by RoleBinding solar-prod/incident-1042)
-"""
+"""Formats a grant as one line: `User/alice may get, list pods in solar-prod (by RoleBinding solar-prod/incident-1042)`."""
 
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Final

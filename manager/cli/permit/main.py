@@ -1,7 +1,4 @@
-"""`copyhold permit ...`, also as `kubectl permit ...`: ask for temporary access, review it, end it, and prove what happened.
-
-Every request is sent in the name of whoever runs the command (or of `--as`): what they may do is decided by the server.
-"""
+"""The `copyhold permit` and `kubectl permit` command group. The API server authorizes each request as the user (or `--as`)."""
 
 import click
 

@@ -1,4 +1,4 @@
-"""What the commands of permits have in common: who connects where, which exit codes there are, and the types of their options."""
+"""Code that the permit commands share: connection options, exit codes and option types."""
 
 import json
 import time

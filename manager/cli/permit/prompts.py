@@ -1,7 +1,4 @@
-"""The parameters of a permit from the command line: read by the types of the template's `paramSchema`, asked for where missing.
-
-Only what is needed to read a text as a value is looked at. Whether the values fit the schema says the server, in its own words.
-"""
+"""Parses permit parameters by their types in `paramSchema` and prompts for missing ones. Validation is left to the server."""
 
 import re
 import sys

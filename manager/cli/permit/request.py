@@ -1,4 +1,4 @@
-"""`copyhold permit request`: ask for what a template gives."""
+"""`copyhold permit request`: creates a permit from a template."""
 
 from collections.abc import Mapping
 from typing import Any

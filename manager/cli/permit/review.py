@@ -1,4 +1,4 @@
-"""`copyhold permit approve`, `deny`, `expire` and `retry`: ask for a transition."""
+"""`copyhold permit approve`, `deny`, `expire` and `retry`: request a phase transition."""
 
 import click
 

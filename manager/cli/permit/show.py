@@ -1,4 +1,4 @@
-"""`copyhold permit list` and `show`: what there is, and all of one permit."""
+"""`copyhold permit list` and `show`: list permits, and show one in detail."""
 
 import click
 

@@ -1,4 +1,4 @@
-"""Permits as the rows of a list. Pure."""
+"""Formats permits as a table."""
 
 from collections.abc import Iterable, Iterator
 from datetime import datetime

@@ -1,4 +1,4 @@
-"""How people see the trail of a permit: each transition, whether its link is whole, and what else speaks against the permit."""
+"""Verifies and formats a permit's audit trail: each transition, whether it is intact, and any other verification failures."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass

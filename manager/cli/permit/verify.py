@@ -1,4 +1,4 @@
-"""`copyhold permit verify` and `export`: prove what happened, also without the cluster."""
+"""`copyhold permit verify` and `export`: verify a permit's audit trail, with or without a cluster."""
 
 import click
 

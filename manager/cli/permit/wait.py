@@ -1,4 +1,4 @@
-"""Waiting for what becomes of a permit: a live view on a terminal, elsewhere a line for each thing that happens."""
+"""Waits for the outcome of a permit. It shows a live view on a terminal, and otherwise prints one line per change."""
 
 import asyncio
 from collections.abc import Callable, Iterator, Mapping
