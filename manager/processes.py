@@ -1,4 +1,4 @@
-"""Child processes that never outlive the task that wanted them, not even when that task is cancelled while they start or end."""
+"""Starts and stops child processes so that none outlives its task, even if the task is cancelled during start or stop."""
 
 import asyncio
 import contextlib

@@ -1,4 +1,4 @@
-"""The kinds that every Kubernetes API server has, for work without one: where their objects live, and nothing else."""
+"""Lists the built-in Kubernetes kinds with their resource names and scope, for use without an API server."""
 
 from collections.abc import Iterator
 

@@ -1,13 +1,8 @@
-"""A folder of manifests as a World: what its files hold is what is there, and nothing else.
+"""Implements `ClusterReader` over a folder of manifests. There is no RBAC, so every read is allowed.
 
-| Question | Answer |
-| --- | --- |
-| which kinds | Kubernetes' own (`manager.dryrun.builtin_kinds`), ours, and those of the CustomResourceDefinitions in the files |
-| which objects | those of the files; a namespace that an object of the files lives in is there too |
-| who may read | everybody: files know no RBAC |
-
-An unknown kind is never taken for namespaced: whoever asks for it is told to add its CustomResourceDefinition. Objects of unknown
-kinds in the files disturb nobody, since nothing can ask for them.
+The folder contains the objects in the files and the namespaces of those objects. It knows the built-in kinds (`builtin_kinds`),
+Copyhold's kinds and the kinds of the CRDs in the files. An unknown kind is never assumed to be namespaced: a request for it
+fails with a message to add its CRD. Objects of unknown kinds in the files are harmless, because nothing can request them.
 """
 
 import re

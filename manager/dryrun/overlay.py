@@ -1,7 +1,7 @@
-"""A server with files on top, as a World.
+"""Implements `ClusterReader` over an API server, with manifests from files laid on top.
 
-Parents, Templates, Tenants, namespaces and CustomResourceDefinitions of the files are taken as if they had been applied; other
-objects in the files are left out, because the server knows better what is there.
+Parents, Templates, Tenants, namespaces and CRDs in the files are treated as if they had been applied. Other objects in the files
+are ignored, because the server has their actual state.
 """
 
 from apis.kind import find

@@ -1,15 +1,15 @@
-"""What applying or letting go of one target would change, by field paths; nothing here writes.
+"""Previews which fields would change if one target were applied or its fields were released. Nothing is written.
 
-With a server, a dry run says it: the server merges, defaults and judges as it would, in the name of the parent's account. From
-files alone it is worked out (`policy.ssa.simulate`), as far as managedFields tell; defaults are not known offline.
+With an API server, a server-side dry run as the parent's ServiceAccount gives the result. Offline, `policy.ssa.simulate` computes
+it from managedFields, without the server's defaults.
 
-| | changes | marks | taken | falls | problem |
-| --- | --- | --- | --- | --- | --- |
-| Create | | | | | why the server would refuse it |
-| Adopt, Apply | fields with another value | ours would change | held by others: a Conflict, or what `force` takes | | as above |
-| Release | | | | fields that only we own | |
-
-Values of Secrets are never in a Change, nor are those of a parent that reads Secrets.
+| Field of `Preview` | Set for | Meaning |
+| --- | --- | --- |
+| `changes` | Adopt, Apply | fields that get another value; without values for a Secret, or for a parent that reads Secrets |
+| `marks` | Adopt, Apply | Copyhold's labels and annotations would change |
+| `taken` | Adopt, Apply | fields of other field managers: a Conflict, or the fields that `force` takes over |
+| `falls` | Release | fields that no other field manager owns |
+| `problem` | Create, Adopt, Apply | why the server would reject the write |
 """
 
 from collections.abc import Iterator, Mapping

@@ -1,27 +1,20 @@
-"""A Kubernetes API server in this process: for laptops, previews, examples and tests.
+"""An in-process Kubernetes API server for laptops, previews, examples and tests. `cluster.Embedded` starts it.
 
-A request goes one way, and everything between its body and its answer is synchronous, so that a write is one step:
+Everything between the body of a request and its response is synchronous, so each write is atomic:
 
-    http.py -> authentication -> impersonation -> authorization -> verbs.py -> mutate (patch, apply) -> admission -> store
+    HTTP -> authentication -> impersonation -> authorization -> verb -> patch or apply -> admission -> store
 
-| Module | Is the home of |
+| Package | Contents |
 | --- | --- |
-| `cluster.py` | `Embedded`: everything below as one value |
-| `http.py`, `tls.py`, `faults.py` | request and response, watches as streams; what tests do to them |
-| `server.py`, `assembly.py` | the chain above, and which parts it is made of |
-| `verbs.py`, `lifecycle.py`, `changing.py`, `subresources.py` | what each verb means |
-| `body.py`, `gojson.py`, `protobuf.py` | how a body is read |
-| `presenting.py`, `paging.py`, `watching.py` | how an answer is shown |
-| `served.py`, `registry.py`, `discovery.py`, `published.py` | which resources are served |
-| `schema.py`, `openapi.py`, `structural.py`, `definitions.py`, `rules.py` | what a value may look like |
-| `kinds/` | what the server does to built-in kinds: defaults, checks, columns |
-| `fields.py`, `typed.py`, `merging.py`, `comparison.py`, `managed.py` | who owns which field: server-side apply |
-| `patch.py`, `strategic.py` | the other patches |
-| `store.py`, `journal.py` | objects, revisions, watches; on disk in SQLite |
-| `auth/` | who asks, and whether he may |
-| `policies/`, `webhooks/` | ValidatingAdmissionPolicies, and webhooks by URL |
-| `controllers/` | what a control plane does by itself: garbage collection, namespaces, definitions |
-| `data/` | facts of the real server: schemas, Go types, default roles (written by `make facts`) |
+| `apiserver/` | the request path above, discovery, lists and watches |
+| `auth/` | authentication, impersonation and RBAC |
+| `policies/`, `webhooks/` | ValidatingAdmissionPolicies, and admission webhooks that have a URL |
+| `kinds/`, `crd/` | schemas, defaults and validation of built-in kinds and of custom resources |
+| `fieldmanager/`, `patch/` | server-side apply, and the other patch types |
+| `storage/` | objects and revisions, in memory and in SQLite |
+| `controllers/` | control plane controllers, such as the garbage collector |
+| `meta/` | shared types: requests, statuses, schemas and selectors |
+| `data/` | schemas, Go types and default roles, recorded from a real server by `make facts` |
 
-Where it differs from a real server it is wrong, but for the list in docs/embedded.md.
+Any difference from a real API server is a bug, unless docs/embedded.md lists it.
 """

@@ -1,4 +1,4 @@
-"""`python -m manager.embedded`: a cluster in the foreground, without the manager, until a signal."""
+"""Runs the embedded cluster in the foreground, without the Copyhold controller, until it receives a signal."""
 
 import argparse
 import asyncio

@@ -1,8 +1,7 @@
-"""A whole cluster as one value: `async with Embedded() as cluster:` and it answers at `cluster.url`.
+"""Starts and stops the embedded cluster: inside `async with Embedded() as cluster:`, it serves at `cluster.url`.
 
-Guarantees
-    Loopback only, TLS with a CA of its own, and nobody without one of its tokens gets more than `ok` from it.
-    With `data`, a cluster that is started again is the same one: objects, revisions, CA, tokens, accounts' keys.
+It listens on loopback only, and uses TLS with its own CA. A client without one of its tokens gets no more than `ok`.
+With `data`, a restarted cluster keeps its objects, revisions, CA, tokens and ServiceAccount keys.
 """
 
 import asyncio

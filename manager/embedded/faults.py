@@ -1,21 +1,21 @@
-"""What can go wrong between a client and this server, on purpose: for tests of whoever has to live with it.
+"""Injects faults between a client and the embedded API server, to test how the client handles them.
 
     cluster.intercept = faults = Faults()
     faults.at(3, Drop, Match(verb="patch", resource="configmaps"))      # the third such request from now on
     faults.always(lambda: Fail(429, retry_after=1), Match(sender=token))
 
-| Fault | What the client sees | Was it done? |
+| Fault | What the client sees | Is the request executed? |
 | --- | --- | --- |
 | `Drop` | the connection closes | no |
-| `Delay` | the answer, later | yes, after the delay |
+| `Delay` | a late response | yes, after the delay |
 | `Fail` | a Status: 429 (with Retry-After), 500, 503, 410 ... | no |
 | `CutAnswer`, `FailAnswer` | the connection closes, or a Status | yes |
 | `CutStream` | a watch that breaks off after some lines | |
-| `Gap` | a watch that leaves out events, and ends a while later | |
+| `Gap` | a watch that omits events and ends a while later | |
 | `ExpireWatch` | a watch whose only event is the error 410 | |
-| `Strike` | the connection closes, after something of the test's own was done | before: no, after: yes |
+| `Strike` | the connection closes after a callback of the test has run | before: no, after: yes |
 
-`Reborn` is a server that is stopped and started again with the same data.
+`Reborn` stops a server and starts it again with the same data.
 """
 
 # ruff: noqa: ARG002 - the methods of Fault take what any of them may need

@@ -1,4 +1,4 @@
-"""Writes the kubeconfig of the embedded cluster: for its owner's eyes only, and never over one that is somebody else's."""
+"""Writes the kubeconfig of the embedded cluster with mode 0600. It never overwrites a file that Copyhold did not write."""
 
 import base64
 import os

@@ -1,1 +1,1 @@
-"""Groups and their inputs become manifests, in worker processes. Light on purpose: every worker imports it."""
+"""Renders groups and their inputs to manifests in worker processes. Every worker imports this file, so it stays empty."""

@@ -1,7 +1,7 @@
-"""Where the server says string, the number or boolean that an expression gave is written as a string.
+"""Converts a number or boolean from a template expression to a string where the kind's schema requires a string.
 
-The schemas come from `/openapi/v3`: its index, and the document of a group when it is first needed. A parsed document costs
-tens of megabytes, so a short-lived child process boils it down to what leads to strings (core: 1.6 MB to 43 kB):
+The schemas come from `/openapi/v3`: the index, and the document of each API group on first use. A parsed document takes tens of
+megabytes, so a short-lived child process reduces it to the paths that lead to strings (core group: 1.6 MB to 43 kB):
 
     {"kinds": {kind: definition}, "definitions": {name: node}}
     node: "" (a string) | {"r": name} | {"p": {field: node}, "a": node of other fields, "i": node of items}

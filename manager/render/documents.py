@@ -1,4 +1,4 @@
-"""What is rendered and what comes out: jobs, copies, documents, and the two pure clean-ups on the way in."""
+"""The inputs and outputs of rendering (jobs, copies and documents), and two pure functions that clean up input objects."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field

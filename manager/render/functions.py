@@ -1,4 +1,4 @@
-"""The filters and functions that templates have: nothing that reads files, network or environment."""
+"""The filters and functions of Jinja templates. None of them reads files, the network or the environment."""
 
 import base64
 import hashlib

@@ -1,4 +1,4 @@
-"""Go templates as the worker runs them: parsed once, executed over the data of each job; and texts that become documents."""
+"""Runs Go templates in the worker: parses each once, executes it for each job, and parses the output into documents."""
 
 import os
 from collections import OrderedDict

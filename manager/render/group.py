@@ -1,4 +1,4 @@
-"""One group over the variables of one job: its three kinds of sources become documents."""
+"""Renders the targets, text template and copies of one group to documents, with the variables of one job."""
 
 import re
 from collections.abc import Iterator, Sequence

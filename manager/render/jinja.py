@@ -1,8 +1,8 @@
-"""Templates: one string, compiled once, rendered over the variables of a job; every way to fail becomes `Failed`.
+"""Compiles and renders Jinja templates in a sandbox. Every failure is raised as `Failed`.
 
-Two environments: `VALUES` for the strings of structured targets, where a whole expression keeps its type, and `TEXTS` for text
-templates, where what comes from others is marked (`taint`). The sandbox bounds what one operation can make; loops, memory and
-output are bounded by the process around it (`worker`).
+The environment `VALUES` renders the strings of structured targets, where a string that is one expression keeps the type of its
+result. `TEXTS` renders text templates, where untrusted input is tainted (`taint`). The sandbox limits the result size of one
+operation. The worker process (`worker`) limits loops, memory and output.
 """
 
 import functools

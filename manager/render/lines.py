@@ -1,4 +1,4 @@
-"""Where a field of a rendered document stands in its text."""
+"""Finds the line of a field in the text of a rendered document."""
 
 from collections.abc import Sequence
 from itertools import islice

@@ -1,4 +1,4 @@
-"""The text that a Go template made, and the line of the template that each of its lines comes from."""
+"""The output of a Go template, with the template line that produced each output line."""
 
 import re
 from bisect import bisect_left

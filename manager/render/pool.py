@@ -1,8 +1,8 @@
-"""The renderer: batches of jobs go to worker processes, one answer per job comes back, whatever a template tries.
+"""`Renderer` sends batches of jobs to worker processes, and returns one result per job even if a template misbehaves.
 
-Guarantees: the event loop never renders; a batch that runs over its bound, or whose process ends, is killed and tried once more
-job by job, so that the guilty job answers Invalid and the others answer what they render. Processes start when there is work,
-are replaced when they end or have grown, and end with this one (stdin, and on Linux a signal from the kernel).
+The event loop never renders. If a batch times out or its worker exits, the worker is killed and each job is retried alone, so
+only the faulty job returns Invalid. Workers start on demand and are replaced when they exit or use too much memory. They exit
+with the controller: when their stdin closes, and on Linux also by a signal from the kernel.
 """
 
 import asyncio

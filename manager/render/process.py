@@ -1,4 +1,4 @@
-"""One worker process, and the frames to and from it."""
+"""Starts one worker process, and exchanges frames with it."""
 
 import asyncio
 import contextlib

@@ -1,4 +1,4 @@
-"""What is asked of a worker, as JSON: objects that jobs share travel once."""
+"""Encodes requests to a worker as JSON. An object that several jobs share is sent only once."""
 
 from collections.abc import Callable
 from dataclasses import replace

@@ -1,10 +1,10 @@
-"""References `${X}` in manifests and in the texts of a Helm chart, as the worker replaces them.
+"""Substitutes `${X}` references in manifests and in the text fields of a Helm chart. It runs in the worker.
 
-    ${NAME}     its value, as text, anywhere in a text; in the keys of maps too
-    ${{NAME}}   where it is the whole text: what YAML reads in the value
-    $${NAME}    the text ${NAME}
+    ${NAME}     the value as text, anywhere in a string or a map key
+    ${{NAME}}   the value parsed as YAML, if the reference is the whole string
+    $${NAME}    the literal text ${NAME}
 
-Each text is gone through once: what a value brings along is never looked at again. A reference that nothing declares stays.
+Each string is scanned once, so references inside a value are not expanded. An undeclared reference is left unchanged.
 """
 
 import re

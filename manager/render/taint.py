@@ -1,11 +1,11 @@
-"""Strings that come from others, marked so that a text template cannot turn them into structure.
+"""Tracks untrusted strings, so that they cannot inject YAML structure through a text template.
 
-A value of `params`, `request`, `context` or `namespace` is wrapped with all that it contains. Whatever an operator, a filter
-or a call makes of a wrapped value is wrapped again (see `jinja.TextEnvironment`), so the mark is lost in one place only: where
-text that was checked piece by piece, or JSON, is put out.
+The values of `params`, `request`, `context` and `namespace` are tainted, with everything that they contain. The result of an
+operator, filter or call on a tainted value is tainted too (see `jinja.TextEnvironment`). The taint is removed only when JSON, or
+text whose parts were each checked, is written to the output.
 
-    Tainted     put out only when it is harmless (`refused`)
-    └── Checked put out as it is: the output of `tojson`, of a macro or of a `set` block; tainted for everything else
+    Tainted         written only if it is harmless (see `is_unsafe`)
+    └── CheckedText written as it is: the output of `tojson`, a macro or a `set` block; tainted for every other use
 """
 
 import re

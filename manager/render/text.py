@@ -1,8 +1,7 @@
-"""Rendered text becomes documents: YAML as kubectl reads it, with every expansion bounded.
+"""Parses rendered YAML into documents as kubectl does, with a limit on every expansion.
 
-kubectl's reader takes plain `yes`, `on` and `y` as true, `010` as 8, `1e3` and `1.0` as whole numbers, and dates and `1:30`
-as strings. So does this one. It is stricter in two points: a key that stands twice in a map and a tag other than the JSON ones
-are refused.
+As in kubectl, plain `yes`, `on` and `y` are true, `010` is 8, `1e3` and `1.0` are integers, and dates and `1:30` are strings.
+Unlike kubectl, this parser rejects duplicate map keys and tags other than the JSON ones.
 """
 
 import math

@@ -1,4 +1,4 @@
-"""A manifest whose strings are templates: compiled to a tree once, rendered over the variables of each job."""
+"""Compiles a manifest whose strings are templates to a tree once, and renders it with the variables of each job."""
 
 import math
 import re

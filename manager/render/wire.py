@@ -1,7 +1,4 @@
-"""What the pool and its workers share: the bounds, the frames between them, and the environment of a child process.
-
-Light on purpose: no model library, no templates.
-"""
+"""The limits, frame format and process environment that the pool and its workers share. It imports no models or templates."""
 
 import os
 import sysconfig

@@ -1,4 +1,4 @@
-"""The worker process: reads batches from stdin, renders, answers on stdout. No credentials, no files, no network.
+"""The worker process: reads batches from stdin and writes the results to stdout. It uses no credentials, files or network.
 
     request   {"op": "render", "now", "groups": [...], "objects": [...], "jobs": [{"group", "variables", "copies"}]}
               {"op": "gotemplates", "now", "jobs": [{"name", "text", "data", "missing_error", "secret"}]}
@@ -6,8 +6,7 @@
               {"op": "check" | "queries" | "conditions" | "goparse" | "manifests" | "mappings" | "prepare", ...}
     answer    {"answers": [...], "worn": bool}; an answer is a value, {"problem": [class, reason, message]}, or {"again": true}
 
-Imports are few on purpose: the models of `apis` would cost each worker 12 MB, what evaluates CEL 4 MB, Go templates 9 MB, so the
-latter two come with the first condition and the first template.
+To save memory, a worker never imports the models of `apis` (12 MB), and loads CEL (4 MB) and Go templates (9 MB) on first use.
 """
 
 import contextlib

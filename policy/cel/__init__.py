@@ -1,9 +1,9 @@
-"""The port to the Common Expression Language: compile a text once, evaluate it over plain JSON.
+"""An implementation of the Common Expression Language (CEL): compile an expression once, then evaluate it on plain JSON.
 
     program = cel.compile("object.spec.replicas > 3", {"object": "dyn"})
     program.evaluate({"object": {"spec": {"replicas": 5}}})
 
-Text -> `parse` -> tree -> `check` -> types and meanings -> `compiler` -> closures. Libraries of functions are in `ext`.
+Text -> `parse` -> tree -> `check` -> types and meanings -> `compiler` -> closures. The function libraries are in `ext`.
 """
 
 from policy.cel.budget import LIMIT, Budget

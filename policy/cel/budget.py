@@ -1,4 +1,4 @@
-"""What one evaluation may cost: charged before the work is done, so that exceeding it takes neither time nor memory."""
+"""The cost budget of one evaluation. Work is charged in advance, so work that exceeds the budget uses no time or memory."""
 
 from policy.cel.error import Exhausted
 

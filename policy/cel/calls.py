@@ -1,4 +1,4 @@
-"""The closures of function calls: the one overload that is known, or the one that the values choose."""
+"""Builds the closures for function calls. The overload is chosen at compile time if possible, or else by the values."""
 
 from collections.abc import Sequence
 from operator import is_

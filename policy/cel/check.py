@@ -1,7 +1,6 @@
-"""The checker: what each name and call of a tree means, and of which type every node is.
+"""The type checker: resolves each name and call, and infers the type of every node by the rules of cel-go.
 
-It annotates the tree without changing it: `Checked` holds the type and the meaning of nodes by their id. The rules are
-those of cel-go; a text that cannot be right is refused with the place and what was expected there.
+The tree is not modified: `Checked` stores the results by node id. An error names the position and what was expected there.
 """
 
 from collections.abc import Iterable

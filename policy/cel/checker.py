@@ -1,4 +1,4 @@
-"""One walk of the checker: what is known so far of types and variables, and which overloads a call may mean."""
+"""The state of one type check: the types and variables known so far, and the candidate overloads of a call."""
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager

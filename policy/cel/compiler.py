@@ -1,7 +1,7 @@
-"""From a checked tree to closures: each node becomes a function of the frame, specialised by what is known of it.
+"""Compiles a checked tree to closures. Each node becomes a function of the frame, specialised by its known types.
 
-Values are read as they are: a path such as `object.metadata.labels['a']` is three subscriptions of plain dicts. The slow
-functions in `operators` are asked when a fast one does not fit, and say what is wrong.
+Values are not converted: a path such as `object.metadata.labels['a']` is three lookups in plain dicts. When a fast path does
+not apply, the general functions in `operators` compute the result or report the error.
 """
 
 from collections.abc import Callable, Iterator, Mapping

@@ -1,4 +1,4 @@
-"""What a text may use: variables with their types, functions, constants and macros, and how much of everything."""
+"""Declares what an expression can use: typed variables, functions, constants, macros and limits."""
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass

@@ -1,4 +1,4 @@
-"""The one exception of the language: a text that is no CEL, or an evaluation without a result."""
+"""`CelError`, raised for an invalid expression or a failed evaluation."""
 
 
 class CelError(Exception):

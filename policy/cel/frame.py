@@ -1,6 +1,6 @@
-"""What closures share: the frame of an evaluation, and the place of an error in the text.
+"""The evaluation frame that closures share, and the source positions of errors.
 
-A frame is a list, the cheapest that Python has: the budget, the bindings, and a slot per variable of a comprehension.
+For speed, a frame is a plain list: the budget, the bindings, and one slot for each comprehension variable.
 """
 
 from bisect import bisect_right

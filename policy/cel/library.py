@@ -1,11 +1,10 @@
-"""How functions, constants, types and macros are offered to the language: a library is a value that lists them.
+"""The types that declare a CEL library: its functions, constants, types and macros.
 
-A function has overloads; the checker picks by the types of the arguments, and where those are only known at run time
-(`dyn`) the compiler picks by the values. An implementation takes the arguments in order (the receiver of a member call
-first) as plain Python values (see `policy.cel.values`) and returns one; it raises `CelError(message)` when there is no
-result, with no value in the message. With `budget=True` it takes the `Budget` of the evaluation before all others, and
-has to charge for what grows with its input: `read` for characters that it looks at, `grow` for characters that it makes,
-`charge` for items.
+A function has overloads. The checker selects one by the argument types; for `dyn` arguments, the values decide at run time.
+An implementation takes its arguments as plain Python values (see `policy.cel.values`), with the receiver first, and returns one.
+On failure it raises `CelError(message)`, and the message must not contain a value. With `budget=True`, the `Budget` comes before
+all other arguments, and the implementation must charge for work that grows with its input: `read` for characters read, `grow`
+for characters produced and `charge` for items.
 
     SHOUT = Function("shout", member((STRING,), STRING, lambda text: text.upper() + "!"))
     LIBRARY = Library("example", functions=(SHOUT,))

@@ -1,4 +1,4 @@
-"""The closures of comprehensions: one per macro, each step charged, errors absorbed where the language says so."""
+"""Builds the closures for comprehension macros. Each step is charged, and errors are absorbed where CEL requires it."""
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass

@@ -1,4 +1,4 @@
-"""The macros: calls that stand for comprehensions, bindings and tests, rewritten while the text is parsed."""
+"""The macros, which the parser rewrites to comprehensions, bindings and presence tests."""
 
 from policy.cel.library import Expander, Fresh, Macro
 from policy.cel.syntax import Bind, Call, Has, Loop, LoopKind, Name, Node, OptionalMap, ParseError, Select

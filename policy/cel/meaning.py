@@ -1,4 +1,4 @@
-"""What the checker finds out about a tree, by the id of nodes: what names and calls mean, and of which type everything is."""
+"""The results of the type checker by node id: what each name and call refers to, and the type of each node."""
 
 from dataclasses import dataclass, field
 

@@ -1,4 +1,4 @@
-"""Literals that mix types, which Kubernetes refuses: what is `dyn` is a type of its own there."""
+"""Finds literals with mixed element types, which Kubernetes rejects. `dyn` counts as a separate type here."""
 
 from collections.abc import Iterable, Iterator
 

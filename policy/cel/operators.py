@@ -1,6 +1,6 @@
-"""What the operators do with values: arithmetic in 64 bits, order, membership, index and field.
+"""Implements the operators: 64-bit arithmetic, ordering, membership, indexing and field selection.
 
-Every function takes any values and raises CelError when the operator has no result for them.
+Every function accepts any values, and raises CelError if the operator has no result for them.
 """
 
 from collections.abc import Callable, Mapping

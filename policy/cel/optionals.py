@@ -1,4 +1,4 @@
-"""Optional values: made, asked, taken out and chained; the functions are those of cel-go's optional library."""
+"""The functions of cel-go's optional library, which create, test, unwrap and chain optional values."""
 
 from typing import Any
 

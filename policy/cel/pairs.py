@@ -1,4 +1,4 @@
-"""The closures of one operator between two operands: the common types at once, all others by `operators`."""
+"""Builds the closures for binary operators, with fast paths for common types. `operators` handles all other types."""
 
 from collections.abc import Callable, Mapping
 from typing import Any, Protocol

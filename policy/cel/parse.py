@@ -1,7 +1,7 @@
-"""From text to syntax tree, by recursive descent with bounds: chains do not recurse, nesting does so far.
+"""Parses an expression to a syntax tree by recursive descent. Nesting depth is limited, and operator chains do not recurse.
 
-The grammar is that of the CEL specification, with optional selection (`a.?b`, `a[?k]`, `[?e]`, `{?k: v}`) and quoted
-fields (a word in backticks after a dot). Message literals are understood and refused.
+It accepts the standard CEL grammar, with optional selection (`a.?b`, `a[?k]`, `[?e]`, `{?k: v}`) and quoted
+fields (a word in backticks after a dot). Message literals are recognised and rejected.
 """
 
 from collections.abc import Mapping

@@ -1,4 +1,4 @@
-"""The closures of names and fields: a variable, a slot of the frame or any value, and the subscriptions that follow."""
+"""Builds the closures that read a variable, a frame slot or another value, followed by a chain of fields."""
 
 from datetime import datetime
 from typing import Any

@@ -1,4 +1,4 @@
-"""Compile a text once, evaluate it over plain JSON as often as wanted; programs are cached with a bound."""
+"""Compiles an expression to a `Program` that can be evaluated many times. Programs are kept in a cache of limited size."""
 
 import threading
 from collections import OrderedDict

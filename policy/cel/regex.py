@@ -1,4 +1,4 @@
-"""Regular expressions in linear time: RE2 with a bounded cache, charged by the text and by what the pattern becomes."""
+"""Matches regular expressions in linear time with RE2 and a limited cache. The cost depends on text and pattern size."""
 
 import re
 from typing import Any, Final

@@ -1,4 +1,4 @@
-"""The operators as the checker sees them: which types they take, and which they give."""
+"""The operand and result types of the operators, for the type checker."""
 
 from collections.abc import Mapping
 

@@ -1,4 +1,4 @@
-"""The standard functions and conversions of the specification; formats and ranges are those of cel-go."""
+"""CEL's standard functions and conversions, with the formats and ranges of cel-go."""
 
 import re
 from collections.abc import Callable, Mapping

@@ -1,6 +1,6 @@
-"""The syntax tree: what a text says, before it is known what it means.
+"""The syntax tree of an expression, before names and types are resolved.
 
-Chains (`a && b && c`, `a + b - c`, `p ? x : q ? y : z`) are one node each, so that their length is no depth.
+A chain (`a && b && c`, `a + b - c`, `p ? x : q ? y : z`) is a single node, so its length does not add depth.
 """
 
 from dataclasses import dataclass

@@ -1,6 +1,6 @@
-"""Timestamps and durations to the nanosecond: reading, writing, the limits of both, and the parts of a date.
+"""Timestamps and durations with nanosecond precision: parsing, formatting, range checks and date components.
 
-Ranges and formats are those of cel-go: a timestamp lies in the years 1 to 9999, a duration in 64 bits of nanoseconds.
+Ranges and formats are those of cel-go: a timestamp is in the years 1 to 9999, and a duration fits in 64 bits of nanoseconds.
 """
 
 import re

@@ -1,4 +1,4 @@
-"""From text to tokens, and from literals to values."""
+"""Splits an expression into tokens, and converts literals to values."""
 
 import re
 from dataclasses import dataclass

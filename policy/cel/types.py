@@ -1,4 +1,4 @@
-"""The types of CEL as the checker sees them: names with parameters, variables, declared objects; and how they are written."""
+"""The CEL types that the checker uses (parameterised types, type variables and declared objects), and their text form."""
 
 import re
 from collections.abc import Mapping

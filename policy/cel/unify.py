@@ -1,6 +1,6 @@
-"""Which type may stand for which, and what type variables then are; the rules are those of cel-go's checker.
+"""Checks whether one type is assignable to another, and infers type variables, by the rules of cel-go's checker.
 
-`Bindings` map the name of a type variable to its type so far. Nothing here changes a mapping that it is given.
+`Bindings` maps the name of a type variable to the type inferred so far. No function modifies the mapping that it receives.
 """
 
 from collections.abc import Mapping, Sequence

@@ -1,9 +1,9 @@
-"""The values of CEL as Python holds them, and what all of them can do: tell their type, be compared, become plain.
+"""Represents CEL values in Python, and implements their type names, comparison and conversion to plain values.
 
 | CEL | Python |
 | --- | --- |
 | null, bool, double, string, bytes | None, bool, float, str, bytes |
-| int | int within 64 bits; a larger one, which JSON may hold, is a double |
+| int | int within 64 bits; a larger one, which JSON may contain, is a double |
 | uint | UInt |
 | list | list (a tuple is read as one), KeyedList |
 | map | dict or any Mapping; only `in`, `[]`, iteration and `len` are used |
@@ -12,7 +12,7 @@
 | optional | Optional |
 | others | a subclass of Opaque |
 
-A `bool` as the key of a map is a Key: Python takes True and 1 for the same key, and CEL does not.
+A `bool` map key is wrapped in a Key, because Python treats True and 1 as the same key and CEL does not.
 """
 
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence

@@ -1,12 +1,12 @@
-"""What stands between an object and the store: the life of its namespace, webhooks and policies.
+"""Runs the admission steps of a write: namespace lifecycle, webhooks and policies.
 
-| Step | Refuses |
+| Step | Rejects |
 | --- | --- |
-| `arrive` | creations of a kind whose definition goes (403), and in an absent (404) or terminating (403) namespace |
-| `shape` | what a mutating webhook denies; it may change the object |
-| `leave` | the deletion of the namespaces that the cluster needs |
-| `guard` | before it is checked: what gives away rights that the writer does not have |
-| `judge` | what a ValidatingAdmissionPolicy denies |
+| `arrive` | a create if the CRD is terminating (403), or if the namespace is missing (404) or terminating (403) |
+| `shape` | a write that a mutating webhook denies; the webhook may also change the object |
+| `leave` | the deletion of a namespace that the cluster needs |
+| `guard` | before validation: a write that grants permissions that the user does not have |
+| `judge` | a write that a ValidatingAdmissionPolicy denies |
 """
 
 from dataclasses import dataclass

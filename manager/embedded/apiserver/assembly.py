@@ -1,4 +1,4 @@
-"""Puts the parts of a server together: the one place that knows them all."""
+"""Builds an API server from its components. No other module knows all of them."""
 
 from collections.abc import Callable, Collection, Iterable, Mapping
 from datetime import datetime

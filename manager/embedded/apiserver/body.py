@@ -1,4 +1,4 @@
-"""The body of a request: JSON or YAML, and of the kind that the path is about."""
+"""Decodes a JSON or YAML request body, and checks that its kind matches the request path."""
 
 import json
 import math

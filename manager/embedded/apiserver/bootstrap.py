@@ -1,4 +1,4 @@
-"""What a new cluster holds: the system namespaces, the default roles, the service of the API server itself."""
+"""Creates the objects of a new cluster: the system namespaces, the default roles and the API server's Service."""
 
 from collections.abc import Iterator
 from dataclasses import replace

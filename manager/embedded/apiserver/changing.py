@@ -1,4 +1,4 @@
-"""What a patch makes of an object, and how Go shows such things in its errors."""
+"""Applies a patch to an object, and formats values as Go does in the resulting errors."""
 
 from typing import Any
 

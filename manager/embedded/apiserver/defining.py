@@ -1,4 +1,4 @@
-"""The strategies of kinds whose rules are a chapter of their own: definitions (`definitions.py`) and policies (`policies/`)."""
+"""The strategies for CRDs and admission policies, whose validation is in the packages `crd` and `policies`."""
 
 from datetime import datetime
 

@@ -1,4 +1,4 @@
-"""What is served, as the server tells: `/api`, `/apis`, aggregated or by group, `/openapi/v3`, `/version`."""
+"""Serves the discovery documents: `/api`, `/apis` (aggregated or by group), `/openapi/v3` and `/version`."""
 
 import hashlib
 from collections.abc import Callable, Iterable, Mapping

@@ -1,11 +1,8 @@
-"""The HTTP face: TLS on loopback, requests in, answers and watches out.
+"""The HTTP/1.1 server: TLS on loopback, keep-alive and streamed watches. A pipelined request waits for the previous one.
 
-A request is handled in the step in which its last byte arrives, and its answer is written in that step, unless it has to wait
-for the disk, for a fault of a test, or is a watch. HTTP/1.1 with keep-alive; a client that sends its next request early waits.
-
-Guarantees
-    An answer, and a line of a watch, tells only what is on disk by then, where there is a disk: nobody ever sees a state that a
-    crash could take back.
+A request is handled and answered in the event loop step in which its last byte arrives, unless it is a watch or waits for the
+disk or an injected fault. With persistent storage, responses and watch events contain only data that is already on disk, so a
+client never sees a state that a crash could undo.
 """
 
 import asyncio

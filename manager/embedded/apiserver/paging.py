@@ -1,4 +1,4 @@
-"""Lists: which state of which objects, page by page, and the tokens between pages.
+"""Serves list requests: selectors, resourceVersion, pagination and continue tokens.
 
 https://kubernetes.io/docs/reference/using-api/api-concepts/#semantics-for-get-and-list
 """

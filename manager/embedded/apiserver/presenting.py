@@ -1,4 +1,4 @@
-"""How an answer looks: the object as it is, its metadata, or a table; as JSON or YAML.
+"""Encodes a response as the full object, its metadata or a Table, in JSON or YAML.
 
 https://kubernetes.io/docs/reference/using-api/api-concepts/#alternate-representations-of-resources
 """

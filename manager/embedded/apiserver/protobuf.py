@@ -1,8 +1,8 @@
-"""Bodies in protobuf, which typed clients send (`kubectl create configmap`): read into what their JSON would be.
+"""Converts protobuf request bodies, which typed clients such as `kubectl create configmap` send, to their JSON form.
 
-An envelope of four bytes and a runtime.Unknown (k8s.io/apimachinery/pkg/runtime/generated.proto) around the object. The numbers
-of its fields are facts of Go (`data/wire.z`, written by `tests/realserver/wire.py`); their types are in `kinds/types.py`.
-Answers are never protobuf: all clients also take JSON.
+A body is a four-byte prefix and a runtime.Unknown (k8s.io/apimachinery/pkg/runtime/generated.proto) that wraps the object.
+Field numbers come from Go (`data/wire.z`, written by `tests/realserver/wire.py`), and field types from `kinds/types.py`.
+Responses are never protobuf, because all clients also accept JSON.
 """
 
 import base64

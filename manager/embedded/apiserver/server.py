@@ -1,11 +1,7 @@
-"""The way of a request: who asks, whether he may, what is meant, what is done, how it is answered.
+"""Handles one API request: authenticates, authorizes and routes it, runs the verb and builds the response.
 
-| Step | Refuses with |
-| --- | --- |
-| authentication | 401 |
-| impersonation, authorization | 403 |
-| the path, the verb, the Accept header | 404, 405, 406 |
-| `verbs.py`, `paging.py`, `watching.py` | everything else |
+Authentication fails with 401, and impersonation and authorization with 403. An unknown path is 404, an unsupported verb 405
+and an unsupported Accept header 406. All other errors come from `verbs.py`, `paging.py` and `watching.py`.
 """
 
 from collections.abc import Callable, Mapping

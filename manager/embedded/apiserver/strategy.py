@@ -1,9 +1,9 @@
-"""What the server does to an object of a kind on its way from a body to the store, kind by kind.
+"""The per-kind steps that an object passes between the request body and the store.
 
     body -> decode -> default -> prepare_create / prepare_update / prepare_status -> validate / validate_update -> store
 
-The order on the way is that of the real server (apiserver's registry/rest): uid, name and creation time of a new object are set
-before `prepare_create`. Every method returns a new object and leaves its arguments as they are.
+The order is that of the real server (apiserver's registry/rest): the uid, name and creation time of a new object are set
+before `prepare_create`. Every method returns a new object and does not modify its arguments.
 """
 
 from collections.abc import Callable, Iterable

@@ -1,7 +1,4 @@
-"""What is beside an object under its own path: its scale, its eviction, its finalizers.
-
-`status` is no part of this: it is the object itself, written by other rules (`Strategy.prepare_status`).
-"""
+"""Implements the `scale`, `eviction` and `finalize` subresources. For `status`, see `Strategy.prepare_status`."""
 
 from dataclasses import dataclass, replace
 from typing import Any

@@ -1,4 +1,4 @@
-"""The certificates of a cluster: a CA of its own, and one for the server that it signs anew at each start."""
+"""Creates the cluster's own CA, and a new serving certificate from it at each start."""
 
 import ssl
 from datetime import UTC, datetime, timedelta

@@ -1,7 +1,7 @@
-"""What the writing verbs mean: create, update, patch, apply, delete. Each is one step between body and store.
+"""Implements the write verbs: create, update, patch, apply and delete. Each one is atomic.
 
-The order is the real server's: decode, default, who owns what, the namespace, what the kind prepares and checks, policies,
-store. https://kubernetes.io/docs/reference/using-api/api-concepts/ and the registry of k8s.io/apiserver.
+The order is the real server's: decode, default, managedFields, namespace check, the kind's strategy, policies, store.
+Sources: https://kubernetes.io/docs/reference/using-api/api-concepts/ and the registry of k8s.io/apiserver.
 """
 
 import random

@@ -1,7 +1,6 @@
-"""One watch: which changes a client sees, from where, and as what.
+"""Computes the events of one watch. It does no I/O: it signals when events may be ready, and the caller fetches them.
 
-An object that begins to match the selectors comes as ADDED, one that no longer does as DELETED. Pure: lines are taken from it,
-and it says when there may be some.
+An object that starts to match the selectors is sent as ADDED, and one that stops matching as DELETED.
 """
 
 from collections import deque

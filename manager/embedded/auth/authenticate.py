@@ -1,4 +1,4 @@
-"""Who sends a request: the owner of its bearer token."""
+"""Authenticates a request by its bearer token."""
 
 import hashlib
 from collections.abc import Iterable, Mapping, Sequence

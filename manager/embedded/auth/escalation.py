@@ -1,6 +1,6 @@
-"""Whether a user may give rights away: nobody writes or binds a role that holds more than he has himself.
+"""Prevents privilege escalation: a user cannot write or bind a role with permissions that the user does not have.
 
-Verbs `escalate` (on the role) and `bind` (on the role that a binding refers to) lift that
+The verbs `escalate` (on the role) and `bind` (on the role that a binding refers to) lift this restriction
 (https://kubernetes.io/docs/reference/access-authn-authz/rbac/#privilege-escalation-prevention-and-bootstrapping).
 """
 

@@ -1,9 +1,9 @@
-"""As whom a request acts: the `Impersonate-*` headers, and the rights that each of them needs.
+"""Handles the `Impersonate-*` headers, and checks the permissions that each of them needs.
 
-Since 1.36 there are two ways. The constrained one (https://kep.k8s.io/5284) asks for `impersonate:<mode>` on the user, the group,
-the extra ... and for `impersonate-on:<mode>:<verb>` on the very thing that the request is about; the old one asks for
-`impersonate` alone. The server tries each mode that fits, first the one that worked for this user before, and refuses with
-what the first of them said.
+Since Kubernetes 1.36 there are two forms. Constrained impersonation (https://kep.k8s.io/5284) requires `impersonate:<mode>` on
+the user, group, extra and so on, and `impersonate-on:<mode>:<verb>` on the requested resource. Legacy impersonation requires
+only `impersonate`. The server tries each applicable mode, starting with the one that last worked for this user. If all of them
+fail, it returns the error of the first.
 """
 
 import re

@@ -1,4 +1,4 @@
-"""What authentication, authorization and policies read of the store; `Store` is one of these."""
+"""The protocol through which authentication, authorization and policies read stored objects. `Store` implements it."""
 
 from collections.abc import Iterator
 from typing import Protocol

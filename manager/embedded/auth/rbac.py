@@ -1,4 +1,4 @@
-"""Whether a user may: RBAC from the stored Roles, ClusterRoles and bindings, which are read again when they change."""
+"""Authorizes requests by the stored Roles, ClusterRoles and bindings, and reloads them when they change."""
 
 from collections import OrderedDict
 from collections.abc import Iterator

@@ -1,4 +1,4 @@
-"""How the server says that a user may not: 403 in the words of Kubernetes."""
+"""Builds 403 Forbidden errors with the same messages as Kubernetes."""
 
 from collections.abc import Iterable
 

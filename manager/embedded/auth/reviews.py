@@ -1,12 +1,7 @@
-"""What clients ask about users: access reviews, rules, whoami, tokens. Nothing of it is stored.
+"""Serves the authentication and authorization APIs whose objects are never stored.
 
-| Kind | Answers |
-| --- | --- |
-| `SubjectAccessReview`, `LocalSubjectAccessReview` | may somebody do this (in this namespace)? |
-| `SelfSubjectAccessReview`, `SelfSubjectRulesReview` | may I do this? what may I do here? |
-| `SelfSubjectReview` | who am I? |
-| `TokenReview` | whose token is this? |
-| `TokenRequest` (subresource `token` of a ServiceAccount) | a token of that account |
+These are SubjectAccessReview, LocalSubjectAccessReview, SelfSubjectAccessReview, SelfSubjectRulesReview, SelfSubjectReview,
+TokenReview and TokenRequest (the `token` subresource of a ServiceAccount).
 """
 
 import json

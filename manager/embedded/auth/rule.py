@@ -1,4 +1,4 @@
-"""One rule of a Role or ClusterRole: what it allows, and which rules it covers.
+"""One rule of a Role or ClusterRole: the requests that it allows, and the other rules that it covers.
 
 Source: https://kubernetes.io/docs/reference/access-authn-authz/rbac/ and the behaviour of the real server.
 """

@@ -1,7 +1,7 @@
-"""The tokens of ServiceAccounts: made on request, bound to the account's uid, good for one audience and for a time.
+"""Issues and verifies ServiceAccount tokens. A token is bound to the ServiceAccount's uid and one audience, and expires.
 
-They have the claims of the real server's tokens. They are signed with a secret of this server (HS256): nobody else has to check
-them, because no OpenID documents are published.
+The claims are those of the real server. Tokens are signed with a secret of this server (HS256). That is sufficient because no
+OpenID documents are published, so no other party verifies them.
 """
 
 import hashlib

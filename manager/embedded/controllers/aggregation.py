@@ -1,4 +1,4 @@
-"""Aggregated ClusterRoles: their rules are those of the roles that their selectors find."""
+"""Fills each aggregated ClusterRole with the rules of the ClusterRoles that its selectors match."""
 
 from collections.abc import Iterable
 from dataclasses import replace

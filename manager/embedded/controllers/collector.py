@@ -1,8 +1,7 @@
-"""The garbage collector: what nobody owns any more goes; foreground deletions wait for dependents; orphans are let go.
+"""The garbage collector: deletes objects whose owners no longer exist, and handles foreground and orphan deletion.
 
-https://kubernetes.io/docs/concepts/architecture/garbage-collection/ and pkg/controller/garbagecollector. An owner is looked for
-where the reference can mean it: in the namespace of the dependent, or in none. One that is somewhere else counts as absent, and
-an Event says so.
+An owner must be cluster-scoped or in the dependent's namespace. An owner elsewhere counts as absent, and an Event reports this.
+Sources: https://kubernetes.io/docs/concepts/architecture/garbage-collection/ and pkg/controller/garbagecollector.
 """
 
 from collections.abc import Iterable

@@ -1,4 +1,4 @@
-"""Conditions of a status, as the controllers of a control plane write them."""
+"""Reads and sets status conditions as the control plane controllers do."""
 
 from collections.abc import Sequence
 

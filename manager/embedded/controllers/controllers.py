@@ -1,4 +1,4 @@
-"""The controllers of a server, and the queue between the store and them."""
+"""Runs the control plane controllers, and queues the changes of the store for them."""
 
 import asyncio
 

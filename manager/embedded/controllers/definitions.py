@@ -1,4 +1,4 @@
-"""CustomResourceDefinitions: which names they get, when their kinds are served, and how they end."""
+"""The CRD controller: accepts the names of a CRD, serves its kind, and cleans up when the CRD is deleted."""
 
 from collections.abc import Callable, Iterable
 

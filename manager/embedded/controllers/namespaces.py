@@ -1,4 +1,4 @@
-"""Namespaces: what a new one holds, and how one ends: everything in it first, then itself."""
+"""The namespace controller: creates the default objects of a new namespace, and empties a terminating one before deleting it."""
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field

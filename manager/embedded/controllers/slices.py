@@ -1,4 +1,4 @@
-"""EndpointSlices: a Service with a selector has one, which bears its labels; no Pod runs here, so it is empty."""
+"""Creates one EndpointSlice, with the Service's labels, for each Service with a selector. It is empty because no Pod runs."""
 
 from collections.abc import Iterable
 

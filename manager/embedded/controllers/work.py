@@ -1,4 +1,4 @@
-"""What all controllers are: something that is told of changes, and does one piece of work at a time."""
+"""The protocol that all control plane controllers implement: receive changes, then reconcile one key at a time."""
 
 from collections.abc import Iterable
 from typing import Protocol

@@ -1,8 +1,7 @@
-"""Types and constraints of a schema, checked in the order and the words of the real server (kube-openapi's validation).
+"""Validates a value against the types and constraints of a schema, in kube-openapi's order and with its messages.
 
-The words of that library are odd in places, and clients see them: a path that begins with a dot, an error about no field, a
-format where a type was meant. They are kept, and so is its choice of what to say of `anyOf` and `oneOf`: the branch where most
-checks passed.
+Some of those messages are odd: a path starts with a dot, an error names no field, or a format appears in place of a type. They
+are kept because clients see them. As in that library, `anyOf` and `oneOf` report the branch in which most checks passed.
 """
 
 from collections.abc import Callable, Mapping

@@ -1,4 +1,4 @@
-"""Which old value belongs to a new one: what an update did not change is not held against it (ratcheting)."""
+"""Pairs new values with old ones for validation ratcheting: a value that an update does not change is not rejected."""
 
 from typing import Any
 

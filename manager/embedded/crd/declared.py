@@ -1,6 +1,6 @@
-"""The type in CEL of what validation rules see of a node: objects with their fields, so that a wrong name is found at once.
+"""Derives the CEL type of a schema node, so that a wrong field name in a validation rule fails at compile time.
 
-Specification: `SchemaDeclType` in https://github.com/kubernetes/apiserver/blob/master/pkg/cel/common/schemas.go
+Source: `SchemaDeclType` in https://github.com/kubernetes/apiserver/blob/master/pkg/cel/common/schemas.go
 """
 
 from collections.abc import Mapping

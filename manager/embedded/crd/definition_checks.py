@@ -1,7 +1,7 @@
-"""What is wrong with a CustomResourceDefinition, in the order and the words of the real server.
+"""Validates a CRD, in the order and with the messages of the real server.
 
-The server moves what all versions have in common out of the versions before it checks, and names it there: the schema of a
-definition with one version is `spec.validation`.
+Before validating, the server moves fields that all versions share to the top level and reports errors there. For example, the
+schema of a CRD with one version is reported as `spec.validation`.
 """
 
 from collections.abc import Iterator, Mapping

@@ -1,4 +1,4 @@
-"""What the schema of a definition may say: words that are not supported, types, lists, defaults and validation rules."""
+"""Validates the schema of a CRD: unsupported keywords, types, list types, defaults and validation rules."""
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace

@@ -1,4 +1,4 @@
-"""CustomResourceDefinitions: their defaults, whose names they take, and what is served for them."""
+"""Sets the defaults of a CRD, detects name conflicts, and derives the resources that are served for it."""
 
 from collections.abc import Iterable
 from dataclasses import dataclass

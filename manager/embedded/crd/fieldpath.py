@@ -1,4 +1,4 @@
-"""The `fieldPath` of a validation rule: fields and keys only, as in `.spec.ports['http']`."""
+"""Parses the `fieldPath` of a validation rule. Only fields and map keys are allowed, as in `.spec.ports['http']`."""
 
 import re
 from collections.abc import Mapping

@@ -1,4 +1,4 @@
-"""The formats of strings that schemas may name, each with its test (https://spec.openapis.org/registry/format/)."""
+"""Checks the string formats that a schema can name (https://spec.openapis.org/registry/format/)."""
 
 import re
 from collections.abc import Callable

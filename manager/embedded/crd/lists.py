@@ -1,4 +1,4 @@
-"""Lists that are sets or maps (`x-kubernetes-list-type`) hold nothing twice."""
+"""Rejects duplicate items in lists whose `x-kubernetes-list-type` is `set` or `map`."""
 
 from functools import lru_cache
 from typing import Any

@@ -1,4 +1,4 @@
-"""What the server warns of when it takes an object of a definition, or a definition: nothing that is refused."""
+"""Produces the warnings that the server returns when it accepts a CRD or a custom resource."""
 
 from collections.abc import Iterator, Mapping
 from typing import Any

@@ -1,7 +1,7 @@
-"""The `/openapi/v3` document that the server publishes for a definition.
+"""Builds the `/openapi/v3` document of a CRD.
 
-Its frame, paths and all, is a fact: what a real server published for the definition of `template_definition`, whose names stand
-for those of others. `tests/realserver/facts.py` took it.
+The template, including its paths, is the document that a real server published for `template_definition`, recorded by
+`tests/realserver/facts.py`. The names in it are replaced by those of the CRD.
 """
 
 import re

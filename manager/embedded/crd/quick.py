@@ -1,6 +1,6 @@
-"""Whether a value surely fits a schema, told fast: most do, and only of the others it is asked what is wrong (constraints.py).
+"""A fast check that a value is valid. Most values pass, and `constraints.py` examines only the others.
 
-A node is compiled once to a function; for what is rare it answers no, which means no more than: look closer.
+Each schema node is compiled to a function once. For rare cases it returns False, which only means that the full check must run.
 """
 
 from collections.abc import Callable, Mapping

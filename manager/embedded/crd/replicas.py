@@ -1,4 +1,4 @@
-"""Whether the numbers behind the scale subresource of a definition are numbers of replicas."""
+"""Checks that the fields behind the scale subresource of a custom resource are valid replica counts."""
 
 from collections.abc import Mapping
 from typing import Any

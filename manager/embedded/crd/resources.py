@@ -1,4 +1,4 @@
-"""Resources inside of resources (`x-kubernetes-embedded-resource`): they have a kind and an apiVersion."""
+"""Checks that embedded resources (`x-kubernetes-embedded-resource`) have a valid kind and apiVersion."""
 
 from functools import lru_cache
 from typing import Any

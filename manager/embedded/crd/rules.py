@@ -1,4 +1,4 @@
-"""The rules of a definition (`x-kubernetes-validations`), run over an object, with the old values for those about a change."""
+"""Evaluates the validation rules of a CRD (`x-kubernetes-validations`), including transition rules that use old values."""
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace

@@ -1,7 +1,7 @@
-"""The schema of a definition, and what the server does to an object with it: prune, drop nulls, default, validate.
+"""Reads the schema of a CRD, and uses it to prune, drop nulls from, default and validate an object.
 
-Specification: https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/. Objects are never
-changed in place; what needs no change is shared with the answer.
+Objects are never modified in place; the result shares their unchanged parts.
+Source: https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/
 """
 
 from collections.abc import Mapping, Sequence

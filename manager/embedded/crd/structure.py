@@ -1,6 +1,6 @@
-"""Whether a schema is structural: every field has a type outside of `allOf`, `anyOf`, `oneOf` and `not`, and those only restrict.
+"""Checks that a schema is structural: every field has a type, and `allOf`, `anyOf`, `oneOf` and `not` only restrict it.
 
-Specification: https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#specifying-a-structural-schema
+Source: https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#specifying-a-structural-schema
 """
 
 from collections.abc import Iterator, Mapping

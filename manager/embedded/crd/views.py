@@ -1,6 +1,6 @@
-"""A value as validation rules see it: fields under names that CEL can say, strings with a format as what they mean.
+"""Converts a value for CEL validation rules: escapes field names, and parses strings that have a format.
 
-Specification: https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#validation-rules
+Source: https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#validation-rules
 """
 
 import re

@@ -1,4 +1,4 @@
-"""The fields that a change removed, changed and added."""
+"""Compares two values, and returns the fields that were removed, changed and added."""
 
 from typing import Any, NamedTuple
 

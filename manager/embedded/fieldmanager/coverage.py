@@ -1,4 +1,4 @@
-"""What a set of fields covers of a value: the fields that a value names, a value without fields or with nothing but them."""
+"""Computes the field set of a value, and removes or extracts the fields of a set from a value."""
 
 from collections.abc import Callable
 from typing import Any

@@ -1,4 +1,4 @@
-"""The entries of `metadata.managedFields`: who owns which fields of an object, since when, in which version."""
+"""Decodes and encodes the entries of `metadata.managedFields`: field manager, fields, time and API version."""
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass

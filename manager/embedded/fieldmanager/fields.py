@@ -1,10 +1,10 @@
-"""Sets of fields: what an entry of `metadata.managedFields` owns, as `fieldsV1` writes it.
+"""Field sets in the `fieldsV1` format of `metadata.managedFields`, and operations on them.
 
-The arithmetic is that of structured-merge-diff v6 (https://github.com/kubernetes-sigs/structured-merge-diff): a set holds paths,
-and a path that is a member says nothing about the paths below it.
+The operations are those of structured-merge-diff v6 (https://github.com/kubernetes-sigs/structured-merge-diff). A set contains
+paths. Membership of a path implies nothing about the paths below it.
 
 A tree is a dict from element to tree. Elements are written as in `fieldsV1`: `f:<field>`, `k:<keys of an item>`, `v:<value of an
-item>`, `i:<index>`; the key `.` makes the place itself a member. Trees are shared and never changed once built.
+item>`, `i:<index>`. The key `.` makes the node itself a member. Trees are shared and never modified.
 """
 
 import re

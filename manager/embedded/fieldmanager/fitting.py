@@ -1,4 +1,4 @@
-"""Does a value fit its type, and if not, what does the server say?"""
+"""Checks a value against its server-side apply type, with the error messages of the real server."""
 
 from collections.abc import Iterator
 from typing import Any

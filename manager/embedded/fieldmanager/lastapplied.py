@@ -1,4 +1,4 @@
-"""kubectl's annotation of what it applied on the client's side, and how that becomes a server-side apply without conflicts."""
+"""Handles kubectl's last-applied-configuration annotation, so that a switch to server-side apply causes no conflicts."""
 
 import orjson
 

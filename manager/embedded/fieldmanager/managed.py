@@ -1,18 +1,18 @@
-"""Who owns which field of an object: `metadata.managedFields`, and server-side apply.
+"""Tracks field ownership in `metadata.managedFields`, and implements server-side apply.
 
-What apimachinery's field managers do (k8s.io/apimachinery/pkg/util/managedfields), one after the other:
+The steps are those of apimachinery's field managers (k8s.io/apimachinery/pkg/util/managedfields), in this order:
 
-| Step | What it is for |
+| Step | Effect |
 | --- | --- |
-| decode | entries that the client sent, else those of the live object; `[{}]` forgets all |
-| before-first-apply | the content of an object that nobody manages belongs to that name once somebody applies |
-| merge, prune, compare | the configuration over the live object, without what its manager no longer names |
-| conflicts | fields of other managers that would change: 409, or taken with `force` |
-| own | what a manager changed is his and nobody else's; an apply owns what it names |
-| cap | at most ten Update entries; the oldest become `ancient-changes` |
-| last-applied | kubectl's annotation, when its client-side apply turned into a server-side one |
+| decode | uses the entries that the client sent, or else those of the live object; `[{}]` clears all entries |
+| before-first-apply | on the first apply, a field manager of this name owns the content of an unmanaged object |
+| merge, prune, compare | merges the configuration into the live object, and removes fields that its field manager dropped |
+| conflicts | a change to a field of another field manager returns 409, or takes ownership with `force` |
+| own | a field manager becomes the only owner of the fields that it changed; an apply owns every field that it sets |
+| cap | keeps at most ten Update entries; the oldest are merged into `ancient-changes` |
+| last-applied | updates kubectl's annotation after a switch from client-side to server-side apply |
 
-Guarantees: nothing that is passed in is changed. Assumption: all versions of a kind have the same fields.
+Arguments are never modified. All versions of a kind are assumed to have the same fields.
 """
 
 from collections.abc import Callable

@@ -1,4 +1,4 @@
-"""A configuration laid over a live value."""
+"""Merges an applied configuration into a live value."""
 
 from typing import Any
 

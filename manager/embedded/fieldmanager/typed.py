@@ -1,15 +1,7 @@
-"""Types of values under server-side apply: what the API server makes of its OpenAPI documents (kube-openapi `schemaconv`).
+"""The types that server-side apply derives from OpenAPI schemas, as kube-openapi's `schemaconv` does.
 
-The rules for values of these types are those of structured-merge-diff v6; each has a module:
-
-| Module | Answers |
-| --- | --- |
-| `fitting.py` | what of a value does not fit |
-| `coverage.py` | the fields that a configuration names; a value without, or with nothing but, the fields of a set |
-| `merging.py` | a configuration laid over a live value |
-| `comparison.py` | the fields removed, changed and added between two values |
-
-Values are plain JSON and never changed; what a merge leaves alone is the same object afterwards.
+`fitting.py`, `coverage.py`, `merging.py` and `comparison.py` implement the rules of structured-merge-diff v6 for these types.
+Values are plain JSON and are never modified. The result of a merge shares the unchanged parts of its input.
 """
 
 from functools import lru_cache

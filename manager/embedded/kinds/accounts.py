@@ -1,4 +1,4 @@
-"""ServiceAccounts: of the Secrets that they name, only the names are kept."""
+"""Reduces the Secret references of a ServiceAccount to their names."""
 
 from datetime import datetime
 

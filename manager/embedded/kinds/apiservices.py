@@ -1,4 +1,4 @@
-"""APIServices: those that the server itself answers are available at once."""
+"""Sets a new APIService to Available if this server serves it locally."""
 
 from datetime import datetime
 

@@ -1,4 +1,4 @@
-"""Base64 as Go reads it: the standard alphabet with padding; line ends are skipped and nothing else."""
+"""Decodes base64 as Go does: the standard alphabet with padding, ignoring only line breaks."""
 
 import base64
 import binascii

@@ -1,4 +1,4 @@
-"""Parts of objects as `kubectl get` shows them in one cell."""
+"""Formats parts of objects as cells of `kubectl get` output."""
 
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any

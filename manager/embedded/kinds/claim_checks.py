@@ -1,4 +1,4 @@
-"""The rules for PersistentVolumeClaims, which also stand in StatefulSets and in volumes."""
+"""Validates PersistentVolumeClaims, including the claim templates of StatefulSets and volumes."""
 
 from collections.abc import Iterator
 

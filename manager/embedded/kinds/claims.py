@@ -1,4 +1,4 @@
-"""PersistentVolumes and the claims to them as they begin."""
+"""Sets the initial phase and finalizer of PersistentVolumes and PersistentVolumeClaims, and the data source of claims."""
 
 from datetime import datetime
 

@@ -1,12 +1,12 @@
-"""What Go makes of the body of a built-in kind: JSON read into the types of k8s.io/api, and written back.
+"""Normalizes the JSON of a built-in kind as Go does when it decodes into the types of k8s.io/api and encodes again.
 
-    wrong types   refused, in the words of encoding/json: the first of them, but what reads itself (a quantity) at once
-    unknown       left out and told
-    null          the zero value
-    empty         left out where the field says `omitempty`; there as `""`, `0`, `{}` or null where it does not
-    quantities, times, bytes   in their canonical form
+    wrong type      rejected with the first error of encoding/json; a self-decoding type such as a quantity fails immediately
+    unknown field   dropped and reported
+    null            the zero value
+    empty value     dropped if the field has `omitempty`; otherwise written as `""`, `0`, `{}` or null
+    quantities, times, bytes   written in canonical form
 
-Nothing of the input is changed, and nothing of it is shared with what comes out except parts without a type of their own.
+The input is not modified. The output shares only untyped parts with it.
 """
 
 import re

@@ -1,4 +1,4 @@
-"""ConfigMaps: keys, size, and immutability."""
+"""Validates ConfigMaps: keys, size and immutability."""
 
 from collections.abc import Iterator
 

@@ -1,4 +1,4 @@
-"""Schedules of CronJobs: the five fields of cron, and what is wrong with them in the words of the parser that the server uses."""
+"""Validates the five-field schedule of a CronJob, with the messages of the real server's cron parser."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -1,4 +1,4 @@
-"""What the server does to all values of custom resources: whole numbers, and metadata of resources inside of them."""
+"""Normalizes custom resources: whole numbers, and the metadata of embedded resources."""
 
 from functools import lru_cache
 from typing import Any

@@ -1,7 +1,7 @@
-"""The defaults of the built-in kinds, as the server writes them: tables by Go type, and functions where a value hangs on another.
+"""Sets the defaults of built-in kinds: tables by Go type, and functions for defaults that depend on other fields.
 
-Defaults belong to types, not to kinds: a Container has the same ones in a Pod and in the template of a CronJob. They are set from
-the outside in, on an object that was just read (`codec.py`) and is nobody else's.
+Defaults belong to types, not to kinds: a Container has the same defaults in a Pod and in a CronJob. They are set from the
+outside in, and in place, on an object that `codec.py` has just decoded and that is not shared.
 """
 
 from collections.abc import Callable, Mapping

@@ -1,4 +1,4 @@
-"""The rules for Endpoints and EndpointSlices (pkg/apis/core/validation, pkg/apis/discovery/validation)."""
+"""Validates Endpoints and EndpointSlices (pkg/apis/core/validation, pkg/apis/discovery/validation)."""
 
 from collections.abc import Iterator
 from ipaddress import ip_address

@@ -1,4 +1,4 @@
-"""The rules for Events, which differ by the version that they came in (pkg/apis/core/validation/events.go)."""
+"""Validates Events. The rules depend on the API version of the request (pkg/apis/core/validation/events.go)."""
 
 from collections.abc import Iterator
 from typing import Any

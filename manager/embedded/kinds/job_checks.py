@@ -1,4 +1,4 @@
-"""The rules for Jobs and CronJobs (pkg/apis/batch/validation)."""
+"""Validates Jobs and CronJobs (pkg/apis/batch/validation)."""
 
 from collections.abc import Iterator
 from zoneinfo import available_timezones

@@ -1,4 +1,4 @@
-"""Jobs: the labels by which a Job finds its own Pods, made of its uid."""
+"""Generates the selector and Pod labels of a new Job from its uid."""
 
 from datetime import datetime
 

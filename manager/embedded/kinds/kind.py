@@ -1,4 +1,4 @@
-"""What is peculiar to one built-in kind: the facts and the functions that its strategy is made of."""
+"""`BuiltinKind`: the settings and functions that make up the strategy of one built-in kind."""
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field

@@ -1,4 +1,4 @@
-"""The rules about `metadata` that hold for every kind (apimachinery's api/validation, in its words and its order)."""
+"""Validates the `metadata` of every kind, in the order and with the messages of apimachinery's api/validation."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any

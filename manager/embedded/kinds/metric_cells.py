@@ -1,4 +1,4 @@
-"""The metrics of a HorizontalPodAutoscaler in one cell: what is measured, over what is wanted."""
+"""Formats the metrics of a HorizontalPodAutoscaler for `kubectl get`, as current/target."""
 
 from collections.abc import Sequence
 

@@ -1,4 +1,4 @@
-"""What names may look like: the rules of Kubernetes, in its words (apimachinery's util/validation)."""
+"""Validates names, such as DNS labels and subdomains, with the messages of apimachinery's util/validation."""
 
 import re
 from collections.abc import Callable

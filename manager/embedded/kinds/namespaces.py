@@ -1,4 +1,4 @@
-"""Namespaces: the finalizer that empties them, the label that names them, and their phase."""
+"""Sets and validates the finalizer, the name label and the phase of a Namespace."""
 
 from collections.abc import Iterator
 from datetime import datetime

@@ -1,4 +1,4 @@
-"""The rules for NetworkPolicies, Ingresses and IngressClasses (pkg/apis/networking/validation)."""
+"""Validates NetworkPolicies, Ingresses and IngressClasses (pkg/apis/networking/validation)."""
 
 from collections.abc import Iterator
 from ipaddress import ip_address

@@ -1,4 +1,4 @@
-"""The rules for Nodes and for what they run (pkg/apis/core/validation, pkg/apis/node/validation)."""
+"""Validates Nodes and RuntimeClasses (pkg/apis/core/validation, pkg/apis/node/validation)."""
 
 from collections.abc import Iterator
 

@@ -1,4 +1,4 @@
-"""Nodes as they begin: not ready."""
+"""Adds the not-ready taint to a new Node."""
 
 from datetime import datetime
 

@@ -1,7 +1,7 @@
-"""The built-in kinds: which there are, and what they may look like, read from `data/` when first asked for.
+"""Loads the list of built-in kinds and their schemas from `data/` on first use.
 
-The files are facts of a real server (`tests/realserver/facts.py` writes them): its aggregated discovery, its `/openapi/v3`
-documents without descriptions, the columns of its tables, and what an empty cluster holds.
+`tests/realserver/facts.py` records those files from a real server: its aggregated discovery, its `/openapi/v3` documents
+without descriptions, its table columns and the objects of an empty cluster.
 """
 
 import zlib

@@ -1,4 +1,4 @@
-"""Patches as Go shows them in errors: a strategic one as it prints maps, others as the JSON of what they made."""
+"""Formats patches for error messages as Go does: a strategic merge patch as a Go map, others as the JSON of the result."""
 
 from typing import Any
 

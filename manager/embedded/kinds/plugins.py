@@ -1,11 +1,11 @@
-"""What new objects take over from others, and are refused for: the server's admission plugins that look at stored objects.
+"""The built-in admission plugins that read stored objects to complete or reject a new object.
 
-| Plugin | Does |
+| Plugin | Effect |
 | --- | --- |
-| LimitRanger | gives containers the defaults of the namespace's LimitRanges, and refuses what is outside of them |
-| Priority | gives Pods the number of their PriorityClass |
-| RuntimeClass | refuses Pods whose class is not there, and adds its overhead |
-| DefaultStorageClass, DefaultIngressClass | give what names no class the default one |
+| LimitRanger | sets container defaults from the namespace's LimitRanges, and rejects values outside their limits |
+| Priority | sets the priority of a Pod from its PriorityClass |
+| RuntimeClass | rejects a Pod whose RuntimeClass does not exist, and adds the overhead of the class |
+| DefaultStorageClass, DefaultIngressClass | set the default class on an object that names none |
 """
 
 from collections.abc import Callable, Iterable, Iterator, Mapping

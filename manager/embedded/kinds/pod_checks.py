@@ -1,4 +1,4 @@
-"""The rules for Pods, and what of them may change."""
+"""Validates Pods and updates to them."""
 
 from collections.abc import Iterator
 

@@ -1,4 +1,4 @@
-"""The row of a Pod: how far it is, as `kubectl get` tells it from the states of its containers."""
+"""Builds the `kubectl get` row of a Pod from the states of its containers."""
 
 from collections.abc import Sequence
 from datetime import datetime

@@ -1,4 +1,4 @@
-"""Pods as they begin: class of service, priority, and the tolerations that admission adds."""
+"""Sets the QoS class, the priority and the default tolerations of a new Pod."""
 
 from collections.abc import Iterator
 from datetime import datetime

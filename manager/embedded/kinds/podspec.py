@@ -1,4 +1,4 @@
-"""The rules for what Pods are made of: containers, volumes, probes (pkg/apis/core/validation, the parts that users meet)."""
+"""Validates Pod specs: containers, volumes and probes (the commonly used parts of pkg/apis/core/validation)."""
 
 import re
 from collections.abc import Collection, Iterator, Mapping

@@ -1,4 +1,4 @@
-"""The rules for ResourceQuotas and LimitRanges (pkg/apis/core/validation)."""
+"""Validates ResourceQuotas and LimitRanges (pkg/apis/core/validation)."""
 
 from collections.abc import Callable, Iterator
 

@@ -1,4 +1,4 @@
-"""The rules for Roles and bindings (pkg/apis/rbac/validation)."""
+"""Validates Roles, ClusterRoles and their bindings (pkg/apis/rbac/validation)."""
 
 from collections.abc import Iterator
 

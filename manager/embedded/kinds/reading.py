@@ -1,4 +1,4 @@
-"""What is found while a body is read into Go types: the words for wrong types, and the fields that no type has."""
+"""Collects type errors and unknown fields while a request body is decoded into Go types."""
 
 from dataclasses import dataclass, field
 from typing import Any, Protocol, TypeAlias

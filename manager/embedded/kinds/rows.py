@@ -1,6 +1,6 @@
-"""The rows of `kubectl get` for the built-in kinds: one function for each kind that shows more than its name and age.
+"""Builds the `kubectl get` rows of built-in kinds, with one function for each kind that shows more than name and age.
 
-Columns are facts of the server (`served.columns`); the cells here are in their order, those of `-o wide` at the end of it.
+The cells are in the order of the real server's columns (`served.columns`), with those of `-o wide` last.
 """
 
 from collections.abc import Mapping, Sequence

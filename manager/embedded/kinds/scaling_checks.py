@@ -1,4 +1,4 @@
-"""The rules for HorizontalPodAutoscalers, PodDisruptionBudgets and PriorityClasses."""
+"""Validates HorizontalPodAutoscalers, PodDisruptionBudgets, PriorityClasses and Leases."""
 
 from collections.abc import Iterator
 

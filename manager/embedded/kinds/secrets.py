@@ -1,4 +1,4 @@
-"""Secrets: texts become data, and some types demand certain keys. Nothing here shows what a Secret holds."""
+"""Merges `stringData` into `data`, and validates the keys that a Secret's type requires. No message shows a Secret's values."""
 
 import base64
 import json

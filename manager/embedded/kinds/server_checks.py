@@ -1,4 +1,4 @@
-"""The rules for objects that tell the server itself what to do: webhooks, priorities of requests, further servers."""
+"""Validates objects that configure the API server, such as webhook configurations, FlowSchemas and APIServices."""
 
 from collections.abc import Iterator
 from typing import Any

@@ -1,4 +1,4 @@
-"""The rules for Services (pkg/apis/core/validation)."""
+"""Validates Services (pkg/apis/core/validation)."""
 
 from collections.abc import Iterator
 from typing import Any

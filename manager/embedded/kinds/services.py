@@ -1,6 +1,6 @@
-"""Services: the addresses and ports that the server allots to them, and what it keeps or drops when they change.
+"""Allocates the cluster IPs and node ports of Services, and keeps or releases them on update.
 
-One address family, IPv4. What is free is found out from the Services that there are: nothing is remembered besides them.
+Only IPv4 is supported. Free addresses and ports are computed from the existing Services; there is no other allocation state.
 """
 
 from collections.abc import Iterable, Iterator, Sequence

@@ -1,4 +1,4 @@
-"""The rules for volumes and for what provides them (pkg/apis/core/validation, pkg/apis/storage/validation)."""
+"""Validates PersistentVolumes, storage classes and CSI objects (pkg/apis/core/validation, pkg/apis/storage/validation)."""
 
 from collections.abc import Iterator
 from typing import Any

@@ -1,4 +1,4 @@
-"""The facts of the built-in kinds, one row each; what is not here has none."""
+"""The table of built-in kinds that need special handling, with one `BuiltinKind` for each."""
 
 from manager.embedded.kinds import (
     accounts,

@@ -1,4 +1,4 @@
-"""What `kubectl get` shows of an object: the cells of a row of a meta.k8s.io/v1 Table."""
+"""Builds the cells of a meta.k8s.io/v1 Table row, which `kubectl get` shows."""
 
 from collections.abc import Sequence
 from datetime import datetime

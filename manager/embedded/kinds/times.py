@@ -1,4 +1,4 @@
-"""Times as the API server reads and writes them: RFC 3339 in UTC, to the second (`Time`) or the microsecond (`MicroTime`)."""
+"""Parses and formats times as the API server does: RFC 3339 in UTC, in seconds (`Time`) or microseconds (`MicroTime`)."""
 
 import re
 from datetime import UTC, datetime, timedelta, timezone

@@ -1,7 +1,7 @@
-"""How Go sees the built-in kinds: the fields of each struct, which of them are pointers, and which are left out when empty.
+"""The Go types of the built-in kinds: the fields of each struct, and which of them are pointers or `omitempty`.
 
-The facts are those of k8s.io/api (`tests/realserver/gotypes.py` writes them). A type is written as Go writes it, with its whole
-path: `*int32`, `[]k8s.io/api/core/v1.Container`, `map[string][]uint8`.
+`tests/realserver/gotypes.py` records them from k8s.io/api. A type is written in Go syntax with its full import path: `*int32`,
+`[]k8s.io/api/core/v1.Container`, `map[string][]uint8`.
 """
 
 import json

@@ -1,4 +1,4 @@
-"""Rules for single values that many kinds share: numbers, ports, percentages, addresses, amounts of resources."""
+"""Validates values that many kinds share: numbers, ports, percentages, addresses and resource quantities."""
 
 import re
 from collections.abc import Iterable, Iterator, Mapping

@@ -1,6 +1,6 @@
-"""What the server says about objects that it takes although it does not like them: the texts of Warning headers, by kind.
+"""Produces the Warning headers for built-in objects that the server accepts, by kind.
 
-Of an update, most are told again only when the template has changed, as on the real server.
+As on the real server, an update repeats most warnings only if the template has changed.
 """
 
 from collections.abc import Callable, Iterator, Mapping

@@ -1,4 +1,4 @@
-"""The rules for what makes Pods: Deployments and their like (pkg/apis/apps/validation)."""
+"""Validates workloads, such as Deployments, DaemonSets and StatefulSets (pkg/apis/apps/validation)."""
 
 from collections.abc import Collection, Iterator
 from typing import Any

@@ -1,4 +1,4 @@
-"""DaemonSets as they begin and change: the server still counts the changes of their templates, in an annotation."""
+"""Maintains the annotation in which the server counts the template changes of a DaemonSet."""
 
 from datetime import datetime
 

@@ -1,4 +1,4 @@
-"""Who asks for what: what authorization and admission look at."""
+"""The user and the request attributes that authorization and admission evaluate."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field

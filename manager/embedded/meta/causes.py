@@ -1,4 +1,4 @@
-"""Why a field is refused, in the words of the real server (apimachinery's util/validation/field and Go's way to print values)."""
+"""Builds field validation errors as the real server does (apimachinery's util/validation/field, with Go's value format)."""
 
 import json
 from collections.abc import Iterable

@@ -1,6 +1,6 @@
-"""The two faces of an Event: v1 and events.k8s.io/v1 name its fields differently, and store the same object.
+"""Converts Events between events.k8s.io/v1 and core v1, which name their fields differently. Events are stored as core v1.
 
-An Event is kept as v1 keeps it. https://kubernetes.io/docs/reference/kubernetes-api/cluster-resources/event-v1/
+https://kubernetes.io/docs/reference/kubernetes-api/cluster-resources/event-v1/
 """
 
 from apis.meta import Manifest

@@ -1,7 +1,7 @@
-"""What the real server's CEL library says, for what ours says of the same mistake: users know its words and search for them.
+"""Translates the errors of `policy.cel` into the messages of cel-go, which users know and search for.
 
-What is in no table is told as our compiler tells it. Messages of ours hold no values; those of cel-go sometimes do, and then
-only the beginning is the same.
+An error without a translation keeps its message. Some cel-go messages contain values and those of `policy.cel` never do; in
+that case only the beginning is the same.
 """
 
 import re

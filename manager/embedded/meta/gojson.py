@@ -1,4 +1,4 @@
-"""What is wrong with a JSON text, in the words of Go's encoding/json, which clients of Kubernetes see."""
+"""Describes JSON syntax errors with the messages of Go's encoding/json, which Kubernetes clients see."""
 
 _SPACE = b" \t\r\n"
 _HEX = b"0123456789abcdefABCDEF"

@@ -1,4 +1,4 @@
-"""Values as the server prints them when it shows the structs it keeps them in: every field, under Go's name, in Go's order."""
+"""Formats values as the real server prints its Go structs: every field, with Go's names and in Go's order."""
 
 from collections.abc import Callable, Mapping
 from typing import Any, TypeAlias

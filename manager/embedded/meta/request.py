@@ -1,4 +1,4 @@
-"""A request and its answers as data: what HTTP says, without HTTP."""
+"""API requests and responses as plain data, independent of the HTTP server."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field

@@ -1,4 +1,4 @@
-"""What stays the same when a request is handled anew, since somebody outside had to be asked about it meanwhile."""
+"""Keeps generated names stable when a request is handled again after a webhook call."""
 
 from contextvars import ContextVar
 

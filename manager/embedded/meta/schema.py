@@ -1,8 +1,7 @@
-"""What a value may look like: one node of a schema, the same for built-in kinds and for those of definitions.
+"""A schema node, shared by built-in kinds and CRDs. `kinds/openapi.py` and `crd/structural.py` build the nodes.
 
-The words are those of OpenAPI v3 and of structural schemas
-(https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/). Nodes are read by
-`openapi.py` (built-in kinds) and `structural.py` (definitions), and shared: a node that contains itself (JSONSchemaProps) is one.
+Nodes are shared, so a recursive schema such as JSONSchemaProps is a single node. The terms are those of OpenAPI v3 and of
+structural schemas (https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/).
 """
 
 from collections.abc import Mapping

@@ -1,7 +1,6 @@
-"""Which objects a request means: label and field selectors, as the API server reads them.
+"""Parses label and field selectors as the API server does. An invalid selector is a 400 with the server's message.
 
-Grammar: https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#api. Messages are those of the server where
-clients meet them; a selector that cannot be read is a 400.
+Grammar: https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#api
 """
 
 import re

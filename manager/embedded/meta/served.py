@@ -1,4 +1,4 @@
-"""One resource in one version, as the server serves it."""
+"""Describes one version of a resource that the server serves."""
 
 from dataclasses import dataclass, field
 from typing import Any

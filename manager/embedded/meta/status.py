@@ -1,4 +1,4 @@
-"""How the server says no: a `Status` with a code, a reason and causes, in the words that clients of Kubernetes know."""
+"""API errors: a `Status` with the code, reason, causes and message that Kubernetes clients expect."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -1,7 +1,4 @@
-"""JSON patches (RFC 6902, as evanphx/json-patch applies them), JSON merge patches (RFC 7386) and strategic merge patches.
-
-Each takes the object as it is and answers a new one; nothing that was given is changed.
-"""
+"""Applies JSON patches (RFC 6902, as evanphx/json-patch does) and JSON merge patches (RFC 7386) without modifying the input."""
 
 import re
 from collections.abc import Callable

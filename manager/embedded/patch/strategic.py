@@ -1,7 +1,7 @@
-"""Strategic merge patches: merge patches that know which lists are maps by a key, and take orders (`$patch` and its like).
+"""Applies strategic merge patches, which merge lists by key and support directives such as `$patch`.
 
-Specification: https://github.com/kubernetes/design-proposals-archive/blob/main/cli/preserve-order-in-strategic-merge-patch.md and
-apimachinery's util/strategicpatch, whose words the errors have.
+Sources: https://github.com/kubernetes/design-proposals-archive/blob/main/cli/preserve-order-in-strategic-merge-patch.md and
+apimachinery's util/strategicpatch, whose error messages are used.
 """
 
 from copy import deepcopy

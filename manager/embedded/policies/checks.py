@@ -1,7 +1,7 @@
-"""What is wrong with a policy or a binding itself: found when it is written, in the words of the real server.
+"""Validates a ValidatingAdmissionPolicy or its binding when it is written, with the messages of the real server.
 
-Metadata and the types of fields are checked with every kind; here are the rules that only policies have. The server's
-`status.typeChecking`, which looks for fields that a kind does not have, is left out.
+Metadata and field types are checked elsewhere, as for every kind. The server's `status.typeChecking`, which reports fields that
+a kind does not have, is not implemented.
 """
 
 import re

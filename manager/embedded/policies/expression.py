@@ -1,4 +1,4 @@
-"""One CEL text of a policy: compiled, or with the reason why it is none, and evaluated within a budget."""
+"""Compiles one CEL expression of a policy or keeps its compile error, and evaluates it within a cost budget."""
 
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass

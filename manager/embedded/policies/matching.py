@@ -1,4 +1,4 @@
-"""Which requests a policy or a binding is about: rules, names and selectors, before any CEL is evaluated."""
+"""Matches a request against the rules, names and selectors of a policy or binding, before any CEL is evaluated."""
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass

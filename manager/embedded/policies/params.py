@@ -1,4 +1,4 @@
-"""The objects that a binding gives to its policy: by name, by selector, or none."""
+"""Looks up the parameter objects that a binding passes to its policy, by name or by selector."""
 
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -1,4 +1,4 @@
-"""All stored policies with their bindings: asked of every write, at no cost for what no policy is about."""
+"""Evaluates all stored policies and their bindings for a write, in order. A write that matches no policy costs nothing."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass

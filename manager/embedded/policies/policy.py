@@ -1,4 +1,4 @@
-"""One compiled policy, and what it says of a request."""
+"""Compiles one policy and evaluates it for a request."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass

@@ -1,4 +1,4 @@
-"""What admission is asked: one write, with the object as it will be and as it was."""
+"""The admission request: one write, with the new and the old object."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -1,4 +1,4 @@
-"""What an expression of a policy sees: the request's variables, and the policy's own, each computed when first read."""
+"""The variables of one policy evaluation: those of the request, and the policy's own. Each is computed on first use."""
 
 from collections.abc import Iterator, Mapping
 from typing import Any, Protocol

@@ -1,4 +1,4 @@
-"""The objects of an expression whose fields are declared: a wrong name, such as `request.object`, is found when it is written.
+"""Declares the CEL types of the policy variables, so that a wrong field such as `request.object` fails at compile time.
 
 Source: `BuildRequestType` and `BuildNamespaceType` in
 https://github.com/kubernetes/apiserver/blob/master/pkg/admission/plugin/cel/compile.go

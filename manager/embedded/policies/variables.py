@@ -1,4 +1,4 @@
-"""Which variables the expressions of a policy have, and of which types; the values of one request."""
+"""Declares the variables that policy expressions can use, and builds their values for one request."""
 
 from collections.abc import Callable, Mapping
 from typing import Any, Protocol

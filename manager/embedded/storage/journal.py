@@ -1,11 +1,8 @@
-"""The store's changes on disk: a SQLite database in which every acknowledged write survives the process.
+"""Persists the changes of the store in a SQLite database. A lock limits the database to one process.
 
-Guarantees
-    `commit` returns when everything that the store had recorded is on disk, in one transaction: a process that is killed at any
-    moment finds, when it starts again, all writes that were answered, and of a transaction everything or nothing.
-    The database and its folder are for their owner alone: they hold Secrets, tokens and the key of the CA.
-Caveats
-    The only user of a database is one process, which a lock holds to.
+`commit` returns after writing all recorded changes to disk in one transaction. If the process is killed at any moment, a restart
+finds every acknowledged write, and all or none of each transaction.
+Only the owner can access the database and its folder, because they contain Secrets, tokens and the CA's private key.
 """
 
 import fcntl

@@ -1,4 +1,4 @@
-"""What the server itself writes into metadata: as an object is made, changed, and goes."""
+"""Sets the server-managed metadata of an object on create, update and delete, and checks preconditions."""
 
 import uuid
 from datetime import datetime

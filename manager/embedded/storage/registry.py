@@ -1,4 +1,4 @@
-"""Which resources are served: the built-in ones, and those of definitions as they come and go."""
+"""Tracks the served resources: the built-in ones, and those of CRDs as they are created and deleted."""
 
 import re
 from collections.abc import Iterable, Iterator, Sequence

@@ -1,12 +1,11 @@
-"""Objects, revisions and what changed: the one place where something is true.
+"""The source of truth of the embedded cluster: objects, revisions and recent changes.
 
-A write is one step: the object is there, its change can be watched, and the change waits in `journal` to be made durable
-(`journal.py`) before anybody is answered. Objects are kept as the bytes that a client gets; their decoded form is made when it
-is needed, shared, and never changed.
+A write atomically stores the object, publishes the change to watches and queues it in `journal`. `journal.py` makes it durable
+before any response is sent. Objects are stored as the bytes that a client receives. The decoded form is created on demand,
+shared and never modified.
 
-Guarantees
-    Revisions grow by one for each change of any object, start above 1 and are never used twice.
-    `at` gives any collection as it was at a revision, as long as the changes since then are kept.
+The revision starts above 1, grows by one for each change to any object, and is never reused.
+`at` returns any collection as it was at a revision, as long as the changes since then are retained.
 """
 
 from collections import OrderedDict, deque

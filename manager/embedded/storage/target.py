@@ -1,4 +1,4 @@
-"""What a request is about and how it is meant: the object, and the options that all writes share."""
+"""The object that a request addresses, and the options that all write requests share."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace

@@ -1,17 +1,10 @@
-"""Webhooks: what servers outside make of a write and say of it, which is handled in one synchronous step all the same.
+"""Calls mutating and validating admission webhooks, while each write remains one synchronous step.
 
-Who needs an answer from outside raises `Unanswered`. Whoever handles the request asks, and handles it anew with the answers at
-hand (`answered`); the store has not been touched meanwhile. An answer counts for the very object that was asked about. Mutating
-webhooks are asked one after the other, since each sees what the one before it made; validating ones together.
+Code that needs a webhook's response raises `Unanswered` before the store is changed. `asking.answered` then calls the webhook
+and handles the request again with the response. A response is valid only for the exact object that was sent.
 
-| Module | Is the home of |
-| --- | --- |
-| `hook.py` | one webhook of a stored configuration, and which requests it is about |
-| `review.py` | the AdmissionReview that it is sent, and what its answer means |
-| `webhooks.py` | all stored webhooks, asked of every write |
-| `asking.py` | the calls, over HTTPS |
-
-Mutating webhooks are asked about creations and updates, and not about deletions and about `scale`.
+Mutating webhooks are called in sequence, because each sees the result of the previous one. They are called for creates and
+updates, but not for deletes or `scale`. Validating webhooks are called in parallel.
 Source: https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/
 """
 

@@ -1,4 +1,4 @@
-"""Asks webhooks over HTTPS, and handles a request anew until nothing is left to be asked."""
+"""Calls webhooks over HTTPS, and handles the request again until it needs no more responses."""
 
 import asyncio
 import ssl

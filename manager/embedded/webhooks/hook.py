@@ -1,4 +1,4 @@
-"""One webhook of a configuration: where it listens, and which requests it is about."""
+"""One webhook of a webhook configuration: its address, and the requests that it matches."""
 
 from base64 import b64decode
 from collections.abc import Mapping

@@ -1,4 +1,4 @@
-"""What a webhook is asked, and what its answer means."""
+"""Builds the AdmissionReview for a webhook, and interprets the response."""
 
 import hashlib
 from base64 import b64decode

@@ -1,4 +1,4 @@
-"""All stored webhooks, asked of every write."""
+"""Runs all stored webhooks that match a write."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from contextvars import ContextVar

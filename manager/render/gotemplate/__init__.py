@@ -1,1 +1,1 @@
-"""Go's text/template in Python: the same text for the same data, and the same errors, within bounds."""
+"""Go's text/template in Python, with the same output and errors as Go, and with resource limits."""

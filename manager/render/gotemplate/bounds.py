@@ -1,6 +1,6 @@
-"""What one execution may use: steps, output, depth, and the size of a single value.
+"""Limits the steps, output, depth and value size of one template execution, with errors that name the template line.
 
-The process around it (`manager.render.worker`) bounds time and memory; these bounds give an error that names the template's line.
+The worker process (`manager.render.worker`) limits time and memory.
 """
 
 from dataclasses import dataclass

@@ -1,4 +1,4 @@
-"""The comparisons of templates: eq, ne, lt, le, gt, ge, and their errors."""
+"""The comparison functions of templates (eq, ne, lt, le, gt, ge) and their errors."""
 
 from typing import Any
 

@@ -1,8 +1,7 @@
-"""How a template fails.
+"""The exceptions of Go templates.
 
-TemplateError    what the caller of `parse` and `execute` sees: the message of Go, with its position
-CallError        a function refuses its arguments; the evaluator says where, and which function
-Exceeded         a bound was passed; the evaluator says where
+Callers of `parse` and `execute` see `TemplateError`, with Go's message and position. The evaluator adds the position to
+`CallError` (a function rejects its arguments) and `Exceeded` (a limit is exceeded), and the function's name to `CallError`.
 """
 
 import re

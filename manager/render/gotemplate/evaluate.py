@@ -1,4 +1,4 @@
-"""Trees are executed over data, and text comes out."""
+"""Executes a parsed template with data, and produces its text."""
 
 from collections.abc import Iterator, Mapping
 from enum import Enum, auto

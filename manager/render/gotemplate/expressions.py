@@ -1,4 +1,4 @@
-"""Pipelines are evaluated: fields, variables, function calls, and the arguments of these."""
+"""Evaluates pipelines: fields, variables, function calls and their arguments."""
 
 from enum import Enum
 from typing import Any, Final, Literal, NamedTuple, TypeAlias

@@ -1,4 +1,4 @@
-"""What a function of a template is: its name, its parameters' Go types, and what it is given besides its arguments."""
+"""Describes a template function: its name, the Go types of its parameters, and the context that it receives."""
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field

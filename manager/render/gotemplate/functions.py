@@ -1,4 +1,4 @@
-"""The functions that text/template itself has."""
+"""The built-in functions of text/template."""
 
 from collections.abc import Callable
 from itertools import pairwise

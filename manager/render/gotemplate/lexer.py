@@ -1,4 +1,4 @@
-"""The text of a template becomes tokens: text between actions, and words within them; the trim markers are gone."""
+"""Splits a template into tokens, and applies its trim markers."""
 
 import unicodedata
 from dataclasses import dataclass

@@ -1,7 +1,4 @@
-"""The parts of a parsed template. The text of each is as Go writes it in its messages.
-
-`at` is the position in the template's text, in characters.
-"""
+"""The syntax tree of a template. Each node prints as in Go's error messages; `at` is its character offset in the template."""
 
 from dataclasses import dataclass, field
 from typing import Final, TypeAlias

@@ -1,4 +1,4 @@
-"""The numbers and characters of Go's syntax, read into the types that can hold them."""
+"""Parses Go's number and character literals into the types that can represent them."""
 
 import re
 from typing import Final

@@ -1,4 +1,4 @@
-"""Tokens become trees: one for the template, one for each `define` and `block` in it. The errors are Go's."""
+"""Parses tokens into one tree for the template and one for each `define` and `block`, with Go's error messages."""
 
 from collections.abc import Container
 from typing import Final

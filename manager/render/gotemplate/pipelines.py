@@ -1,4 +1,4 @@
-"""Pipelines and what they consist of: declarations, commands, operands, terms."""
+"""Parses pipelines: declarations, commands, operands and terms."""
 
 from typing import Final
 

@@ -1,4 +1,4 @@
-"""Go's quoted strings and characters, written and read (strconv)."""
+"""Quotes and unquotes strings and characters as Go's strconv does."""
 
 import unicodedata
 from typing import Final

@@ -1,4 +1,4 @@
-"""Reading tokens: ahead, back, and the errors with the line of the last token that was read."""
+"""The parser's token stream, with lookahead and backup. Errors name the line of the last token read."""
 
 from collections.abc import Container
 from typing import Final

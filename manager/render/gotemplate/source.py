@@ -1,4 +1,4 @@
-"""Places in a template's text, as messages show them."""
+"""Converts offsets in a template to the positions that error messages show."""
 
 from dataclasses import dataclass
 from typing import Final

@@ -1,4 +1,4 @@
-"""Go templates: parsed once, executed over data."""
+"""`GoTemplate`: parse a template once, and execute it with any data."""
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass

@@ -1,14 +1,14 @@
-"""Go values in Python: their types and kinds, their truth, and how Go prints them.
+"""Represents Go values in Python: their types, kinds, truth values and printed form.
 
-None            a nil interface, as JSON's null
-MISSING         no value at all, as the entry of a map that is not there; prints `<no value>`
-bool str float  bool, string, float64. A string is bytes in Go: what is no UTF-8 stands as lone surrogates (`surrogateescape`)
-int             int; `Int64`, `Int32`, `Uint8`, ... are the sized ones
-list  Slice     []interface {}; a slice of another type, or a nil one
-dict  Map       map[string]interface {}; a map of another type, or a nil one
-Named           a value of a named type, with a text and methods of its own
-Whole           one that is an integer: a month
-Object          one that is none: a time, a version
+None            a nil interface, such as JSON's null
+MISSING         no value, such as a missing map entry; prints `<no value>`
+bool str float  bool, string, float64. A Go string is bytes: invalid UTF-8 is stored as lone surrogates (`surrogateescape`)
+int             int; `Int64`, `Int32`, `Uint8`, ... are the sized integers
+list  Slice     []interface {}; a slice of another type, or a nil slice
+dict  Map       map[string]interface {}; a map of another type, or a nil map
+Named           a value of a named type, with its own text and methods
+NamedInt        a named integer, such as a month
+Object          any other named value, such as a time or a version
 """
 
 import math

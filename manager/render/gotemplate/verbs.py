@@ -1,4 +1,4 @@
-"""Numbers and strings as the verbs of printf write them, with flags, width and precision (fmt, strconv)."""
+"""Formats numbers and strings for printf verbs, with flags, width and precision (Go's fmt and strconv)."""
 
 import math
 from dataclasses import dataclass, replace

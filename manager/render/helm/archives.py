@@ -1,7 +1,7 @@
-"""The archives of charts that were pulled, on disk: one pull for all who ask for a chart at the same time, least used go first.
+"""Caches pulled chart archives on disk, and evicts the least used first. Concurrent requests for a chart share one pull.
 
-The folder is private and goes with `close`. A failure is remembered for as long as it took: many who ask one after the other for
-a chart of a repository that does not answer do not each wait for it.
+The folder is private, and `close` deletes it. A failure is cached for as long as the failed pull took, so that consecutive
+requests do not each wait for an unreachable repository.
 """
 
 import asyncio

@@ -1,4 +1,4 @@
-"""The programs helm that are here, and `helm template` within bounds: offline, with nothing of this process's surroundings."""
+"""Finds the installed helm binaries, and runs `helm template` offline, with limits and without this process's environment."""
 
 import asyncio
 import contextlib

@@ -1,4 +1,4 @@
-"""A chart, where it is, and a release of it."""
+"""The reference to a Helm chart, and the settings of a release."""
 
 import re
 from dataclasses import dataclass, field

@@ -1,4 +1,4 @@
-"""Charts as YAML text: pulled within bounds, then `helm template`, and each result kept for whoever asks the same again."""
+"""Renders a Helm chart to YAML: pulls it within limits, runs `helm template`, and caches the result."""
 
 import asyncio
 from collections import OrderedDict

@@ -1,7 +1,7 @@
-"""A private folder of temporary files that ends with its process: where that was killed, the next one removes it.
+"""A private temporary folder that is deleted when the process exits, or by the next process if this one is killed.
 
-Temporary files of a container outlive the processes in it, and lie in memory, as large as somebody made that: what each killed
-process leaves behind would fill it, and may hold the values of a chart.
+A container's temporary files outlive its processes and are stored in a memory volume of limited size. Files left by killed
+processes would fill that volume, and may contain chart values.
 """
 
 import fcntl

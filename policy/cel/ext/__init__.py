@@ -1,4 +1,4 @@
-"""The libraries beyond the standard functions: cel-go's extensions and those of Kubernetes, a file each."""
+"""The extension libraries of cel-go and Kubernetes, one per module."""
 
 from policy.cel.ext import (
     authorizer,

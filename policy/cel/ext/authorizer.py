@@ -1,6 +1,6 @@
-"""`authorizer` of Kubernetes: asks, from within an expression, whether somebody may do something.
+"""The Kubernetes `authorizer` library, with which an expression checks the permissions of a user.
 
-Who evaluates gives the answers: `Authorizer(check)` is bound to the variable `authorizer`, and
+The caller supplies the decisions. It binds `Authorizer(check)` to the variable `authorizer`, and
 `request_resource(check, ...)` to `authorizer.requestResource`.
 """
 

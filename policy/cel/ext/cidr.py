@@ -1,4 +1,4 @@
-"""`cidr()` of Kubernetes: networks as Go's `netip.Prefix` has them: bits behind the prefix stay until `masked()`."""
+"""The Kubernetes `cidr()` library. As in Go's `netip.Prefix`, host bits are kept until `masked()` is called."""
 
 import ipaddress
 from dataclasses import dataclass

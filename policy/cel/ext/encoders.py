@@ -1,4 +1,4 @@
-"""Base64 between strings and bytes, as in cel-go's `ext.Encoders`: padding may be missing, other letters may not be there."""
+"""Base64 as in cel-go's `ext.Encoders`. Decoding accepts missing padding, but no characters outside the alphabet."""
 
 import binascii
 import re

@@ -1,7 +1,4 @@
-"""`format.*` of Kubernetes: named formats of strings, and what is wrong with a string that does not have one.
-
-The verdicts are those of the API server; the sentences are our own.
-"""
+"""The Kubernetes `format.*` library. It accepts the same strings as the API server, but its error messages differ."""
 
 import re
 from calendar import monthrange

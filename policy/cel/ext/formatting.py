@@ -1,7 +1,7 @@
-"""`string.format`: `%s %d %f %e %b %o %x %X` over the values of CEL, as the specification of CEL has it.
+"""`string.format` with the verbs `%s %d %f %e %b %o %x %X`, as the CEL language defines it.
 
-The API server still writes some values in an older form (see `docs/cel.md`): `%e` with a raised exponent, strings of
-lists in quotes.
+The API server still uses an older form for some values (see `docs/cel.md`): a superscript exponent for `%e`, and quotes around
+strings in lists.
 """
 
 import math

@@ -1,4 +1,4 @@
-"""`ip()` of Kubernetes: IPv4 and IPv6 addresses, read as strictly as Go's `netip`: no zones, no IPv4 within IPv6."""
+"""The Kubernetes `ip()` library. Addresses are parsed as strictly as by Go's `netip`: no zones and no IPv4-mapped IPv6."""
 
 import ipaddress
 from dataclasses import dataclass

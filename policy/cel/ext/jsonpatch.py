@@ -1,4 +1,4 @@
-"""`jsonpatch.escapeKey`, of Kubernetes: a key as one step of a JSON pointer."""
+"""The Kubernetes function `jsonpatch.escapeKey`, which escapes a key for use in a JSON pointer."""
 
 from policy.cel.budget import Budget
 from policy.cel.library import Function, Library, globally

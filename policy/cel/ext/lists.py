@@ -1,4 +1,4 @@
-"""Functions over lists: order, sums and places as Kubernetes has them; slices, sorting and flattening as cel-go's `ext.Lists`."""
+"""The list functions of Kubernetes (order, sums, indexes) and of cel-go's `ext.Lists` (slicing, sorting, flattening)."""
 
 from collections.abc import Callable, Sequence
 from functools import cmp_to_key

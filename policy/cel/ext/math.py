@@ -1,4 +1,4 @@
-"""`math.*`, as in cel-go's `ext.Math`: extremes, rounding, signs, roots and bits."""
+"""The `math.*` functions of cel-go's `ext.Math`: minimum and maximum, rounding, signs, roots and bit operations."""
 
 import math
 from collections.abc import Callable, Sequence

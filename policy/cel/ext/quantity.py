@@ -1,4 +1,4 @@
-"""`quantity()` of Kubernetes: exact numbers with a suffix, over `policy.kube.quantity`."""
+"""The Kubernetes `quantity()` library: exact numbers with a suffix, built on `policy.kube.quantity`."""
 
 from dataclasses import dataclass
 from typing import ClassVar

@@ -1,4 +1,4 @@
-"""Finding by regular expressions: `find` and `findAll` of Kubernetes, `regex.*` of cel-go; RE2, in linear time."""
+"""The `find` and `findAll` functions of Kubernetes and the `regex.*` functions of cel-go. They use RE2, in linear time."""
 
 from collections.abc import Iterator
 from typing import Any, Final

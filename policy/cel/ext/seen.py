@@ -1,4 +1,4 @@
-"""Which values were there already: by a table where Python's equality is CEL's, one by one where it is not."""
+"""A set of CEL values. It uses hashing where Python's equality equals CEL's, and a linear search otherwise."""
 
 from typing import Any
 

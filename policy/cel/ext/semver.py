@@ -1,4 +1,4 @@
-"""`semver()` of Kubernetes: versions by semver.org; what comes after `+` does not count in comparisons."""
+"""The Kubernetes `semver()` library (semver.org). Comparisons ignore the build metadata after `+`."""
 
 from dataclasses import dataclass
 from functools import total_ordering

@@ -1,4 +1,4 @@
-"""Lists taken as sets, as in cel-go's `ext.Sets`: order and repetition do not count, numbers are equal by value."""
+"""The set functions of cel-go's `ext.Sets`. They ignore order and duplicates in lists, and compare numbers by value."""
 
 from collections.abc import Sequence
 from typing import Any

@@ -1,4 +1,4 @@
-"""Functions over strings: parts, places, letters, joining, quoting, as in cel-go's `ext.Strings`; places count characters."""
+"""The string functions of cel-go's `ext.Strings`: substrings, search, case, joining and quoting. Indexes count characters."""
 
 from collections.abc import Sequence
 from typing import Any, Final

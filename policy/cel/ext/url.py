@@ -1,6 +1,6 @@
-"""`url()` of Kubernetes: absolute URLs and absolute paths, taken apart as Go's `net/url` does it.
+"""The Kubernetes `url()` library, which parses absolute URLs and absolute paths as Go's `net/url` does.
 
-All work is on bytes, because an escape in the text may stand for half a character.
+It works on bytes, because a percent escape can encode part of a character.
 """
 
 from collections.abc import Mapping

@@ -1,7 +1,6 @@
-"""The functions of sprig v3 for templates: those that need neither environment, nor network, nor files.
+"""The sprig v3 template functions that need no environment, network or files.
 
-Time and random bytes come from the execution's `Context`; private keys come from the random source of the library that makes
-them, and only where the execution has one of its own. What Go calls local time is UTC.
+The time and random bytes come from the execution's `CallContext` (for private keys, see `keys`). Go's local time zone is UTC.
 """
 
 from types import MappingProxyType

@@ -1,4 +1,4 @@
-"""Certificates with the fields that sprig gives them: signed by themselves, or by another one."""
+"""Generates self-signed and CA-signed certificates with the same fields as sprig."""
 
 import ipaddress
 from collections.abc import Iterator, Mapping, Sequence

@@ -1,4 +1,4 @@
-"""Dates and spans of time. The process has no zone of its own: what Go calls local is UTC."""
+"""The date and duration functions. The local time zone is always UTC."""
 
 from collections.abc import Callable
 from datetime import UTC, datetime, timedelta

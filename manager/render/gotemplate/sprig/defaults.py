@@ -1,4 +1,4 @@
-"""What stands in for what is empty, choices, and questions about types."""
+"""The functions for default values, conditional choices and type checks."""
 
 from collections.abc import Callable
 from typing import Any, NoReturn

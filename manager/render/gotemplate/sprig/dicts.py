@@ -1,4 +1,4 @@
-"""Maps. `set`, `unset` and the merges change the map that they are given, as everywhere in Go."""
+"""The dictionary functions. As in Go, `set`, `unset` and the merge functions modify their argument."""
 
 from collections.abc import Callable
 from typing import Any

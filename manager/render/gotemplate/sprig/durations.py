@@ -1,4 +1,4 @@
-"""Spans of time as Go writes and reads them, in nanoseconds."""
+"""Parses and formats durations as Go does, in nanoseconds."""
 
 import re
 

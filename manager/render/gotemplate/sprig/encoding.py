@@ -1,4 +1,4 @@
-"""Base64 and Base32. What does not decode becomes the text of Go's error, as sprig has it."""
+"""The Base64 and Base32 functions. As in sprig, invalid input decodes to the text of Go's error."""
 
 import base64
 import re

@@ -1,4 +1,4 @@
-"""Deep equality and copies, as Go's reflection has them: values of different types are never equal."""
+"""Deep equality and deep copies as in Go's reflect package. Values of different types are never equal."""
 
 from collections.abc import Iterable
 from typing import Any

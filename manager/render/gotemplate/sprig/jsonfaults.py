@@ -1,4 +1,4 @@
-"""What is wrong with a text that is no JSON, in the words of encoding/json."""
+"""Describes JSON syntax errors with the messages of Go's encoding/json."""
 
 import re
 from typing import Final

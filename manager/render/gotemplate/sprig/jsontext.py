@@ -1,4 +1,4 @@
-"""JSON as encoding/json writes and reads it: sorted keys, HTML escaped, every number read as float64."""
+"""Encodes and decodes JSON as encoding/json does: keys are sorted, HTML is escaped, and numbers are read as float64."""
 
 import json
 import math

@@ -1,7 +1,6 @@
-"""Private keys: made, read and written as PEM.
+"""Generates private keys, and reads and writes them as PEM.
 
-They come from the random source of the library that makes them, and not from that of the execution, which only says whether
-there may be chance.
+Keys use the random source of the `cryptography` library. They can be generated only if the execution has a random source too.
 """
 
 from collections.abc import Callable, Mapping

@@ -1,4 +1,4 @@
-"""Dates as text by Go's layouts: the date Mon Jan 2 15:04:05 MST 2006 written as it should look."""
+"""Formats dates with Go layouts, which are written as the reference date Mon Jan 2 15:04:05 MST 2006."""
 
 import re
 from collections.abc import Callable, Iterator

@@ -1,4 +1,4 @@
-"""Unicode as Go's package of that name sees it: one character becomes one character, and bytes that are no text become U+FFFD."""
+"""Unicode classes and case as in Go's unicode package: one character maps to one, and invalid bytes become U+FFFD."""
 
 import unicodedata
 from typing import Final

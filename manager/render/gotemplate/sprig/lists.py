@@ -1,4 +1,4 @@
-"""Lists: what is taken from them, and lists made of others. None is changed in place."""
+"""The list functions. None of them modifies its argument."""
 
 import math
 from collections.abc import Callable

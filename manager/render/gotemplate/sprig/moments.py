@@ -1,4 +1,4 @@
-"""Go's `time.Time` as a value, and the calendar behind it: any year, nanoseconds, a zone with its abbreviation."""
+"""The data and calendar arithmetic behind Go's `time.Time`: any year, nanoseconds, and a zone with its abbreviation."""
 
 from dataclasses import dataclass
 from datetime import UTC, datetime

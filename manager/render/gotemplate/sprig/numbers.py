@@ -1,4 +1,4 @@
-"""Conversion to numbers, and arithmetic: int64 that wraps around, and decimals for floats."""
+"""Number conversion and arithmetic. Integers are int64 and wrap around; floats are computed as decimals."""
 
 import math
 import operator

@@ -1,4 +1,4 @@
-"""Values of named Go types that JSON can hold."""
+"""The base class for values of named Go types that can be encoded as JSON."""
 
 from abc import abstractmethod
 from typing import Any

@@ -1,4 +1,4 @@
-"""Passwords as bcrypt hashes them, alone and as a line of an htpasswd file."""
+"""Hashes passwords with bcrypt, as a plain hash or as an htpasswd line."""
 
 import base64
 from typing import Final

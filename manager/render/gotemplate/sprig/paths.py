@@ -1,4 +1,4 @@
-"""Paths with slashes, as texts: no file is looked at."""
+"""The functions for slash-separated paths. They work on strings and never access files."""
 
 import posixpath
 import re

@@ -1,4 +1,4 @@
-"""What comes from the random source of the execution."""
+"""The functions that use the random source of the execution."""
 
 import base64
 import string

@@ -1,4 +1,4 @@
-"""Dates read from text by Go's layouts."""
+"""Parses dates with Go layouts."""
 
 import re
 from collections.abc import Callable

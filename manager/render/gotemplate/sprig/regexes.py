@@ -1,4 +1,4 @@
-"""Regular expressions, in RE2 as in Go, matched over bytes in linear time."""
+"""The regular expression functions. As in Go, they use RE2 syntax and match bytes in linear time."""
 
 import re
 from collections.abc import Callable, Iterator

@@ -1,4 +1,4 @@
-"""Semantic versions as values, and as functions."""
+"""The `semver` and `semverCompare` functions, and the version value that templates see."""
 
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -1,4 +1,4 @@
-"""Strings and lists of strings."""
+"""The functions for strings and lists of strings."""
 
 from typing import Any
 

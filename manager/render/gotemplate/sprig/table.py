@@ -1,4 +1,4 @@
-"""How the functions of this package are declared: name, Python function, Go types of the parameters."""
+"""Helpers that declare a sprig function from its name, its Python function and the Go types of its parameters."""
 
 from collections.abc import Callable
 from typing import Any, Final

@@ -1,4 +1,4 @@
-"""Go's `time.Time`, and what its methods answer: months, weekdays, spans of time."""
+"""Go's `time.Time` and the types that its methods return: months, weekdays and durations."""
 
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -1,4 +1,4 @@
-"""URLs taken apart and put together, as net/url does it."""
+"""Parses and builds URLs as Go's net/url does."""
 
 import ipaddress
 import re

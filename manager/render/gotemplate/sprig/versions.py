@@ -1,4 +1,4 @@
-"""Semantic versions and constraints, read and compared as sprig's library does (Masterminds/semver v3.3)."""
+"""Parses and compares semantic versions and constraints as sprig's library does (Masterminds/semver v3.3)."""
 
 from collections.abc import Callable
 from dataclasses import dataclass, replace

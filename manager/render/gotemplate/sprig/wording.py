@@ -1,4 +1,4 @@
-"""Words within strings: their case, their initials, how they are joined, wrapped and cut short."""
+"""The string functions that work on words: case conversion, initials, wrapping and abbreviation."""
 
 import re
 

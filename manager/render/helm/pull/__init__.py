@@ -1,1 +1,1 @@
-"""Pulls one chart and looks at it, in a process of its own: what a repository sends is never read in the manager."""
+"""Pulls and inspects one chart in a separate process, so that the controller never parses data from a repository."""

@@ -1,4 +1,4 @@
-"""The process: a job as JSON on stdin, `{"pulled": ...}` or `{"unreachable": why}` or `{"unfit": why}` on stdout."""
+"""The pull process: reads a JSON job from stdin, and prints `{"pulled": ...}`, `{"unreachable": why}` or `{"unfit": why}`."""
 
 import contextlib
 import ctypes

@@ -1,4 +1,4 @@
-"""Looks through a chart's archive before helm does: how much comes out of it, and where its schemas lead."""
+"""Inspects a chart archive before helm reads it: its unpacked size, and the references in its schemas."""
 
 import gzip
 import io

@@ -1,4 +1,4 @@
-"""Why a chart could not be pulled. Texts are our own: they never hold an answer's body, nor a credential."""
+"""The errors of a chart pull. Their messages never contain a response body or a credential."""
 
 
 class PullError(Exception):

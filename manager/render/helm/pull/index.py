@@ -1,4 +1,4 @@
-"""Reads one chart's versions out of a repository's index.yaml, which may be tens of MiB and is never held as objects."""
+"""Reads the versions of one chart from an index.yaml. The file can be tens of MiB, so it is parsed as a stream of events."""
 
 from dataclasses import dataclass
 from typing import TypeAlias

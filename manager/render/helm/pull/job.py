@@ -1,4 +1,4 @@
-"""What a pull is asked for, and its bounds. Light on purpose: the process that pulls imports nothing of the manager's."""
+"""The request, limits and result of a chart pull. The pull process imports this module, so it imports no controller code."""
 
 from dataclasses import dataclass, field
 from typing import Final

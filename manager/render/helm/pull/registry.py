@@ -1,4 +1,4 @@
-"""Pulls from an OCI registry: the manifest of a tag, then its layer with the archive (distribution API, over TLS always)."""
+"""Pulls a chart from an OCI registry: the manifest of a tag, then the archive layer (distribution API, always over TLS)."""
 
 import json
 import re

@@ -1,4 +1,4 @@
-"""Pulls from a chart repository: an index.yaml over HTTP(S), and archives beside it or anywhere else."""
+"""Pulls a chart from an HTTP(S) repository: its index.yaml, then the archive, which may be on another host."""
 
 from dataclasses import replace
 from hashlib import sha256

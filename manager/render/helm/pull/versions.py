@@ -1,4 +1,4 @@
-"""Chooses among the versions of a chart as helm does."""
+"""Selects a chart version as helm does."""
 
 from collections.abc import Iterable
 

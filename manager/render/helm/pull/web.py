@@ -1,8 +1,7 @@
-"""HTTP for pulls: every connection is to an address that was looked at, every answer has a bound, credentials stay at their host.
+"""The HTTP client for chart pulls. It checks every address, limits every response and keeps credentials on their host.
 
-Guarantees: the address that is checked is the one that is connected to, for redirects and for what an index or a registry names
-as well; a header of credentials goes to one origin only, or from HTTP to the same host's HTTPS; no redirect leads from HTTPS to
-HTTP.
+The client connects to the same address that it checked, also for redirects and for URLs from an index or a registry. It sends
+credentials to one origin only, or from HTTP to HTTPS on the same host. It never follows a redirect from HTTPS to HTTP.
 """
 
 import socket
