@@ -85,7 +85,7 @@ class ResourceGroup(Ruled):
     name: Annotated[str, Field(max_length=63, pattern=r"^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")] | None = None
     """The name of the group, used in messages. It must be unique within the object."""
     policy: ResourcePolicy = ResourcePolicy()
-    """How the targets of this group are applied and pruned."""
+    """How the targets of this group are written and taken back."""
     namespace_selector: LabelSelector | None = None
     """Restricts the group to the namespaces in the scope that match this selector. Defaults to all of them."""
     context: Context | None = None

@@ -97,7 +97,7 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                       maxLength: 63
                     policy:
-                      description: How the targets of this group are applied and pruned.
+                      description: How the targets of this group are written and taken back.
                       type: object
                       default: {}
                       properties:
