@@ -31,7 +31,8 @@ class ResourcePolicy(Ruled):
     """What happens to a target that is no longer desired. `Remove`: a created target is deleted, and the fields of an adopted one
     are released. `Orphan`: the content is kept, and Copyhold's labels and annotations are removed."""
     condition: Annotated[str, Field(max_length=4096)] | None = None
-    """A CEL expression over `object` (the live target or null) and `now`. If set, the target is written only while it is true."""
+    """A CEL expression over `object` (the live target or null) and `now`. The target is written only while it is true.
+    Omit the field to apply always."""
 
     def lower(self) -> Policy:
         """Convert to the planner's Policy."""

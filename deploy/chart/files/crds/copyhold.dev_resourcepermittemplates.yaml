@@ -322,8 +322,8 @@ spec:
                           - Orphan
                           default: Remove
                         condition:
-                          description: A CEL expression over `object` (the live target or null) and `now`. If set, the target
-                            is written only while it is true.
+                          description: A CEL expression over `object` (the live target or null) and `now`. The target is written
+                            only while it is true. Omit the field to apply always.
                           type: string
                           maxLength: 4096
                       x-kubernetes-validations:
