@@ -1,1 +1,1 @@
-"""What the API server itself refuses on our behalf: generated policies that hold while no replica of ours runs."""
+"""Admission control: the policies that the API server enforces even while Copyhold is down, and the webhook server."""

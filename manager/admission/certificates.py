@@ -1,13 +1,8 @@
-"""The certificate that the admission server shows, and the CA that the API server checks it by; both renewed before they end.
+"""Issues and renews the admission server's certificate and the CA that the API server uses to verify it.
 
-| What | Lifetime | Renewed | Meanwhile |
-| --- | --- | --- | --- |
-| CA | 10 years | a year before its end | the bundle holds the old one too, until that ends |
-| serving certificate | 90 days | after 60 | replicas that have not read it yet show the old one, which is still good |
-
-A new CA signs nothing for a day: by then every API server has the bundle that holds it. The keys are in one Secret that all
-replicas share (`Shared`), or nowhere but in this process, which then is the only one (`Own`), or come from outside (`Files`).
-Keys are never logged. `now` is a parameter everywhere.
+The CA is valid for 10 years and is renewed one year before it expires. The old CA stays in the bundle until it expires. A new CA
+signs nothing for one day, so that every API server has the new bundle first. The serving certificate is valid for 90 days and is
+renewed after 60, so a replica that has not read the new one yet still serves a valid certificate. Keys are never logged.
 """
 
 import ssl

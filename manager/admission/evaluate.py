@@ -1,10 +1,8 @@
-"""Judges a request by one of our policies as the API server would: the same text, and the engine of the embedded cluster.
+"""Evaluates one of Copyhold's ValidatingAdmissionPolicies as the API server would, with the embedded cluster's policy engine.
 
-The policy sees the request as it was sent to us; its namespace and the Tenants are read now. Rights are asked of the API server,
-one SubjectAccessReview each, and only those that an expression comes to: it is evaluated until it needs an answer, and again
-with that answer. So nothing waits inside an evaluation, and who is not asked about costs nothing.
-
-Source: https://kubernetes.io/docs/reference/access-authn-authz/validating-admission-policy/
+The namespace and the Tenants are read live. When an expression reaches an authorization check, the evaluation stops, a
+SubjectAccessReview is sent, and the evaluation restarts with the result. An evaluation therefore never waits, and only the checks
+that it reaches cost a request. Source: https://kubernetes.io/docs/reference/access-authn-authz/validating-admission-policy/
 """
 
 from collections.abc import Sequence

@@ -1,4 +1,4 @@
-"""API servers without ValidatingAdmissionPolicy, as before Kubernetes 1.30: there our webhook says what our policies say."""
+"""Detects API servers without ValidatingAdmissionPolicy (before Kubernetes 1.30), where a webhook enforces the policies."""
 
 import orjson
 

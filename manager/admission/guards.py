@@ -1,16 +1,16 @@
-"""Policies that guard what names and labels would give away: accounts, membership in a tenant, and our memory.
+"""Admission policies that guard the use of ServiceAccounts, the membership of namespaces in Tenants, and the inventory.
 
-| Policy | Request | Needs |
+| Policy | Request | Requires |
 | --- | --- | --- |
-| `copyhold-accounts` | a parent's spec is made or changed, and it names a ServiceAccount | `impersonate` on that account |
-| | the account is of kube-system or of the manager's namespace | to be in `allowed` |
-| `copyhold-tenants` | a namespace's labels change so that a Tenant selects it anew | `assign` on that Tenant |
-| `copyhold-tenant-label` | a namespace gets the label `copyhold.dev/tenant` | `assign` on that Tenant, existing or not |
-| `copyhold-records` | the status of our kinds, or a TargetRecord, is written | `update` on `records.copyhold.dev`, cluster-wide |
-| `copyhold-records-<family>` | the status of that family's kinds is written | the same |
+| `copyhold-accounts` | a parent's new or changed spec names a ServiceAccount | `impersonate` on that ServiceAccount |
+| | the ServiceAccount is in kube-system or the controller's namespace | an entry in `allowed` |
+| `copyhold-tenants` | a label change makes a Tenant select a namespace | `assign` on that Tenant |
+| `copyhold-tenant-label` | a namespace gets the label `copyhold.dev/tenant` | `assign` on that Tenant, even if it is absent |
+| `copyhold-records` | a TargetRecord or a Copyhold kind's status is written | cluster-wide `update` on `records.copyhold.dev` |
+| `copyhold-records-<family>` | the status of a kind of that API group is written | the same |
 
-The rights are asked of the server's own authorizer, so a cluster-admin has them all. No right is needed to leave a tenant, or
-to take our finalizer off a parent: an administrator must be able to force the end of an object, at the price of its targets.
+The API server's authorizer checks the permissions, so a cluster-admin has them all. Leaving a Tenant needs no permission. Nor
+does removing a parent's finalizer: an administrator must be able to force a deletion, although that leaves the targets behind.
 """
 
 import json

@@ -1,21 +1,15 @@
-"""A policy as match conditions of a webhook: the API server lets through what the policy allows, and asks about the rest.
+"""Translates a policy into webhook match conditions, so that the API server calls the webhook only if the policy may deny.
 
-| Request | While we answer | While nobody answers |
-| --- | --- | --- |
-| the policy allows it, whatever its namespace does | passes, and we never hear of it | the same |
-| only a terminating namespace allows it | passes, after we looked at the namespace | refused |
-| the policy refuses it | refused, in the policy's words | refused |
-| about a policy with parameters, and its own conditions hold | judged by us | refused |
+A request that the policy allows never reaches the webhook. With `failurePolicy: Fail`, an outage therefore allows nothing extra.
+It denies two more kinds of request, because match conditions can read neither the namespace nor the Tenants:
 
-So a webhook that must be answered (failurePolicy Fail) opens no hole without us and blocks next to nothing. What the third
-column refuses and the second does not is small. In a terminating namespace the namespace controller deletes, and it is let out
-by its name; finalizers, owner references and status are free by the policy of protection itself. A namespace waits for us only
-when somebody else's controller must edit the content of a held object before its finalizer comes off. And whether a label puts
-a namespace into a Tenant is written in the Tenants, which no condition can read.
+- Requests that are allowed only in a terminating namespace. The namespace controller is exempt by name, and finalizers, owner
+  references and status are not protected. A namespace deletion therefore waits only if another controller must edit the content
+  of a protected object before it removes its finalizer.
+- Requests that match the conditions of a policy with parameters, such as a label change that may add a namespace to a Tenant.
 
-Needs match conditions and optional types in CEL, which Kubernetes has together from 1.29 on.
-
-Source: https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/#matching-requests-matchconditions
+Requires match conditions and CEL optional types (Kubernetes 1.29). Source:
+https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/#matching-requests-matchconditions
 """
 
 import re

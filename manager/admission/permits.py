@@ -1,28 +1,26 @@
-"""Policies over permits: they hold while no replica of ours runs and no webhook answers.
+"""Admission policies for permits. The API server enforces them even while the controller and the webhook are down.
 
-| Policy | Request | Passes |
+| Policy | Request | Allowed |
 | --- | --- | --- |
-| `copyhold-permits` | a permit is made | the requester that it names is the user, or it names none |
-| | its spec is changed | never |
-| | our finalizer is taken off | the manager, and who may `delete` on `records.copyhold.dev` |
-| | its status is written | the manager; else exactly one step, by the user, which leaves what it must leave (below) |
-| `copyhold-permit-deletion` | it is deleted | the manager, and who may `delete` on `records.copyhold.dev` |
-| | | anybody, in a terminating namespace |
-| | | anybody, before it was reviewed (no phase, Created, Requested, Pending), and Expired without `keepUntil` |
-| `copyhold-permit-accounts` | a ServiceAccount is deleted | unless a permit beside it acts as it and has not ended |
-| `copyhold-template-accounts` | | unless a global template names it |
-| | | in both cases: who may `delete` on `records.copyhold.dev`, system components, a terminating namespace |
+| `copyhold-permits` | create a permit | if `spec.requester` is the user or is unset |
+| | change its spec | never |
+| | remove Copyhold's finalizer | for the controller and administrators |
+| | write its status | for the controller; for other users, exactly one transition (see below) |
+| `copyhold-permit-deletion` | delete a permit | for the controller and administrators, and in a terminating namespace |
+| | | before its review (no phase, Created, Requested, Pending), and when it is Expired without `keepUntil` |
+| `copyhold-permit-accounts` | delete a ServiceAccount | unless a permit in its namespace uses it and has not ended |
+| `copyhold-template-accounts` | delete a ServiceAccount | unless a global template names it |
+| the last two | | always for administrators and system components, and in a terminating namespace |
 
-A step adds one transition to the others, which stay: its actor is the user, its type the phase, and it carries the hash of the
-one before. It may change the phase, the review (an approval more, by the user), the condition, and `duration`, `keepFor`,
-`startTime` and `digest` of the request; a step to Expired may set `keepUntil` where there is none. Snapshot, preview, grants,
-roles, account, activation, items and records stay as they were.
+An administrator is a user with `delete` on `records.copyhold.dev`. The controller is recognised by the impersonation extra with
+this permit's UID; its writes for other parents carry a different UID.
 
-The manager is known by the extra with the UID of this very permit: what it applies for other parents carries another one.
+A user's status write appends one transition, with the user as actor, the phase as type, and the hash of the previous entry. It
+may change the phase, the condition, the review (one more approval, by the user), and `duration`, `keepFor`, `startTime` and
+`digest` of the request. A transition to Expired may set `keepUntil` if that is unset. Everything else must stay unchanged.
 
-Caveats: a policy cannot see what a signature says; the manager looks at that before it acts. CEL has no clock, so that a permit
-with `keepUntil` cannot be deleted by others afterwards either: the manager does it then. A backup is restored by whoever may
-write the requester of others, which is nobody: what it brings is made anew.
+A policy cannot verify signatures; the controller does that before it acts. CEL has no clock, so only the controller deletes a
+permit after its `keepUntil`. No user may name another user as requester, so a permit restored from a backup is a new request.
 """
 
 import json

@@ -1,4 +1,4 @@
-"""One ValidatingAdmissionPolicy and its binding, as the two manifests that the API server stores."""
+"""Builds the manifests of one ValidatingAdmissionPolicy and its binding."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -1,24 +1,22 @@
-"""The policy that lets nobody but Copyhold and the accounts it names write what a parent holds.
+"""The admission policy that allows only Copyhold and the listed ServiceAccounts to change a protected object.
 
-An object is *held* when it has the label `copyhold.dev/protected` and an annotation `target.copyhold.dev/<uid>` that names its
-own kind and name. Other operators copy labels and annotations to what they derive (a Service's go to its EndpointSlices), and
-those copies name something else, so they bind nobody.
+An object is protected if it has the label `copyhold.dev/protected` and an annotation `target.copyhold.dev/<uid>` with its own
+kind and name. Metadata that another controller copies (from a Service to its EndpointSlices) names a different object.
 
-| Request | Passes |
+| Request | Allowed |
 | --- | --- |
-| any, by a system component, or with the extra of our manager | yes, unless it holds an object that bears forged marks |
+| any, by a system component or with the controller's extra | yes, unless it protects an object that has forged metadata |
 | any, in a terminating namespace | yes |
-| makes a free object held | no |
-| an update or deletion of a held object by a ServiceAccount that its old marks name | yes |
-| an update of a held object that changes finalizers, owner references or status only | yes |
-| the deletion of a held object that is terminating (a kubelet's last word about a Pod) | yes |
-| an update of a subresource that leaves our marks | yes |
-| anything else to a held object | no |
+| one that makes an unprotected object protected | no |
+| update or deletion by a ServiceAccount that the stored object's annotations list | yes |
+| update of only finalizers, owner references or status | yes |
+| deletion of a terminating object (the kubelet's final deletion of a Pod) | yes |
+| update of a subresource that keeps Copyhold's labels and annotations | yes |
+| any other request for a protected object | no |
 
-Caveats: a label selector is all that the server offers to preselect objects, so marks may be forged on an object without the
-label. They mean nothing until a parent adopts the object, and that adoption is refused until they are gone. An owner reference
-to something that does not exist makes the garbage collector delete a held object, and the eviction of a Pod is no deletion to
-the server; both are left open, and the manager makes the object anew.
+The API server can preselect objects only by label, so Copyhold's metadata can be forged on an object without the label. It has no
+effect there, and a parent cannot adopt the object until it is removed. Two gaps remain: an owner reference to a missing owner
+makes the garbage collector delete a protected object, and a Pod eviction is not a DELETE. The controller recreates the object.
 """
 
 from apis.meta import ACCOUNT_PREFIX, GROUP, PARENT_EXTRA, PROTECTED, TARGET_PREFIX

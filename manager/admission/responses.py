@@ -1,4 +1,4 @@
-"""The answers to a review."""
+"""Builds the allow and deny responses of an AdmissionReview."""
 
 from collections.abc import Mapping
 from http import HTTPStatus

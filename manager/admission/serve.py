@@ -1,4 +1,4 @@
-"""Serves admission for as long as a block lasts: certificates, server and registration, put together and kept."""
+"""Runs the admission server as a context manager, and keeps its certificates and webhook configurations up to date."""
 
 import asyncio
 import contextlib

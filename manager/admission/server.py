@@ -1,20 +1,11 @@
-"""An HTTPS server that an API server asks for admission: POST an AdmissionReview to one of the paths, GET /healthz.
+"""The HTTPS server for admission webhooks. It accepts a POST of an AdmissionReview v1 on each handler's path, and GET /healthz.
 
-| Request | Answer |
-| --- | --- |
-| POST on a path of the handlers, an AdmissionReview of v1 | 200 and the review with the handler's response |
-| the same, and the handler fails or takes too long | 200, `allowed: false` and a status of 500, 503 or 504 |
-| POST on a path of the handlers, anything else | 400, 413 |
-| GET /healthz | 200 while the event loop turns |
-| anything else | 404, 405 |
+If a handler fails or times out, the response is 200 with `allowed: false` and a status of 500, 503 or 504: an error never allows
+a request. Request content is never logged. Nor is the text of an unexpected exception, which may quote it. Clients are not
+authenticated, because a response concerns only its own request and changes nothing in the controller.
 
-Guarantees
-    Whatever goes wrong in here allows nothing. What was sent is never logged, nor what an exception says, which may quote it.
-Bounds
-    BODY_BOUND, LONGEST_HEADERS, CONNECTIONS, WIDTH requests that are decided at the same time, ANSWER_SECONDS for each with its
-    waiting, READ_SECONDS for a request to be whole, IDLE_SECONDS between two on one connection.
-Caveat
-    Nobody is asked who they are: a review tells of nothing but its own request, and an answer changes nothing here.
+Limits: BODY_BOUND, LONGEST_HEADERS, CONNECTIONS, MAX_CONCURRENT_REVIEWS, ANSWER_SECONDS per review (including its wait),
+READ_SECONDS to receive a request, and IDLE_SECONDS between two requests on a connection.
 
 Source: https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/
 """

@@ -1,4 +1,4 @@
-"""Our policies: which there are, how they are installed and kept as they should be, and how they go, the webhooks too."""
+"""Lists, installs and repairs Copyhold's admission policies, and removes them together with the webhook configurations."""
 
 from collections.abc import Sequence
 

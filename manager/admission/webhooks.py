@@ -1,23 +1,19 @@
-"""Our webhooks, as the API server is told of them, and kept that way.
+"""Builds Copyhold's webhook configurations and keeps them up to date in the cluster.
 
-| Webhook | Asked about | When we do not answer |
+| Webhook | Called for | During an outage |
 | --- | --- | --- |
-| `permits.copyhold.dev` (mutating) | a ResourcePermit is made; its status is written by anybody but the manager | refused |
-| `templates.copyhold.dev` (validating) | a permit template is made or changed | let through |
-| of families of Template Operator (`stakater/admission/hooks.py`) | their Templates, instances, strict outputs | refused |
-| `copyhold-*.policies.copyhold.dev` (validating), one for each policy | what the policy refuses (`conditions.py`) | refused |
+| `permits.copyhold.dev` (mutating) | creation of a ResourcePermit; status writes other than the controller's | denied |
+| `templates.copyhold.dev` (validating) | creation or update of a permit template | allowed |
+| those of `manager/stakater/admission/hooks.py` | Template Operator's Templates, instances and strict outputs | denied |
+| `copyhold-*.policies.copyhold.dev` (validating) | requests that the policy would deny (`match_conditions.py`) | denied |
 
-The last ones are there only where the API server has no ValidatingAdmissionPolicy. They stay when we end: what is refused without
-us is what we would refuse.
+The policy webhooks exist only on API servers without ValidatingAdmissionPolicy, and stay registered when the controller stops.
+The permit webhooks block only new permits and transitions during an outage. No webhook is called for the controller's own writes,
+which carry an impersonation extra, or for its Leases and Secrets, which have none of Copyhold's target labels.
 
-A dead manager therefore blocks new permits and their transitions, and nothing else: no deletion that is allowed, no namespace's
-end, no kind that is not ours, and none of its own writes, which carry the extra that proves it. Its Leases and Secrets bear no
-label of ours, and no webhook is asked about them.
-
-No hole opens meanwhile, nor when somebody deletes a configuration. The policies of `permits.py` are the API server's own and do
-not need us: a spec stays as it was made, whoever asks is named truly, a snapshot is not edited. And nobody but us can sign: a
-permit whose requester bears no valid seal, and a transition without a valid signature, are not acted on. A template that got by
-unseen is judged again by the controller, and while it is not Ready no permit is made from it.
+An outage or a deleted configuration grants nothing. The API server itself enforces the policies of `permits.py`. The controller
+ignores a permit or transition without a valid signature. It also validates every template again, and a template that is not
+Ready cannot be used for a permit.
 
 Source: https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/
 """

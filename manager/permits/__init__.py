@@ -1,1 +1,1 @@
-"""Permits: temporary access, approved and provable."""
+"""ResourcePermits: temporary access with approvals and a signed audit trail."""

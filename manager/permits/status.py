@@ -1,7 +1,4 @@
-"""What is read out of a permit to show it: phase, digest, approvals, how much time is left. Pure.
-
-A status is plain JSON, in which anything may be missing.
-"""
+"""Reads a permit's phase, digest, approvals and remaining time for display. Any status field may be missing. Pure."""
 
 from collections.abc import Mapping
 from datetime import datetime, timedelta

@@ -1,1 +1,1 @@
-"""The front ends of Template Operator: rendering, passes, admission and metrics of its three generations."""
+"""Implements the APIs of Stakater's Template Operator (legacy, v1 and v2): rendering, reconciling, admission and metrics."""

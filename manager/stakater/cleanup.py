@@ -1,4 +1,4 @@
-"""Takes our finalizer off Templates and other objects, when nobody is there any more who would."""
+"""Removes Copyhold's finalizer from Templates and other objects when no controller is left to do so."""
 
 from collections.abc import Callable
 from datetime import datetime

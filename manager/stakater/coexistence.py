@@ -1,10 +1,8 @@
-"""Does Template Operator itself run here? Two managers of one kind undo each other's work.
+"""Detects a running Stakater Template Operator, because two controllers of one kind undo each other's work.
 
-What lives is seen by two things that its installations have in common: its Deployments, whatever their namespace, and the Leases
-whose holder is a Pod of such a Deployment. Its own names for Leases are not documented.
-
-Caveat: ours may stand in place of the original, in Deployments of the same names, whose containers run `copyhold run` then. These
-and our own Leases are not taken for the original; what an older Pod of such a Deployment still holds is.
+It is recognised by the names of its Deployments, in any namespace, and by Leases held by their Pods (its Lease names are not
+documented). Copyhold may replace it in Deployments of the same names. Deployments that run `copyhold run` and Copyhold's own
+Leases are therefore ignored, but a Lease that an older Pod of such a Deployment still holds counts.
 """
 
 from collections.abc import Callable, Iterable, Iterator

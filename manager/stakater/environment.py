@@ -1,15 +1,4 @@
-"""The environment variables by which Deployments of Template Operator say what a process does (its documents, process layout).
-
-| Variable | What runs |
-| --- | --- |
-| `TEMPLATE_CONTROLLER` | Templates |
-| `TEMPLATEINSTANCE_CONTROLLER` | TemplateInstances |
-| `CLUSTERTEMPLATEINSTANCE_CONTROLLER` | ClusterTemplateInstances (v1) |
-| `TEMPLATEGROUPINSTANCE_CONTROLLER` | TemplateGroupInstances (legacy) |
-| `ENABLE_ALL_CONTROLLERS` | all of them |
-| `ENABLE_WEBHOOKS`, `ENABLE_ADMISSION_WEBHOOKS` | admission of v1 and legacy |
-| `OLD_TEMPLATES_OPERATOR` | the controllers are those of the legacy group |
-"""
+"""Reads the environment variables with which Template Operator's Deployments select controllers (docs/template-operator.md)."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass

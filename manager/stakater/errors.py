@@ -1,4 +1,4 @@
-"""A problem as that of the stage in which it was met: stages are told by the reasons of their problems."""
+"""Changes the reason of a Problem to that of the stage in which it occurred, because the reason identifies the stage."""
 
 from apis.problems import Blocked, Forbidden, Invalid, Problem, Unavailable
 from apis.reasons import Reason

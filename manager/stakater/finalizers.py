@@ -1,4 +1,4 @@
-"""The finalizer of a Template: when it should be there, and the write that puts it on or takes it off."""
+"""Decides whether a Template needs Copyhold's finalizer, and adds or removes it."""
 
 from apis.kind import Kind
 from apis.meta import Manifest

@@ -1,13 +1,9 @@
-"""Hands a family back: takes away what would keep anybody else from serving it, and leaves its objects as they are.
+"""Hands an API group over to Stakater's Template Operator: removes what would block it, and leaves the targets unchanged.
 
-| What | Why it goes |
-| --- | --- |
-| the webhooks | they must be answered, and nobody does any more |
-| the policy that guards the status of its kinds | the original writes that |
-| our own finalizer on instances | the original does not know it; those that it knows are its own |
-
-Marks on targets bind nobody but us, and what is recorded of them stays: should we serve the family again, we know our own. What
-is recorded of instances that go meanwhile is dropped by the sweep of any manager that runs.
+This deletes the webhooks, which fail closed, and the policy that guards the status, which Template Operator must write. It also
+removes Copyhold's own finalizer from instances; the finalizers that Template Operator knows stay. Copyhold's labels, annotations
+and inventory stay too. They affect only Copyhold, and let it recognise its targets if it serves the group again. Any running
+Copyhold controller garbage-collects the inventory of instances that are deleted in the meantime.
 """
 
 from collections.abc import Iterator

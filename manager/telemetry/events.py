@@ -1,18 +1,14 @@
-"""Kubernetes Events about parents: told once, counted after that, and never in the way of a pass.
+"""Writes Kubernetes Events (`events.k8s.io/v1`) about parents in the background, so that a reconcile never waits for them.
 
-    record(notice)   sync, never waits: fold into a running series, or take a token of the parent and queue
-    run()            the only writer: creates in order, then the series that are due, then waits; idle means no writes
-
-| Bound | Value |
+| What | Limit |
 | --- | --- |
-| the same notice again within `SERIES_GAP` | one Event, whose `series` is patched at most once in `PATCH_GAP` |
-| writes about one parent | `BURST` at once, then one in `REFILL` |
-| waiting creates | `QUEUE_BOUND`; what does not fit is dropped and counted |
-| series and buckets kept | `KEPT_BOUND` each, the longest unused go first |
+| a notice that repeats within `SERIES_GAP` | one Event, whose `series` is patched at most once per `PATCH_GAP` |
+| writes for one parent | `BURST` at once, then one per `REFILL` |
+| queued creates, which are written in order and before the patches | `QUEUE_BOUND`; further ones are dropped and counted |
+| series and token buckets in memory | `KEPT_BOUND` each; the least recently used are evicted |
+| attempts to write an Event | `TRIES`; then it is dropped and counted |
 
-Events are best effort: what the server does not take after `TRIES` is dropped and counted. Notes are written under the rule of
-`apis.problems`, that a message names object, field and remedy and never holds the content of an object; a notice has no other
-place where content could be put. Specification: `events.k8s.io/v1`, whose server bounds every field that is bounded here.
+The field length limits are those of the API server. Notes follow the rule of `apis.problems`: they never contain object content.
 """
 
 import asyncio

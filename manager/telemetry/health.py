@@ -1,13 +1,8 @@
-"""A tiny HTTP/1.1 server for probes and metrics: `/healthz`, `/readyz`, `/metrics`, and nothing else.
+"""The HTTP server for the probes (`/healthz`, `/readyz`) and for Prometheus (`/metrics`).
 
-| Path | Answer |
-| --- | --- |
-| `/healthz` | 200 while the event loop turns |
-| `/readyz` | 200, or 503 with a line for each thing that is missing |
-| `/metrics` | 200 with the Prometheus text |
-
-One request per connection. Bounds: `HEAD_BOUND` bytes of request, `READ_SECONDS` until they are there, `WRITE_SECONDS` until the
-answer is taken, `CONNECTIONS_BOUND` at a time. Nothing here asks for credentials, and only the metrics name objects of tenants.
+`/healthz` returns 200 while the event loop runs. `/readyz` returns 200, or 503 with one line for each thing that is not ready.
+A connection carries one request, of at most `HEAD_BOUND` bytes. The client has `READ_SECONDS` to send it and `WRITE_SECONDS` to
+read the response. There is no authentication. Only the metrics name objects of tenants.
 """
 
 import asyncio

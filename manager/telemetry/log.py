@@ -1,11 +1,8 @@
-"""Logging: one event per line, and nothing in it that could be the content of an object.
+"""Structured logging, one event per line. These filters run in order and keep object content out of the log, whatever is passed:
 
-Callers write `log.info("applied", target=ref, reason=reason)`: an event in a word or two, and what varies as keys. What passes is
-decided here and not by the discipline of callers, in this order:
-
-    _withhold    keys that carry content or credentials go, at any depth; their names stay, under `withheld`
-    _plain       text, numbers and identities pass; anything else is only its type (a repr could hold a Secret)
-    _exception   type and frames; the text only of exceptions whose text never holds content
+_withhold    removes keys that carry content or credentials, at any depth, and lists their names under `withheld`
+_plain       keeps strings, numbers and identities, and replaces other values with their type (a repr could show a Secret)
+_exception   keeps the type and the frames, and the text only for exception types whose text never has object content
 """
 
 import json as jsonlib

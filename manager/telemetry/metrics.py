@@ -1,9 +1,8 @@
-"""What the manager counts about itself, in the Prometheus text format: one object, no globals, bounded label values.
+"""The controller's Prometheus metrics, in one object without global state.
 
-Whatever the number of parents and of kinds that their templates render, the series stay bounded: by kinds of ours, by verbs, by
-`KINDS_BOUND` target kinds, and for `copyhold_parent_condition`, `copyhold_permit_phase` and `copyhold_permit_template_ready` by
-the objects that exist. A parent's share of the sums is replaced as a whole by `parent()` and taken out by `forget()`, so nothing
-of a deleted parent stays behind; likewise `permit()` and `forget_permit()`, `template()` and `forget_template()`.
+Label values are limited to Copyhold's kinds, the verbs and `KINDS_BOUND` target kinds. Only `copyhold_parent_condition`,
+`copyhold_permit_phase` and `copyhold_permit_template_ready` have series per object. `parent()`, `permit()` and `template()`
+replace all values of one object, and the `forget` methods remove them, so a deleted object leaves no series behind.
 """
 
 import platform

@@ -1,17 +1,13 @@
-"""A plain HTTP/1.1 client on kept-alive connections, made to cost as little CPU per request as Python allows.
+"""An HTTP/1.1 client with keep-alive connections, designed for the lowest CPU cost per request.
 
-Guarantees
-    A write is sent at most once: it is repeated only after a 401, which the server gives before it does anything.
-    A GET is repeated once, and only when a kept-alive connection was closed before a byte of the answer came.
-    `Unavailable.maybe_done` is true for every write whose bytes left us and whose answer did not arrive whole.
-    A timeout covers the wait for a connection, connecting, and the answer.
-    A write passes the gate immediately before its bytes are sent, and ends before the time that the gate gives.
-Assumptions
-    One event loop: a client belongs to the loop that it is first used on, and to no other thread.
-Caveats
-    An answer without a length (neither Content-Length nor chunked) counts as cut: its end cannot be told from a broken wire.
-
-Nothing here logs. Messages name the method, the path and the address, never headers or bodies.
+- A write is repeated only after a 401, which the server returns before it acts.
+- A GET is repeated once, and only if a keep-alive connection closed before the first byte of the response.
+- `Unavailable.maybe_done` is true for every write that was sent and did not get a complete response.
+- A timeout covers the wait for a connection, connecting and the response.
+- The `Gate` is called immediately before a write is sent, and the write ends within the time that the gate returns.
+- A client belongs to the event loop on which it is first used, and is not thread-safe.
+- A response that is neither chunked nor has a Content-Length counts as truncated: its end looks like a broken connection.
+- The client does not log. Error messages name the method, the path and the address, never headers or bodies.
 """
 
 import asyncio

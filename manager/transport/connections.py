@@ -1,4 +1,4 @@
-"""The two kinds of connections as protocols of the event loop: one request after another, and one stream of lines."""
+"""The asyncio protocols of the HTTP client: a keep-alive connection for requests, and a connection that streams lines."""
 
 import asyncio
 from collections import deque

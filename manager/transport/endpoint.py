@@ -1,4 +1,4 @@
-"""Where a server listens, who we are to it, and what it answers."""
+"""Types for the HTTP client: a server's address and TLS settings, the credentials, and the response."""
 
 import ssl
 from dataclasses import dataclass

@@ -1,4 +1,4 @@
-"""Certificates: authorities of our own, what they sign for servers, and the TLS contexts in which that is served."""
+"""Creates CAs, issues server certificates and builds the TLS contexts that serve them."""
 
 import ssl
 import tempfile

@@ -1,4 +1,4 @@
-"""Reads the requests of HTTP/1.1 from what a connection receives: what our servers have in common."""
+"""Parses HTTP/1.1 requests and formats responses for the health server, the admission server and the embedded cluster."""
 
 from collections.abc import Callable
 from dataclasses import dataclass

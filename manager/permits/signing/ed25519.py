@@ -1,4 +1,4 @@
-"""Ed25519: keys, their ids, signatures. The only module that knows the form in which they are kept."""
+"""Ed25519 keys, key IDs and signatures. This is the only module that knows how they are encoded."""
 
 from base64 import b64decode, b64encode
 from binascii import Error as Base64Error

@@ -1,20 +1,15 @@
-"""The keys that permits are signed with: private in a Secret, public in a ConfigMap, both `copyhold-permit-keys`.
+"""Stores and rotates the keys that sign permits, in a Secret and a ConfigMap that are both named `copyhold-permit-keys`.
 
-    Secret     `current`: the id of the key that signs; `since`: when it was made; `<id>.key`: its private key (PEM, PKCS8);
-               `<id>.pub`: every public key that ever signed (base64 of the 32 bytes)
-    ConfigMap  `current`; `<id>`: the public key (base64); `<id>.pem`: the same as PEM. For whoever wants to verify offline
+    Secret     `current`: the ID of the signing key; `since`: its creation time; `<id>.key`: its private key (PEM, PKCS8);
+               `<id>.pub`: every public key that was ever used (32 bytes in base64)
+    ConfigMap  for offline verification: `current`; `<id>`: the public key (base64); `<id>.pem`: the same as PEM
 
-The Secret decides and the ConfigMap repeats it: what somebody puts into the ConfigMap is not believed, and what somebody takes
-out is put back. Only when the Secret is lost are the public keys taken over from the ConfigMap, so that what was signed before
-can still be verified; the private key that goes with rotation is gone for good.
+The Secret is the source of truth: keys added to the ConfigMap are not trusted, and removed ones are restored. Only if the Secret
+is lost are the public keys read from the ConfigMap, so that old signatures still verify. Rotation destroys the old private key.
 
-Guarantees
-    A key signs only after it was published, so that every other replica can verify at once what this one has signed.
-    Replicas that begin, or rotate, at the same time end with one and the same key: the first write wins, the others read it.
-Caveat
-    A replica that has not looked since a rotation signs with the key before; it verifies as every old one does.
-
-Problems: Blocked (a damaged Secret: an administrator), Gone (the namespace is not there), Forbidden, Unavailable.
+A key signs only after it is published, so every replica can verify the signature at once. If replicas start or rotate at the same
+time, the first write wins and the others read it. A replica that has not seen a rotation yet signs with the previous key, which
+still verifies. Raises Blocked (an administrator must repair the Secret), Gone (no namespace), Forbidden and Unavailable.
 """
 
 import asyncio

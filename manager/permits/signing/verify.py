@@ -1,20 +1,17 @@
-"""What can be proved about a permit from its own content and the public keys: no cluster, no clock, no private key.
+"""Verifies a permit from its own content and the public keys, without a cluster, a clock or a private key.
 
-| Part | Must be |
+| Part | Check |
 | --- | --- |
-| seal | signed by a known key over namespace, name and spec, the requester included |
-| trail | whole, and each link signed by a known key (policy.permits.trail) |
-| requester | who the first transition says |
-| phase | what the last transition says |
-| snapshot | what its digest says, and the digest that the last transition was signed with |
-| end | what the transition that gives the access says |
-| approvals | each a transition by that reviewer, of that time and digest, since the last review began; as many as are required |
+| seal | a known key signed the namespace, the name and the spec, including the requester |
+| trail | the audit trail is complete, and a known key signed each entry (`policy.permits.trail`) |
+| requester, phase | they match the first and the last transition, respectively |
+| snapshot | it matches its digest, and the last transition was signed with that digest |
+| end | it matches the transition that grants the access |
+| approvals | there are enough, and each matches a transition (reviewer, time, digest) since the last review began |
 
-The manager acts on a permit only when nothing is found, and takes back what it gave otherwise; `copyhold permit verify` prints
-what is found.
-
-Caveats: what the manager did to each target (`processedItems`), Ready and `keepUntil` are not signed. A tail that was cut shows
-only against the hash of a transition that was noted elsewhere: Events and logs have it.
+If there is a finding, the controller revokes what the permit granted. `copyhold permit verify` prints the findings.
+`processedItems`, the Ready condition and `keepUntil` are not signed. A truncated audit trail can be detected only by comparing it
+with the transition hashes in Events and logs.
 """
 
 from collections.abc import Iterator, Mapping

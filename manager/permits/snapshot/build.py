@@ -1,13 +1,10 @@
-"""From a created permit to what is reviewed: account, context, rendering, trial, rights - and all of it as one snapshot.
+"""Builds the snapshot that reviewers see: resolves the ServiceAccount, reads the context, renders, dry-runs and lists the grants.
 
-Nothing here writes to targets, and nothing is stored: the caller keeps the clear values (`manager.permits.snapshot.secrets`),
-then writes the status.
+Nothing is written here. The caller stores the Secret values (`secrets.py`) and then writes the status.
 
-| What fails | The permit |
-| --- | --- |
-| template or parameters, account, context, rendering, secrecy, size | stays Created: `Stuck`, with the reason of its condition |
-| the trial of a target | is Failed in stage Preflight: `Prepared.failure`; the snapshot is kept for a retry |
-| a server that does not answer | is looked at again: `Unavailable` |
+- `Stuck`: the template, parameters, ServiceAccount, context, rendering, secrecy check or size is wrong. The permit stays Created.
+- `Prepared.failure`: a dry run failed. The permit becomes Failed in stage Preflight, and the snapshot is kept for a retry.
+- `Unavailable`: the API server did not respond. The permit is reconciled again.
 """
 
 from collections.abc import Collection, Iterator, Sequence

@@ -1,4 +1,4 @@
-"""Does applying a snapshot do more than what its reviewers saw? Two previews -> what has grown, in words. Pure."""
+"""Compares two previews of a snapshot, and describes what the newer one does beyond what the reviewers saw. Pure."""
 
 from collections.abc import Iterator, Sequence
 

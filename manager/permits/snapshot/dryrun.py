@@ -1,16 +1,16 @@
-"""What applying a snapshot would do, target by target: the plan of the permit, each step tried by a server-side dry run.
+"""Previews what applying a permit's snapshot would do, with a server-side dry run of each target.
 
-| Row | When |
+| Verb | When |
 | --- | --- |
-| Create | nothing is there |
-| Adopt | something is there that is not ours, and the policy is Merge |
-| Patch | it is ours already, or kin created it |
-| Skip | the condition is false, or something keeps it from being looked at |
-| Conflict | it is foreign under Owner, or another manager holds a field |
-| Forbidden | the account may not |
+| Create | the object does not exist |
+| Adopt | an unmanaged object exists, and the creation policy is Merge |
+| Patch | the permit already manages the object, or a related parent (kin) created it |
+| Skip | the condition is false, or the object cannot be examined |
+| Conflict | an unmanaged object exists and the creation policy is Owner, or another field manager owns a field |
+| Forbidden | the ServiceAccount lacks the permission |
 
-What stands on a namespace or a kind that the same snapshot makes cannot be tried: it is a Create. Nor can a binding whose role is
-not there yet; that gives no more than the role, which is tried.
+A target whose namespace or CRD is in the same snapshot cannot be dry-run, and is reported as Create. A binding whose role does
+not exist yet cannot be dry-run either. It grants no more than that role, which is dry-run.
 """
 
 import asyncio

@@ -1,11 +1,8 @@
-"""Which rights the rendered targets of a permit give, as the cluster is now: reads what RBAC has, and lets policy decide.
+"""Reads the cluster's RBAC objects to find the permissions that a permit's rendered targets grant.
 
-Guarantees
-    The same targets in the same cluster give the same rows, in the same order.
-    What cannot be read is an unresolved row, which counts as every right; a server that does not answer is Unavailable instead.
-Caveats
-    Only RBAC is looked into: what webhooks or other authorisers add is not seen.
-    What everybody has (bindings to `system:authenticated`) is no right that an account lends.
+The same targets in the same cluster produce the same rows in the same order. An unreadable object produces an unresolved row,
+which counts as all permissions. If the API server does not respond, Unavailable is raised instead. Permissions from webhooks and
+other authorizers are not seen. Bindings to `system:authenticated` are not counted, because every user has them already.
 """
 
 import asyncio

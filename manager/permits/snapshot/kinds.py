@@ -1,4 +1,4 @@
-"""Where objects of rendered kinds live: as discovery says, or as a CustomResourceDefinition beside them will have it."""
+"""Finds the scope of each rendered kind, from discovery or from a CRD among the same manifests."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field

@@ -1,4 +1,4 @@
-"""How the targets of a permit stand in its snapshot, and how large that may be. Pure."""
+"""Arranges a permit's targets in its stored snapshot, reads them back, and enforces the snapshot's size limit. Pure."""
 
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace

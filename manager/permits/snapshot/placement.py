@@ -1,4 +1,4 @@
-"""From rendered documents to targets: what a permit may give, and in which namespace it lands."""
+"""Turns rendered documents into targets: assigns their namespaces and rejects objects that a permit may not create."""
 
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace

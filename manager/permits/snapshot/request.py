@@ -1,4 +1,4 @@
-"""One permit under its template: who asks for what, who acts for it, and what its templates may know of it."""
+"""A parsed permit and its template: the requester, the parameters, the ServiceAccount and the variables for rendering."""
 
 from dataclasses import dataclass
 from datetime import datetime

@@ -1,6 +1,6 @@
-"""The clear values of a permit's snapshot: an immutable Secret in the manager's namespace, there for as long as the permit is.
+"""Stores the Secret values of a permit's snapshot in an immutable Secret in the controller's namespace, while the permit exists.
 
-Only a snapshot that has a Secret among its targets needs one; the status shows `sha256:...` in the place of each value.
+Only a snapshot with a Secret among its targets needs one. The status shows `sha256:...` instead of each value.
 """
 
 import base64

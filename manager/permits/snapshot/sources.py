@@ -1,7 +1,7 @@
-"""What the groups of a template read before they are rendered: existing objects, each read once, as the account.
+"""Reads the existing objects that a permit template needs for rendering, each once and as the ServiceAccount.
 
-A group that reads Secrets is rendered twice: with them, and `blind`, with their values replaced. Where the two differ outside
-the values of Secrets, content would stand in plain text.
+A group that reads Secrets is rendered twice: with the real values, and `blind`, with replaced values. A difference outside the
+data of a Secret means that a Secret value would appear in plain text.
 """
 
 import base64

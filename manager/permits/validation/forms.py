@@ -1,7 +1,4 @@
-"""`x-capsule-form`: how the form of a user interface asks for a parameter, at a property of a `paramSchema`.
-
-The hints are checked, so that a form can rely on them. For us they mean nothing: what is chosen is a value like any other.
-"""
+"""Validates the `x-capsule-form` hints of a `paramSchema`, so that a UI form can rely on them. Copyhold does not use them."""
 
 from typing import Annotated, Any, Literal
 

@@ -1,7 +1,6 @@
-"""The parameters of a permit, against the `paramSchema` of its template: a structural schema with rules, as definitions have.
+"""Validates a permit's parameters against its template's `paramSchema`, with the same code and messages as for CRDs.
 
-What judges the schemas and objects of CustomResourceDefinitions judges here too, in the same words. The schema is that of one
-field, `params`: so its causes name `params.user`, and names such as `metadata` mean nothing special at its root.
+The schema describes one field, `params`. Errors therefore name `params.user`, and `metadata` is an ordinary name at its root.
 """
 
 import json

@@ -1,10 +1,9 @@
-"""What a new permit must be like: the checks at admission, in the order in which they are made. Pure.
+"""The admission checks for a new permit, in this order. Pure.
 
-1. Its template is Ready in its present generation, and may be named in the permit's namespace.
-2. Its parameters fit the template's schema.
-3. It asks for no more time than the template gives, and for a start in the future.
-4. Where the template approves without a reviewer, its conditions hold, unless they look at the rights that the permit gives:
-   those are known when it has been rendered.
+1. The template's current generation is Ready, and the template may be used in the permit's namespace.
+2. The parameters match the template's schema.
+3. The duration is within the template's limit, and the start time is in the future.
+4. If the template approves automatically, its conditions are true. Conditions on grants are checked later, after rendering.
 """
 
 from collections.abc import Mapping

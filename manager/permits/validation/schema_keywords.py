@@ -1,7 +1,6 @@
-"""The words of a `paramSchema`: those of structural schemas, each with the type that its value has.
+"""Checks that a `paramSchema` uses only the keywords of structural schemas, each with a value of the right type.
 
-JSON Schema 2020-12 has more words. They are refused by name, since what is not understood would not be checked either. Whether
-the words make a structural schema is judged afterwards, by what judges CustomResourceDefinitions.
+Other JSON Schema 2020-12 keywords are rejected by name, because they would not be enforced. CRD validation checks the rest later.
 """
 
 from collections.abc import Callable, Iterator, Mapping

@@ -1,4 +1,4 @@
-"""Whether permits can be made from a template: everything that can be said of it before somebody asks for one."""
+"""Validates a permit template, as far as that is possible before a user requests a permit from it."""
 
 import asyncio
 from collections import Counter

@@ -1,4 +1,4 @@
-"""What the admission server is asked on which path, and who answers."""
+"""Maps the admission server's paths to the handlers for permits, permit templates and fallback policies."""
 
 from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime

@@ -1,15 +1,12 @@
-"""Admission of permits and their templates: an AdmissionReview's request in, its response out.
+"""Handles the AdmissionReviews for permits and permit templates. Any of these requests can be denied. Otherwise:
 
-| Request | Answer |
-| --- | --- |
-| CREATE of a permit | refused, or `spec.requester` becomes who asks, sealed |
-| UPDATE of a permit's status | refused, or the status becomes the result of `policy.permits.lifecycle.apply_request` |
-| CREATE, UPDATE of a template | refused, or a warning |
+- CREATE of a permit: `spec.requester` is set to the user that the API server authenticated, and is signed.
+- UPDATE of a permit's status: the status becomes the result of `policy.permits.lifecycle.apply_request`. Only the fields that
+  `policy.permits.status_patch` reads are taken from the submitted status.
+- CREATE or UPDATE of a template: the response may carry warnings.
 
-Guarantees: who acts is whom the API server authenticated. Of a status that is sent, only what `policy.permits.status_patch` takes
-counts. A dry run signs nothing. Nothing is allowed by a defect: what is raised here has to be answered as a refusal by whoever
-serves. Caveat: the manager's own writes of a status (with the permit's UID as extra `copyhold.dev/parent`) do not come by here;
-one that does is allowed.
+A dry run signs nothing. The server must deny a request whose handler raises. The controller's own status writes (with the
+permit's UID in the extra `copyhold.dev/parent`) bypass the webhook, and are allowed if they do arrive.
 """
 
 import asyncio

@@ -1,1 +1,1 @@
-"""What the API server asks us about the families of Template Operator."""
+"""The admission webhooks for the API groups of Template Operator."""

@@ -1,4 +1,4 @@
-"""Asks what the drift policy needs to know, and answers in its words."""
+"""The drift webhook of v2: reads an object's instance, Template and namespace, and returns the drift policy's decision."""
 
 from apis.intent import Identity
 from apis.meta import Manifest

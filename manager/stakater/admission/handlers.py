@@ -1,4 +1,4 @@
-"""Who answers about the families of Template Operator, by path."""
+"""Maps the webhook paths of Template Operator's API groups to their handlers."""
 
 from collections.abc import Mapping
 

@@ -1,14 +1,13 @@
-"""The webhooks of the families of Template Operator, as the API server is told of them: those of v1 and legacy as published.
+"""Builds the webhook configurations for Template Operator's API groups. Those of v1 and legacy match the published ones.
 
-| Webhook | Asked about | Path |
+| Webhook | Called for | Path |
 | --- | --- | --- |
-| `vtemplate.to.kb.io`, `vtemplate.kb.io` | a Template is deleted | `/validate-<group>-v1alpha1-template` |
-| the others of v1 and legacy | an instance is made, or its spec is changed | `/validate-<group>-v1alpha1-<kind>` |
-| `drift.templates.v2.stakater.com` | an output of a Template in mode strict is changed or deleted | `/drift` |
+| `vtemplate.to.kb.io`, `vtemplate.kb.io` | deletion of a Template | `/validate-<group>-v1alpha1-template` |
+| the others of v1 and legacy | creation of an instance, or a change of its spec | `/validate-<group>-v1alpha1-<kind>` |
+| `drift.templates.v2.stakater.com` | update or deletion of an output of a strict Template | `/drift` |
 
-All must be answered (failurePolicy Fail). What the manager itself writes, and what only touches the metadata of an instance, is
-not asked about, so that a manager that is down keeps nothing from ending. One configuration for each family: processes that
-serve different ones are not in each other's way.
+All fail closed. They are not called for the controller's own writes or for metadata changes of an instance, so an outage does not
+block finalization. Each API group has its own configuration, so processes that serve different groups do not conflict.
 """
 
 from collections.abc import Mapping, Sequence

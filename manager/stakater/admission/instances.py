@@ -1,4 +1,4 @@
-"""Is an instance of v1 or legacy let in? Its Template must be there, and stays the one that it was made with."""
+"""Validates a v1 or legacy instance: its Template must exist, and `spec.template` cannot change."""
 
 from apis.kind import Kind, Parent
 from apis.meta import Manifest

@@ -1,4 +1,4 @@
-"""May a Template of v1 or legacy be deleted? Not while anything names it."""
+"""Denies the deletion of a v1 or legacy Template that an instance still uses."""
 
 from collections.abc import Iterator
 

@@ -1,1 +1,1 @@
-"""Template Operator v1, and the legacy group that it grew out of."""
+"""Template Operator v1 and its predecessor, the legacy API group."""

@@ -1,4 +1,4 @@
-"""`resources.resourceMappings`: Secrets and ConfigMaps of other namespaces, copied under their own names."""
+"""Implements `resources.resourceMappings`: copies Secrets and ConfigMaps from other namespaces under the same names."""
 
 import asyncio
 from collections.abc import Iterator, Sequence

@@ -1,4 +1,4 @@
-"""What is to be rendered of a Template of v1: for all namespaces of an instance alike, and for one of them."""
+"""Builds the render input of a v1 Template: the part shared by all namespaces of an instance, and the part for one namespace."""
 
 from collections.abc import Callable
 from dataclasses import dataclass

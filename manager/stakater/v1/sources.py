@@ -1,4 +1,4 @@
-"""The Secrets and ConfigMaps that a Template names: read once per pass, as the account, and watched."""
+"""Reads and watches the Secrets and ConfigMaps that a v1 Template refers to, once per reconcile and as the ServiceAccount."""
 
 from dataclasses import dataclass
 

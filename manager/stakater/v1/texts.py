@@ -1,4 +1,4 @@
-"""The sources of a Template that are text: manifests with references, and a Go template."""
+"""Renders the text sources of a v1 Template: `resources.manifests` and `resources.gotemplate`."""
 
 from collections.abc import Sequence
 from datetime import datetime

@@ -1,1 +1,1 @@
-"""Template Operator v2: parameters, rendering, the pass over an instance, and who looks after Templates."""
+"""Template Operator v2: parameters, rendering, and the reconcilers of TemplateInstances and Templates."""

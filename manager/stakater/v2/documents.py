@@ -1,4 +1,4 @@
-"""What a v2 Template comes to over given parameters: a Go template's documents, or those of a chart."""
+"""Renders a v2 Template with resolved parameters into documents, from a Go template or a Helm chart."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field

@@ -1,4 +1,4 @@
-"""A Helm release as a v2 Template describes it: its values rendered, its credentials read from the Template's namespace."""
+"""Builds the Helm release of a v2 Template: renders its values and reads its credentials from the Template's namespace."""
 
 from collections.abc import Awaitable, Callable
 from typing import Final

@@ -1,4 +1,4 @@
-"""Reads what the parameters of a v2 instance name with `valueFrom`: every object as its account, and noted to be watched."""
+"""Resolves the `valueFrom` parameters of a v2 instance: reads each object as the ServiceAccount and registers it for watching."""
 
 import asyncio
 from collections.abc import Sequence
