@@ -3,7 +3,7 @@
 import sys
 import warnings
 from collections.abc import Callable, Sequence
-from functools import wraps
+from functools import reduce, wraps
 from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from pathlib import Path
@@ -12,25 +12,23 @@ from typing import Any
 
 _LINES = Path(__file__).with_suffix(".txt").read_text(encoding="utf-8").splitlines()
 TABLE = {old: new for old, *new in (line.split() for line in _LINES if line and not line.startswith("#"))}
-_MODULES = {old.partition(":")[0] for old in TABLE}
+_NAMES: dict[str, dict[str, list[str]]] = {}  # the same rows, by module and name
+for _old, _new in TABLE.items():
+    _NAMES.setdefault(_old.partition(":")[0], {})[_old.partition(":")[2]] = _new
 
 
 def _warn(old: str, new: str, stacklevel: int = 3) -> None:
     warnings.warn(f"{old} is deprecated: use {new}", DeprecationWarning, stacklevel=stacklevel)
 
 
-def _locate(module: str, name: str) -> tuple[str, str, list[str]]:
-    """The present module and name of an old name, and the rest of its row."""
-    moved = TABLE.get(module, [module])[0]
-    new, *rest = TABLE.get(f"{module}:{name}", [name])
-    place, _, name = new.rpartition(".")
-    return place or moved, name, rest
-
-
 def _resolve(module: ModuleType, name: str) -> Any:
     """The `__getattr__` of a module that has old names."""
     old = module.__name__
-    place, new, rest = _locate(old, name)
+    target, *rest = _NAMES[old].get(name, [name])
+    place, _, new = target.rpartition(".")
+    place = place or TABLE.get(old, [old])[0]
+    if name == "__all__" and not hasattr(module, "__path__") and place != old:  # `from old import *`
+        return [each for each in (*vars(import_module(place)), *_NAMES[old]) if each[:1].isalpha()]
     submodule = PathFinder.find_spec(name, vars(module).get("__path__", []))
     if submodule or name.startswith("__") or (place, new) == (old, name) or not hasattr(import_module(place), new):
         raise AttributeError(f"module {old!r} has no attribute {name!r}")
@@ -45,12 +43,10 @@ def _with_parameters(function: Callable[..., Any], names: list[str]) -> Callable
     """Wrap a function so that it accepts its released parameters. `following` receives the Result that is now returned."""
     import inspect
 
-    present = list(inspect.signature(function).parameters.values())
-    parameters = [each.replace(name=name) for each, name in zip(present, [n for n in names if n != "following"], strict=False)]
-    if "following" in names:
-        parameters.insert(names.index("following"), inspect.Parameter("following", inspect.Parameter.POSITIONAL_OR_KEYWORD))
-    signature = inspect.Signature(parameters)
-    keywords = dict(zip([name for name in names if name != "following"], (each.name for each in present), strict=False))
+    present = inspect.signature(function).parameters
+    renamed = dict(zip([name for name in names if name != "following"], present, strict=False))
+    following = inspect.Parameter("following", inspect.Parameter.POSITIONAL_OR_KEYWORD)
+    signature = inspect.Signature([present[renamed[name]].replace(name=name) if name in renamed else following for name in names])
 
     def fill(following: Any, value: Any) -> Any:
         if following is not None:
@@ -60,7 +56,7 @@ def _with_parameters(function: Callable[..., Any], names: list[str]) -> Callable
 
     def call(*args: Any, **kwargs: Any) -> tuple[Any, Any]:
         given = signature.bind(*args, **kwargs).arguments
-        return given.pop("following", None), function(**{keywords[name]: value for name, value in given.items()})
+        return given.pop("following", None), function(**{renamed[name]: value for name, value in given.items()})
 
     async def coroutine(*args: Any, **kwargs: Any) -> Any:
         following, value = call(*args, **kwargs)
@@ -71,29 +67,35 @@ def _with_parameters(function: Callable[..., Any], names: list[str]) -> Callable
     return wrapper  # type: ignore[no-any-return]
 
 
-def _alias(cls: Any, old: str, path: str) -> None:
-    """Keep the old name of an attribute, and of the constructor's keyword for it. `path` may lead through other attributes."""
-    from inspect import unwrap
-
+def _property(cls: type, old: str, path: str) -> property:
+    """An old attribute name. Its present `path` may lead through other attributes."""
     *through, new = path.split(".")
-    init = cls.__init__
 
     def owner(self: object) -> object:
         _warn(f"{cls.__name__}.{old}", f"{cls.__name__}.{path}", stacklevel=4)
-        for name in through:
-            self = getattr(self, name)
-        return self
+        return reduce(getattr, through, self)
+
+    return property(lambda self: getattr(owner(self), new), lambda self, value: object.__setattr__(owner(self), new, value))
+
+
+def _add_aliases(cls: Any, paths: dict[str, str]) -> None:
+    """Keep the old names of a class's attributes, also as keywords of its constructor."""
+    init = cls.__init__
+    keywords = paths.keys() - getattr(getattr(init, "__code__", None), "co_varnames", ())
 
     @wraps(init)
     def construct(self: object, *args: Any, **kwargs: Any) -> None:
-        if old in kwargs:
-            _warn(f"{cls.__name__}({old}=)", f"{cls.__name__}({new}=)")
-            kwargs[new] = kwargs.pop(old)
+        given = {old: kwargs.pop(old) for old in keywords.intersection(kwargs)}
+        for old in [old for old in given if "." not in paths[old]]:
+            _warn(f"{cls.__name__}.{old}", f"{cls.__name__}.{paths[old]}")
+            kwargs[paths[old]] = given.pop(old)
         init(self, *args, **kwargs)
+        for old, value in given.items():
+            object.__setattr__(self, old, value)
 
-    setattr(cls, old, property(lambda self: getattr(owner(self), new), lambda self, value: setattr(owner(self), new, value)))
-    if new in getattr(getattr(unwrap(init), "__code__", None), "co_varnames", ()) and not through:
-        cls.__init__ = construct
+    cls.__init__ = construct
+    for old, path in paths.items():
+        setattr(cls, old, _property(cls, old, path))
 
 
 class _Loader(SourceFileLoader):
@@ -105,20 +107,19 @@ class _Loader(SourceFileLoader):
         else:
             _warn(self.name, TABLE[self.name][0])
         vars(module)["__getattr__"] = lambda name: _resolve(module, name)
-        for old, (new, *_) in TABLE.items():
-            if old.startswith(f"{self.name}:") and "." in (member := old.partition(":")[2]):
-                owner, name = member.split(".")
-                _alias(getattr(module, owner), name, new)
+        members = [(*name.split("."), path) for name, (path, *_) in _NAMES[self.name].items() if "." in name]
+        for owner in {owner for owner, _, _ in members}:
+            _add_aliases(getattr(module, owner), {old: path for of, old, path in members if of == owner})
 
 
 class _Finder:
     @staticmethod
     def find_spec(name: str, path: Sequence[str] | None, _target: ModuleType | None = None) -> ModuleSpec | None:
-        if name not in _MODULES:
+        if name not in _NAMES:
             return None
         spec = PathFinder.find_spec(name, path)
         if spec is None or spec.origin is None:  # no origin: a folder that an upgrade left behind
-            return ModuleSpec(name, _Loader(name, ""), is_package=any(old.startswith(f"{name}.") for old in _MODULES))
+            return ModuleSpec(name, _Loader(name, ""), is_package=any(old.startswith(f"{name}.") for old in _NAMES))
         spec.loader = _Loader(name, spec.origin)
         return spec
 

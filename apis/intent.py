@@ -137,6 +137,7 @@ class WriteOptions:
     repair: bool = True
     salt: str = ""
     secret: bool = False
+    keep: tuple[str, ...] = field(default=(), compare=False)
 
 
 @dataclass(frozen=True, slots=True)

@@ -66,6 +66,8 @@ class Kind:
     gated: bool = False
     columns: tuple[Column, ...] = (AGE,)
     status: bool = True
+    prune_budget: bool = True  # whether the delete budget limits its removals
+    target_finalizer: str = ""  # a finalizer that its targets carry
 
     @property
     def api_version(self) -> str:

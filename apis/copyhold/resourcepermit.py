@@ -117,6 +117,7 @@ KIND = Kind(
     model=ResourcePermit,
     lower=lower,
     gated=True,
+    prune_budget=False,
     columns=(
         Column("Template", ".spec.template.name"),
         Column("Requester", ".spec.requester.name"),

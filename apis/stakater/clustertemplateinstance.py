@@ -54,6 +54,7 @@ KIND = Kind(
     namespaced=False,
     kin=KIN,
     family=Family.V1,
+    prune_budget=False,
     model=ClusterTemplateInstance,
     lower=lower,
     template=template_of(V1),

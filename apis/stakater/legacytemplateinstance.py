@@ -18,6 +18,7 @@ KIND = replace(
     templateinstance.KIND,
     group=LEGACY,
     family=Family.LEGACY,
+    prune_budget=False,
     finalizer=f"{LEGACY}/ti",
     lower=lower,
     template=template_of(LEGACY),

@@ -22,6 +22,7 @@ KIND = Kind(
     namespaced=False,
     kin=KIN,
     family=Family.LEGACY,
+    prune_budget=False,
     model=ClusterTemplateInstance,
     lower=lower,
     template=template_of(LEGACY),

@@ -45,6 +45,7 @@ KIND = Kind(
     namespaced=True,
     kin=KIN,
     family=Family.V1,
+    prune_budget=False,
     finalizer=f"{V1}/ti",
     model=TemplateInstance,
     lower=lower,

@@ -10,6 +10,7 @@ from apis.kind import Column, Kind
 from apis.meta import Manifest, Ref, text_at
 from apis.rule import Rule
 from apis.stakater import V2, V2_VERSION
+from apis.stakater.marks import OUTPUT_FINALIZER
 from apis.stakater.published import Published, Text
 from apis.stakater.v2source import ValueFrom
 from apis.stakater.v2status import InstanceStatus
@@ -117,6 +118,8 @@ KIND = Kind(
     namespaced=True,
     kin=KIN,
     family=Family.V2,
+    prune_budget=False,
+    target_finalizer=OUTPUT_FINALIZER,
     finalizer=f"{V2}/template-instance",
     field_manager=FIELD_MANAGER,
     model=TemplateInstance,

@@ -5,13 +5,15 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
+from typing import cast
 
 from manager.app.local_webhook import LocalWebhook, serve_webhook
+from manager.app.wiring import WiredController
 from manager.controller.cache import Cache
-from manager.controller.controller import Controller, Observer, Options
+from manager.controller.controller import Controller, Options
 from manager.election.elector import Elector, NoElection
 from manager.kube.client import ApiCluster
-from manager.reconcile.context import ReconcileContext
+from manager.reconcile.context import Observer
 from manager.reconcile.executor import Outcome
 from manager.reconcile.state import ParentState
 from manager.render.coercion import Schemas
@@ -25,7 +27,7 @@ Settled = Callable[[ParentState, Outcome], None]
 
 
 @dataclass
-class Clock:
+class OffsetClock:
     """The time of day as the manager sees it: the real one, and what was let pass beyond it."""
 
     passed: timedelta = timedelta(0)
@@ -35,26 +37,16 @@ class Clock:
         return datetime.now(UTC) + self.passed
 
 
-class InProcess(Controller):
-    """A Controller that shows each outcome, and whose time can be moved. Both are set right after it was made."""
-
-    settled: Settled
-    clock: Clock
+class InProcess(WiredController):
+    """A controller whose clock can be moved forward."""
 
     @property
-    def ctx(self) -> ReconcileContext:
-        """As the controller's own, with somebody who watches."""
-        ctx = super().ctx
-        own, shown = ctx.settled, self.settled
-
-        def both(state: ParentState, outcome: Outcome) -> None:
-            own(state, outcome)
-            shown(state, outcome)
-
-        return replace(ctx, settled=both)
+    def clock(self) -> OffsetClock:
+        """The clock that it was created with."""
+        return cast(OffsetClock, self.ctx.clock.now)
 
     def advance(self, seconds: float) -> None:
-        """Let time pass: what may be due by now is looked at, as at a resync."""
+        """Move the clock forward, and reconcile everything."""
         self.clock.passed += timedelta(seconds=seconds)
         self.gained()
 
@@ -69,9 +61,9 @@ class Wiring:
     endpoint: Endpoint
     options: Options = field(default_factory=Options)
     elector: Elector = field(default_factory=NoElection)
-    told: Observer = field(default_factory=Observer)
+    observer: Observer = field(default_factory=Observer)
     settled: Settled = lambda _state, _outcome: None
-    clock: Clock = field(default_factory=Clock)
+    clock: OffsetClock = field(default_factory=OffsetClock)
     webhook: LocalWebhook | None = None
     charts: Charts | None = None
 
@@ -99,12 +91,11 @@ async def in_process(wiring: Wiring, begun: Callable[[Cache], None] = lambda _ca
             Schemas(cluster.get_raw),
             wiring.options,
             elector=wiring.elector,
-            told=wiring.told,
+            observer=replace(wiring.observer, settled=wiring.settled),
             now=wiring.clock,
             permits=permits,
             charts=wiring.charts,
         )
-        controller.settled, controller.clock = wiring.settled, wiring.clock
         begun(controller.cache)
         stack.push_async_callback(controller.stop)
         await asyncio.gather(controller.start(), renderer.warm())

@@ -6,10 +6,11 @@ from collections.abc import Callable
 
 import structlog
 
+from apis.intent import Family
 from apis.kind import Parent
 from apis.meta import Manifest, Ref
 from apis.reasons import Reason
-from manager.controller.controller import Observer
+from manager.reconcile.context import Observer
 from manager.reconcile.state import ParentState
 from manager.stakater.metrics import TemplateMetrics
 from manager.telemetry.events import EventType, Notice, Recorder
@@ -27,16 +28,18 @@ def build_observer(recorder: Recorder, metrics: Metrics, templates: TemplateMetr
 
     def passed(state: ParentState, result: str, seconds: float) -> None:
         log.debug("pass", parent=str(state.parent), result=result, seconds=round(seconds, 4))
-        succeeded_at = time.time() if state.told[0] == "True" else None
+        succeeded_at = time.time() if state.ready[0] == "True" else None
         metrics.reconciled(kind_word(state.parent.ref), result, seconds, succeeded_at=succeeded_at)
         metrics.parent(state.parent.ref, _share(state))
-        templates.passed(state, seconds)
+        if state.parent.kind.family is not Family.NATIVE:
+            templates.passed(state, seconds)
 
     def conflict(parent: Parent) -> None:
         metrics.conflict(kind_word(parent.ref))
 
     def dropped(parent: Parent) -> None:
-        templates.dropped(parent)
+        if parent.kind.family is not Family.NATIVE:
+            templates.dropped(parent)
         with contextlib.suppress(KeyError):  # it never had a pass
             metrics.forget(parent.ref)
         with contextlib.suppress(KeyError):
@@ -60,7 +63,7 @@ def _share(state: ParentState) -> Share:
         targets[kind, label] = targets.get((kind, label), 0) + 1
         contested += record.reason == Reason.CONTESTED
         blocked += record.reason == Reason.PRUNE_BLOCKED
-    said = state.told
+    said = state.ready
     return Share({"Ready": said[0] == "True"} if said[0] else {}, targets, contested, blocked)
 
 

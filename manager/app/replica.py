@@ -27,7 +27,9 @@ from manager.app import preflight
 from manager.app.instrumentation import build_observer, request_observer
 from manager.app.leases import Leases
 from manager.app.settings import Settings
+from manager.app.wiring import WiredController
 from manager.controller.controller import Controller, Options
+from manager.controller.informers import NOT_STARTED
 from manager.election.elector import Elector as Holder
 from manager.election.elector import NoElection
 from manager.kube.client import ApiCluster
@@ -106,7 +108,18 @@ async def replica(settings: Settings) -> AsyncIterator["asyncio.Future[None]"]:
         await _check_kinds(cluster, settings.families)
         standing = await _standing(cluster, settings)
         permits = _permits(cluster, settings, clock, recorder, metrics)
-        controller = Controller(
+        charts = _charts(settings, endpoint, stack)
+        controller: Controller | None = None  # the probes answer before the controller exists
+        health = Health(lambda: _missing(controller), Exposition(lambda: _text(metrics, controller, clock), CONTENT_TYPE))
+        if settings.listen:
+            bound = await _listen(health, settings.listen)
+            stack.push_async_callback(health.stop)
+            log.info("listening", address=bound)
+        await preflight.check(cluster)
+        if not settings.take_over:
+            await coexistence.check(cluster, settings.families, clock)
+        await _keep(cluster, settings, NoElection())
+        controller = WiredController(
             cluster,
             renderer,
             Schemas(cluster.get_raw),
@@ -119,21 +132,12 @@ async def replica(settings: Settings) -> AsyncIterator["asyncio.Future[None]"]:
                 keeps=settings.keeps,
             ),
             elector=electing.holder,
-            told=build_observer(recorder, metrics, TemplateMetrics(metrics.registry, settings.families)),
+            observer=build_observer(recorder, metrics, TemplateMetrics(metrics.registry, settings.families)),
             keep_policies=None if standing else lambda: _keep(cluster, settings, electing.holder),
             now=clock,
-            charts=_charts(settings, endpoint, stack),
+            permits=await _served(permits, settings) if settings.native else None,
+            charts=charts,
         )
-        health = Health(lambda: _missing(controller), Exposition(lambda: _text(metrics, controller, clock), CONTENT_TYPE))
-        if settings.listen:
-            bound = await _listen(health, settings.listen)
-            stack.push_async_callback(health.stop)
-            log.info("listening", address=bound)
-        await preflight.check(cluster)
-        if not settings.take_over:
-            await coexistence.check(cluster, settings.families, clock)
-        await _keep(cluster, settings, NoElection())
-        controller.permits = await _served(permits, settings) if settings.native else None
         if settings.admission is not None:
             asked = dict(template_handlers(cluster, settings.families, settings.accounts))
             if settings.native:
@@ -278,13 +282,14 @@ async def _finish(telling: "asyncio.Task[None]", recorder: Recorder) -> None:
             await recorder.flush(final=True)
 
 
-def _missing(controller: Controller) -> list[str]:
-    return controller.informers.missing()
+def _missing(controller: Controller | None) -> list[str]:
+    return controller.informers.missing() if controller else [NOT_STARTED]
 
 
-def _text(metrics: Metrics, controller: Controller, clock: ServerTime) -> bytes:
+def _text(metrics: Metrics, controller: Controller | None, clock: ServerTime) -> bytes:
     if clock.skew is not None:
         metrics.clock_skew.set(clock.skew.total_seconds())
-    metrics.queue_depth.set(len(controller.queue))
-    metrics.watches_open.set(controller.informers.open)
+    if controller is not None:
+        metrics.queue_depth.set(len(controller.queue))
+        metrics.watches_open.set(controller.informers.open)
     return metrics.text()

@@ -17,13 +17,14 @@ from apis.reasons import Reason
 from manager.app.inprocess import InProcess, Wiring, in_process
 from manager.app.local_webhook import LocalWebhook
 from manager.cli.up_dashboard import ActivityLine, Watcher, board, rows
-from manager.controller.controller import Observer, Options
+from manager.controller.controller import Options
 from manager.examples.example import Setup
 from manager.install.installer import install
 from manager.kube.client import ApiCluster
 from manager.kube.dynamic import DynamicClient, with_retries
 from manager.permits.controller import events
 from manager.permits.controller.context import PermitObserver
+from manager.reconcile.context import Observer
 from manager.render.helm.charts import Charts
 from manager.telemetry.events import EventType, Notice, Recorder
 from manager.telemetry.metrics import Metrics
@@ -53,7 +54,7 @@ async def live(head: str, endpoint: Endpoint, options: Options, setups: Sequence
         for manifest in webhook.home:
             await DynamicClient(cluster).apply(manifest, manager=MANAGER, force=True)
         told = Observer(event=_both(view.watcher, recorder), dropped=view.watcher.dropped)
-        wiring = Wiring(endpoint, options, told=told, settled=view.watcher.settled, webhook=webhook, charts=charts)
+        wiring = Wiring(endpoint, options, observer=told, settled=view.watcher.settled, webhook=webhook, charts=charts)
         async with in_process(wiring) as controller:
             await _together(recorder.run(), view.show(controller), _load(DynamicClient(cluster), setups))
     finally:

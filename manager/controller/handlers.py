@@ -25,7 +25,7 @@ class EventHandlers:
         if kind.lower is not None:
             return partial(self._parent, kind)
         if kind.family is not Family.NATIVE:
-            return self._shelved
+            return self._library
         return self._tenant if kind == TENANT else self._template
 
     def stranger(self, event: Event) -> None:
@@ -47,13 +47,15 @@ class EventHandlers:
             self._cache.parents[parent.uid] = parent
             self._triggers.parent(before, parent)
 
-    def _shelved(self, event: Event) -> None:
+    def _library(self, event: Event) -> None:
         """A Template that instances name."""
         key = Ref.of(event.object).key
         before = self._cache.library.pop(key, None)
         if event.type != "DELETED":
             self._cache.library[key] = event.object
-        self._triggers.shelved(key, changed=event.type == "DELETED" or before is None or _says(before) != _says(event.object))
+        self._triggers.library(
+            key, changed=event.type == "DELETED" or before is None or _template_version(before) != _template_version(event.object)
+        )
 
     def _template(self, event: Event) -> None:
         """A permit template."""
@@ -63,7 +65,7 @@ class EventHandlers:
             self._cache.templates.pop(uid, None)
         else:
             self._cache.templates[uid] = event.object
-        if event.type == "DELETED" or before is None or _judged(before) != _judged(event.object):
+        if event.type == "DELETED" or before is None or _permit_template_fields(before) != _permit_template_fields(event.object):
             self._triggers.template(event.object)
 
     def _tenant(self, event: Event) -> None:
@@ -91,12 +93,12 @@ def relevant_fields(manifest: Manifest) -> tuple[object, ...]:
     return metadata.get("labels"), metadata.get("annotations"), manifest.get("spec"), metadata.get("deletionTimestamp")
 
 
-def _judged(template: Manifest) -> tuple[object, ...]:
+def _permit_template_fields(template: Manifest) -> tuple[object, ...]:
     """What of a template concerns permits: what it says, and whether it was found right."""
     return *relevant_fields(template), template.get("status")
 
 
-def _says(template: Manifest) -> tuple[object, ...]:
+def _template_version(template: Manifest) -> tuple[object, ...]:
     """What of a Template concerns its instances: what it says, and whether it is there to stay."""
     metadata = template["metadata"]
     return metadata["uid"], metadata.get("generation"), "deletionTimestamp" in metadata

@@ -12,7 +12,7 @@
 """
 
 import asyncio
-from collections.abc import Awaitable, Callable, Hashable, Iterable
+from collections.abc import Awaitable, Callable, Hashable, Iterable, Mapping
 from dataclasses import dataclass, field
 from functools import partial
 from itertools import islice
@@ -28,19 +28,20 @@ from manager.controller.handlers import EventHandlers, relevant_fields, resource
 from manager.controller.triggers import Triggers, namespace_of
 from manager.kube.interfaces import Cluster, Event, Listing, Resource
 from manager.kube.resources import CRDS, NAMESPACES
-from manager.kube.watch import Replace, follow
-from manager.kube.watch import WatchState as Follows
+from manager.kube.watch import Replace, WatchState, follow
 from manager.reconcile.context import Wait
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.sources import Source
 
 log = structlog.get_logger("copyhold")
 
-SYNC_BOUND = 10.0
+SYNC_TIMEOUT = 10.0
 """Seconds that a pass waits for the first complete list of a kind before it goes on without."""
 
-SETTLE = 0.005
+BATCH_DELAY = 0.005
 """Seconds within which changes of namespaces and tenants are judged together."""
+
+NOT_STARTED = "everything: watching has not begun"
 
 POLICIES = Resource(
     "admissionregistration.k8s.io", "v1", "ValidatingAdmissionPolicy", "validatingadmissionpolicies", namespaced=False
@@ -82,7 +83,7 @@ class Informers:
     ) -> None:
         self._cluster = cluster
         self._families = families
-        self._ours = EventHandlers(cache, triggers, self._tenant)
+        self._handlers = EventHandlers(cache, triggers, self._tenant)
         self._cache = cache
         self._index = index
         self._triggers = triggers
@@ -103,15 +104,15 @@ class Informers:
 
     async def start(self) -> None:
         """Watch our kinds and namespaces; returns when all of them have been seen."""
-        ours = [self._own(kind) for kind in kinds(self._families) if kind.status]
+        served = [self._own(kind) for kind in kinds(self._families) if kind.status]
         others = [self._other(kind) for kind in parents(EVERY - self._families)]
-        streams = [*ours, *others, self._follow("namespaces", NAMESPACES, self._namespace, metadata=True)]
-        self._follow("crds", CRDS, self._definition, metadata=True)
+        streams = [*served, *others, self._follow("namespaces", NAMESPACES, self._namespace, metadata=True)]
+        self._follow("crds", CRDS, self._crd, metadata=True)
         if self._keep_policies is not None:
             for name, resource in (("policies", POLICIES), ("bindings", BINDINGS)):
                 self._follow(name, resource, self._policy, metadata=True, labels="app.kubernetes.io/managed-by=copyhold")
         await asyncio.gather(*(stream.synced.wait() for stream in streams))
-        self._judge()
+        self._flush()
 
     async def stop(self) -> None:
         """End all watches."""
@@ -142,7 +143,7 @@ class Informers:
     def missing(self) -> list[str]:
         """What has not been seen yet; before anything is watched, everything."""
         if not self._streams:
-            return ["everything: watching has not begun"]
+            return [NOT_STARTED]
         return [str(name) for name, stream in self._streams.items() if isinstance(name, str) and not stream.synced.is_set()]
 
     def _follow(
@@ -170,20 +171,20 @@ class Informers:
             for event in [change] if isinstance(change, Event) else [Event("ADDED", item) for item in change.listing.items]:
                 handler(event)
 
-        def on_state(cache: Follows, problem: Problem | None) -> None:
-            if problem is not None and not (optional and cache is Follows.GONE):
+        def on_state(state: WatchState, problem: Problem | None) -> None:
+            if problem is not None and not (optional and state is WatchState.GONE):
                 log.warning("watch interrupted", resource=resource.plural, reason=str(problem.reason), message=str(problem))
-                self._interrupted(resource.plural, str(cache))
+                self._interrupted(resource.plural, str(state))
             stream = self._streams.get(name)
             if stream is None:
                 return
-            stream.refused = cache in (Follows.FORBIDDEN, Follows.GONE)
-            stream.down = cache in (Follows.UNAVAILABLE, Follows.FORBIDDEN)
-            if cache is Follows.SYNCED and seen is not None:
+            stream.refused = state in (WatchState.FORBIDDEN, WatchState.GONE)
+            stream.down = state in (WatchState.UNAVAILABLE, WatchState.FORBIDDEN)
+            if state is WatchState.SYNCED and seen is not None:
                 seen()
-            if cache in (Follows.FORBIDDEN, Follows.GONE) and lost is not None:
+            if state in (WatchState.FORBIDDEN, WatchState.GONE) and lost is not None:
                 lost()
-            if cache is not Follows.UNAVAILABLE:
+            if state is not WatchState.UNAVAILABLE:
                 stream.synced.set()
 
         coroutine = follow(
@@ -211,11 +212,11 @@ class Informers:
     # Our kinds.
 
     def _own(self, kind: Kind) -> Informer:
-        return self._follow(kind.crd_name, resource_of(kind), self._ours.handler(kind))
+        return self._follow(kind.crd_name, resource_of(kind), self._handlers.handler(kind))
 
     def _other(self, kind: Kind) -> Informer:
         """Kinds of families that run elsewhere, if they run at all: who there is, so that nobody is taken for dead."""
-        return self._follow(kind.crd_name, resource_of(kind), self._ours.stranger, metadata=True, optional=True)
+        return self._follow(kind.crd_name, resource_of(kind), self._handlers.stranger, metadata=True, optional=True)
 
     def _tenant(self, name: str) -> None:
         self._tenants.add(name)
@@ -237,9 +238,9 @@ class Informers:
     def _settle(self) -> None:
         self._cache.changed()
         if self._settling is None:
-            self._settling = asyncio.get_running_loop().call_later(SETTLE, self._judge)
+            self._settling = asyncio.get_running_loop().call_later(BATCH_DELAY, self._flush)
 
-    def _judge(self) -> None:
+    def _flush(self) -> None:
         """Changes of namespaces and tenants, judged together: 500 deleted namespaces are one judgement, not 500."""
         self._settling = None
         namespaces, self._namespaces = self._namespaces, set()
@@ -253,7 +254,7 @@ class Informers:
         """Watch these kinds of targets and wait until each has been seen once."""
         streams = self.begin(resources)
         try:
-            async with asyncio.timeout(SYNC_BOUND):
+            async with asyncio.timeout(SYNC_TIMEOUT):
                 await asyncio.gather(*(stream.synced.wait() for stream in streams))
         except TimeoutError:
             log.warning("targets not seen in time", kinds=sorted({resource.plural for resource in resources}))
@@ -307,7 +308,7 @@ class Informers:
 
     # Sources.
 
-    def sources(self, uid: str, sources: dict[Source, frozenset[str]]) -> None:
+    def sources(self, uid: str, sources: Mapping[Source, frozenset[str]]) -> None:
         """A parent reads these now; what is read is watched, up to the bound, and beyond that compared at the resync."""
         for unread in self._triggers.read_by(uid, sources.items()):
             self._end(("source", unread))
@@ -387,7 +388,7 @@ class Informers:
 
     # Kinds and policies.
 
-    def _definition(self, _event: Event) -> None:
+    def _crd(self, _event: Event) -> None:
         self._cluster.doubt()
         for stream in self._streams.values():
             if stream.refused or not stream.synced.is_set():

@@ -1,84 +1,77 @@
-"""The Templates of one family, looked after a few at a time: one that fails is tried again, and stalls no other."""
+"""A work queue for kinds that have a status or a finalizer but no targets: Tenants and templates."""
 
 import asyncio
 from abc import ABC, abstractmethod
-from collections.abc import Callable
+from collections.abc import Callable, Hashable
 from datetime import datetime
 from time import monotonic
 from typing import Generic, TypeVar
 
 import structlog
 
-from apis.meta import Key, Manifest
+from apis.kind import Kind
+from apis.meta import Manifest
 from apis.problems import Gone, Problem, Stale
 from manager.controller.cache import Cache
 from manager.controller.queue import Queue
 from manager.election.elector import Elector
 from manager.kube.interfaces import Cluster
-from manager.reconcile.plan_context import PlanContext
 
 log = structlog.get_logger("copyhold")
 
-PAUSE = 1.0
-"""Seconds after which what could not be judged or written is tried again, unless something changes before."""
+RETRY_DELAY = 1.0
+"""Seconds until an object is reconciled again after a failure."""
 
-WIDTH = 4
-"""Templates that are looked at at the same time: pulling a chart takes a while."""
-
-
-T = TypeVar("T")
+K = TypeVar("K", bound=Hashable)
 
 
-class StatusLoop(ABC, Generic[T]):
-    """Has every Template that changed settled, where this replica holds its shard.
+class StatusLoop(ABC, Generic[K]):
+    """Reconciles each changed object of this replica's shards. A failure of one object does not stop the others."""
 
-    `T` is what a family's keeper notes of each Template, in `_noted`; it goes with the Template.
-    """
+    noun = "template"  # the name of the object in the log
+    failure = "template not settled"  # the log message of a failure
+    workers = 1
 
-    def __init__(
-        self,
-        cluster: Cluster,
-        cache: Cache,
-        elector: Elector,
-        now: Callable[[], datetime],
-        plan_ctx: Callable[[], PlanContext],
-        told: Callable[[Key, bool, float], None],
-    ) -> None:
-        """`state` has the Templates and who names them, as the watches show it.
-
-        `told` hears of each look at a Template: whether it failed, and the seconds that it took.
-        """
-        self._cluster = cluster
-        self._cache = cache
-        self._elector = elector
-        self._now = now
-        self._plan_ctx = plan_ctx
-        self._told = told
-        self._noted: dict[Key, T] = {}
-        self._queue: Queue[Key] = Queue()
+    def __init__(self, cluster: Cluster, cache: Cache, elector: Elector, now: Callable[[], datetime]) -> None:
+        self._cluster, self._cache, self._elector, self._now = cluster, cache, elector, now
+        self._queue: Queue[K] = Queue()
 
     @abstractmethod
-    async def _settle(self, key: Key, template: Manifest) -> None:
-        """Write what there is to write. May raise problems."""
+    def _get(self, key: K) -> Manifest | None:
+        """The cached object, or None if it is deleted."""
 
-    def changed(self, key: Key) -> None:
-        """A Template is not what it was, or is gone, or other instances name it."""
+    @abstractmethod
+    async def _settle(self, key: K, manifest: Manifest) -> None:
+        """Reconcile one object. A raised Problem causes a retry."""
+
+    def _forget(self, key: K) -> None:
+        """Discard what is kept for a deleted object."""
+
+    def _observe(self, key: K, failed: bool, seconds: float) -> None:
+        """Called after each reconcile."""
+
+    def _title(self, key: K) -> str:
+        return str(key)
+
+    def changed(self, key: K) -> None:
+        """Queue an object."""
         self._queue.add(key)
 
-    def later(self, key: Key, seconds: float) -> None:
-        """Look at it again after this time, whatever happens."""
+    def later(self, key: K, seconds: float) -> None:
+        """Queue an object after a delay."""
         self._queue.later(key, None, seconds)
 
     async def still(self) -> None:
-        """Wait until there is nothing to do at once."""
+        """Wait until the queue is empty."""
         await self._queue.still()
 
     async def run(self) -> None:
-        """Work until cancelled."""
+        """Run the workers until cancelled."""
         try:
             async with asyncio.TaskGroup() as tasks:
-                for _ in range(WIDTH):
+                for _ in range(self.workers - 1):
                     tasks.create_task(self._work())
+                await self._work()
         finally:
             self._queue.stop()
 
@@ -86,34 +79,45 @@ class StatusLoop(ABC, Generic[T]):
         while True:
             key, _ = await self._queue.take()
             try:
-                await self._look(key)
+                await self._reconcile(key)
             except Exception:
-                # The Templates of others are looked after all the same.
-                log.exception("template failed by a defect", template=str(key))
+                log.exception(f"{self.noun} failed by a defect", **{self.noun: self._title(key)})
             finally:
                 self._queue.done(key)
 
-    async def _look(self, key: Key) -> None:
-        template = self._cache.library.get(key)
-        if template is None:
-            self._noted.pop(key, None)
+    async def _reconcile(self, key: K) -> None:
+        manifest = self._get(key)
+        if manifest is None:
+            self._forget(key)
             self._queue.forget(key)
             return
-        uid = template["metadata"]["uid"]
+        uid = manifest["metadata"]["uid"]
         if not self._elector.holds(uid):
             return
         started, failed = monotonic(), True
         try:
             with self._elector.writing(uid):
-                await self._settle(key, template)
+                await self._settle(key, manifest)
             failed = False
-        except Gone:
-            failed = False  # its end is on its way through the watch
+        except Gone as problem:
+            failed = False  # the watch will report the deletion
+            if problem.what == "kind":
+                self.later(key, RETRY_DELAY)
         except Stale:
-            # A newer state is on its way through the watch; if only its status differs, nobody brings it back here.
-            self.later(key, PAUSE)
+            # The watch will deliver a newer version, but that queues nothing if only the status differs.
+            self.later(key, RETRY_DELAY)
         except Problem as problem:
-            log.warning("template not settled", template=str(key), reason=str(problem.reason), message=str(problem))
-            self.later(key, PAUSE)
+            log.warning(self.failure, **{self.noun: self._title(key)}, reason=str(problem.reason), message=str(problem))
+            self.later(key, RETRY_DELAY)
         finally:
-            self._told(key, failed, monotonic() - started)
+            self._observe(key, failed, monotonic() - started)
+
+    async def _write_status(self, kind: Kind, manifest: Manifest, status: Manifest) -> None:
+        """Patch the status if it differs. Raises Stale if the object has changed since it was cached."""
+        if status != manifest.get("status"):
+            metadata = manifest["metadata"]
+            patch = {"metadata": {"uid": metadata["uid"], "resourceVersion": metadata["resourceVersion"]}, "status": status}
+            resource = await self._cluster.resource(kind.api_version, kind.kind)
+            await self._cluster.merge_patch(
+                resource, metadata.get("namespace") or "", metadata["name"], patch, subresource="status"
+            )

@@ -31,11 +31,20 @@ class Triggers:
     tenant_changed: Callable[[str], None] = lambda _name: None
     template_changed: Callable[[str], None] = lambda _uid: None
     spaces_changed: Callable[[], None] = lambda: None
-    shelf_changed: Callable[[Key], None] = lambda _key: None  # a Template, or who names it
+    library_changed: Callable[[Key], None] = lambda _key: None  # a Template, or who names it
     young: Callable[[str], float] = lambda _uid: 0.0  # seconds for which a write of the replica before us may still land
     sources: dict[Source, dict[str, frozenset[str]]] = field(default_factory=dict)
 
-    # Parents.
+    def resync(self) -> None:
+        """Queue every cached parent, Tenant and template."""
+        for uid in self.cache.parents:
+            self.queue.add(uid)
+        for name in self.cache.tenants:
+            self.tenant_changed(name)
+        for uid in self.cache.templates:
+            self.template_changed(uid)
+        for key in self.cache.library:
+            self.library_changed(key)
 
     def parent(self, before: Parent | None, after: Parent) -> None:
         """A parent was made or changed."""
@@ -45,21 +54,21 @@ class Triggers:
             self._dependents(after)
         if before is None or before.generation != after.generation:
             named = self.cache.named(before) if before is not None else frozenset()
-            self._shelf(named | self.cache.named(after))
+            self._referenced(named | self.cache.named(after))
 
     def parent_gone(self, parent: Parent) -> None:
         """A parent is gone: those that depend on it, those that wait for what it held, and what it named, look again."""
         self.queue.add(parent.uid)
         self._dependents(parent)
-        self._shelf(self.cache.named(parent))
+        self._referenced(self.cache.named(parent))
 
-    def _shelf(self, named: frozenset[Key]) -> None:
+    def _referenced(self, named: frozenset[Key]) -> None:
         for key in named:
-            self.shelf_changed(key)
+            self.library_changed(key)
 
-    def shelved(self, key: Key, *, changed: bool) -> None:
+    def library(self, key: Key, *, changed: bool) -> None:
         """A Template was made, or is gone, or says something else (`changed`): the instances that name it look again."""
-        self.shelf_changed(key)
+        self.library_changed(key)
         if changed:
             for parent in self.cache.users(key):
                 self.queue.add(parent.uid)
@@ -105,7 +114,7 @@ class Triggers:
         if not tenants or intent.scope.kind == ScopeKind.NONE:  # what is rendered once sees no tenant
             return False
         state = self.states.get(parent.uid)
-        if state is not None and tenants & set(state.tenants or ()):
+        if state is not None and tenants & set(state.last_plan.tenants or ()):
             return True
         if intent.scope.home:
             return now.owner.get(intent.scope.home) in tenants
@@ -126,7 +135,7 @@ class Triggers:
         units = {
             record.unit for record in state.records.values() if record.ref.namespace in namespaces or record.unit in namespaces
         }
-        return units | (namespaces & (state.units or frozenset()))
+        return units | (namespaces & (state.last_plan.units or frozenset()))
 
     # Targets.
 
@@ -141,7 +150,7 @@ class Triggers:
                 moved = before is not None and after is not None and before.version != after.version
                 self.compare(state, key, after, changed=moved)
             elif after is None and before is not None:
-                state.vanished.add(before.uid)  # the answer to our write is older than this
+                state.in_flight.note_deleted(before.uid)  # the answer to our write is older than this
 
     def compare(self, state: ParentState, key: Key, live: Live | None, *, changed: bool = False) -> None:
         """Look again at a target that is not as it is recorded. `changed`: somebody other than this replica wrote it just now."""
@@ -150,7 +159,7 @@ class Triggers:
             return
         if changed and live is not None and self.young(state.parent.uid):
             # Perhaps the replica before us, whose write was under way: ours and the same fields, but other values.
-            state.records[key] = replace(record, payload="")
+            state.put(key, replace(record, payload=""))
             self.queue.add(state.parent.uid, (record.unit,))
             return
         mine = live.held_by(state.parent.manager) if live is not None else None
@@ -175,8 +184,8 @@ class Triggers:
     def kinds_changed(self) -> None:
         """CustomResourceDefinitions changed: whoever waits for a kind looks again."""
         for uid, state in self.states.items():
-            stood_in = any(made.unserved for made in state.made.values())
-            if stood_in or any(unit_problem.problem.reason == Reason.KIND_UNKNOWN for unit_problem in state.all_troubles()):
+            unserved = any(each.unserved for each in state.last_plan.instances.values())
+            if unserved or any(each.problem.reason == Reason.KIND_UNKNOWN for each in state.last_plan.all_problems()):
                 self.queue.add(uid)
 
     # Sources.

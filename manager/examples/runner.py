@@ -24,7 +24,7 @@ from apis.problems import Blocked, Gone, Invalid, Problem
 from apis.reasons import Reason
 from manager.admission.serve import Serving
 from manager.admission.webhooks import WebhookScope
-from manager.app.inprocess import Clock, InProcess, Wiring, in_process, rest
+from manager.app.inprocess import InProcess, OffsetClock, Wiring, in_process, rest
 from manager.app.local_webhook import LOOPBACK, LocalWebhook, wait_for_webhook
 from manager.controller.cache import Cache
 from manager.controller.controller import Options
@@ -125,7 +125,7 @@ class _Runner:
     results: list[StepResult] = field(default_factory=list)
     made: dict[Key, Ref] = field(default_factory=dict)
     stack: AsyncExitStack = field(default_factory=AsyncExitStack)
-    clock: Clock = field(default_factory=Clock)
+    clock: OffsetClock = field(default_factory=OffsetClock)
 
     async def run(self) -> None:
         async with self.stack:

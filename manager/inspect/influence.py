@@ -20,6 +20,8 @@ from manager.reconcile.desired import Rendering, render
 from manager.reconcile.plan_context import PlanContext, PlanRequest
 from manager.reconcile.planner import owner_of
 from manager.reconcile.sources import Inputs
+from manager.stakater.library import library
+from manager.stakater.rendering import TemplateSource
 from policy.account import account
 from policy.kube.goscalars import is_bool, is_float
 from policy.ssa.fields import Path, at
@@ -59,7 +61,8 @@ class Probe:
 
     async def rendered(self, intent: Intent, template: Manifest | None = None) -> Rendering:
         """What the unit comes to; `template` stands in for the one that the instance names. Raises what holds the parent."""
-        plan_ctx = self.plan_ctx if template is None else replace(self.plan_ctx, templates=lambda _ref: template)
+        source = TemplateSource(lambda _ref: template, charts=library(self.plan_ctx).charts)
+        plan_ctx = self.plan_ctx if template is None else replace(self.plan_ctx, instances=source)
         identity = account(intent, self.parent.namespace, plan_ctx.accounts)
         selection = select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved)
         units = [unit for key, unit in selection.units.items() if key == self.unit] or list(selection.units.values())
@@ -80,7 +83,7 @@ async def render_target(trial: Probe) -> tuple[Desired | None, Rendering]:
 
 async def influences(trial: Probe, desired: Desired, rendering: Rendering, path: Path) -> list[Influence]:
     """What each parameter of the Template does to the target (empty path), or to one field of it."""
-    made = next(iter(rendering.made.values()), None)
+    made = next(iter(rendering.instances.values()), None)
     if made is None:
         return []
     found = []

@@ -22,14 +22,15 @@ from manager.kube.resources import NAMESPACES
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.inventory import Inventory
 from manager.reconcile.plan_context import PlanContext, PlanRequest
-from manager.reconcile.planner import Proposal, check_templates, propose, propose_nothing
+from manager.reconcile.planner import Proposal, propose, propose_nothing
+from manager.reconcile.reconciler import check_parent
 from manager.reconcile.state import pruned_of
 from manager.render.coercion import Schemas
 from manager.render.helm.charts import Charts
 from manager.render.pool import Renderer
+from manager.stakater.rendering import TemplateSource
 from policy.account import Accounts, with_recorded
 from policy.plan.decide import Decision
-from policy.plan.dependencies import check_dependencies
 from policy.stakater.v1deletion import leave
 
 MAX_CONCURRENT_PREVIEWS = 16
@@ -182,11 +183,10 @@ def plan_context(planner: Planner, cache: Cache, inventory: Inventories, note: C
         accounts=planner.accounts,
         index=TargetIndex(),
         exists=cache.parents.__contains__,
-        records_say=inventory.say,
+        created_by=inventory.say,
         optimistic=False,
         note=note,
-        templates=cache.template,
-        charts=planner.charts,
+        instances=TemplateSource(cache.template, charts=planner.charts),
     )
 
 
@@ -202,13 +202,10 @@ def _left(proposal: Proposal, parent: Parent) -> Proposal:
 
 
 async def _check(plan_ctx: PlanContext, cache: Cache, parent: Parent, notes: list[str]) -> None:
-    """What holds a parent besides its account. That a dependency is not Ready now is no failure: it may be by then."""
-    intent = parent.intent()
-    await check_templates(plan_ctx, parent, intent)
-    if intent.depends_on:
-        graph, ready = cache.dependencies(parent)
-        check_dependencies(parent.name, intent.depends_on, graph, dict.fromkeys(graph, True))
-        notes += [f"waits until {name} is Ready" for name in intent.depends_on if not ready[name]]
+    """Run the reconciler's checks. A dependency that is not Ready is only a note: it may be Ready when the plan is applied."""
+    graph, ready = cache.dependencies(parent) if parent.intent().depends_on else ({}, {})
+    await check_parent(plan_ctx, parent, lambda _: (graph, dict.fromkeys(graph, True)))
+    notes += [f"waits until {name} is Ready" for name in graph.get(parent.name, ()) if not ready[name]]
 
 
 async def _sheet_of(

@@ -26,7 +26,7 @@ class SourceLocation:
 
 def locate(rendering: Rendering, desired: Desired, path: Path) -> SourceLocation | None:
     """Where the field, or the part of the target that it stands in, is written; None where that is not to be told. Pure."""
-    found = ((made, one) for made in rendering.made.values() for one in made.documents if _is(one, desired))
+    found = ((made, one) for made in rendering.instances.values() for one in made.documents if _is(one, desired))
     made, document = next(found, (None, None))
     if made is None or document is None or not path:
         return None

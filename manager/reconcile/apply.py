@@ -1,13 +1,15 @@
-"""Carrying out a plan: remember, execute, settle, and decide again about what was stale. The pass that asks writes the status."""
+"""The steps that all reconcilers share: plan, record, apply, retry, prune, and finalize."""
 
 import random
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import dataclass, replace
-from datetime import UTC, datetime
+from datetime import datetime
+from functools import partial
 
+from apis.intent import Intent
 from apis.kind import Parent
-from apis.meta import Key
-from apis.problems import Forbidden, Problem, Stale, Unavailable
+from apis.meta import Key, Manifest
+from apis.problems import Conflict, Forbidden, Problem, Stale, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
 from manager.kube.interfaces import WRITE_TIMEOUT
@@ -15,207 +17,225 @@ from manager.reconcile.context import ReconcileContext, Result, Wait
 from manager.reconcile.executor import Between, ExecuteOptions, Outcome, execute
 from manager.reconcile.live import resource_of
 from manager.reconcile.plan_context import PlanRequest
-from manager.reconcile.planner import propose_nothing
+from manager.reconcile.planner import Proposal, propose, propose_nothing
 from manager.reconcile.state import WHOLE, ParentState
-from policy.kube.timestamps import format_time
+from policy.kube.timestamps import format_time, parse_time
 from policy.plan.backoff import backoff, repair_delay
 from policy.plan.decide import PRUNES, Decision, Verb
 from policy.plan.order import Plan
 from policy.plan.records import announce
 
-TIMER_SLACK = 0.01
-"""Seconds by which a timer may be early."""
-
 MAX_ATTEMPTS = 3
-"""How often one pass decides again about targets that changed under its hands."""
+"""How often one reconcile plans a target that keeps changing concurrently."""
+
+Save = Callable[[], Awaitable[None]]
+"""Saves the current records together with a status."""
 
 
 @dataclass(frozen=True, slots=True)
 class ApplyHooks:
-    """What carrying out asks of the pass that it is a part of.
+    """What `apply_plan` needs from a reconciler. `between`, `until` and `whole` are passed on to `ExecuteOptions`."""
 
-    `write` puts the records into memory, `again` decides anew about targets that changed meanwhile, `between` lets others in,
-    and from `until` on nothing is applied. `whole`: what stands on a target that failed is not applied.
-    """
-
-    write: Callable[[], Awaitable[None]]
-    again: Callable[[frozenset[Key]], Awaitable[Plan]]
+    write: Save
+    again: Callable[[frozenset[Key]], Awaitable[Plan]]  # plans the targets that changed concurrently
     between: Between | None = None
     until: datetime | None = None
     whole: bool = False
 
 
-async def apply_plan(ctx: ReconcileContext, state: ParentState, plan: Plan, result: Result, work: ApplyHooks) -> None:
-    """Remember, execute, and decide again about what was stale. When to look again goes into `following`."""
+async def plan_targets(
+    ctx: ReconcileContext,
+    state: ParentState,
+    stale: frozenset[Key] | None = None,
+    *,
+    units: frozenset[str] | None = None,
+    intent: Intent | None = None,
+) -> Proposal:
+    """Plan the parent or some of its units. With `stale`, read only these targets again and plan only them."""
+    request = PlanRequest(ctx.clock.now(), units, stale or frozenset(), state.pruned, only=stale)
+    return await propose(ctx.scheduler.plan_context(state.parent), state.parent, state.records, request, intent)
+
+
+async def apply_plan(ctx: ReconcileContext, state: ParentState, plan: Plan, hooks: ApplyHooks) -> Result:
+    """Record the targets, execute the plan, and plan the stale targets again. The caller writes the final status."""
+    result = Result()
     for attempt in range(MAX_ATTEMPTS):
-        await _remember(ctx, state, plan, work)
-        stale = await _execute(ctx, state, plan, result, work, last=attempt == MAX_ATTEMPTS - 1)
+        await _record_first(ctx, state, plan, hooks)
+        stale, executed = await _execute(ctx, state, plan, hooks, last=attempt == MAX_ATTEMPTS - 1)
+        result.merge(executed)
         if not stale:
-            return
-        plan = await work.again(stale)
+            break
+        plan = await hooks.again(stale)
+    return result
 
 
-async def prune_all(ctx: ReconcileContext, state: ParentState, result: Result, write: Callable[[], Awaitable[None]]) -> None:
-    """Nothing is wanted any more: everything is taken back, from memory alone."""
+async def prune_all(
+    ctx: ReconcileContext, state: ParentState, write: Save, *, fresh: bool = False, adjust: Callable[[Plan], Plan] | None = None
+) -> Result:
+    """Prune every target, using only the inventory. `fresh` reads the targets first, and `adjust` edits each plan."""
 
     async def nothing(stale: frozenset[Key] | None) -> Plan:
-        request = PlanRequest(ctx.now(), fresh=stale or frozenset(), only=stale)
-        return (await propose_nothing(ctx.plan_ctx(state.parent), state.parent, state.records, request)).plan
+        request = PlanRequest(ctx.clock.now(), fresh=stale or frozenset(state.records if fresh else ()), only=stale)
+        plan = (await propose_nothing(ctx.scheduler.plan_context(state.parent), state.parent, state.records, request)).plan
+        return adjust(plan) if adjust else plan
 
-    state.wanted.clear()
-    await apply_plan(ctx, state, await nothing(None), result, ApplyHooks(write, nothing))
+    state.last_plan = replace(state.last_plan, wanted=frozenset())
+    return await apply_plan(ctx, state, await nothing(None), ApplyHooks(write, nothing))
 
 
-async def _remember(ctx: ReconcileContext, state: ParentState, plan: Plan, work: ApplyHooks) -> None:
-    """The wider memory first: finalizer, then a record of all that is about to be made."""
+async def finish(ctx: ReconcileContext, state: ParentState) -> Result:
+    """Delete the empty inventory of a deleted parent, and then remove the finalizer."""
+    state.inventory.see(state.parent)
+    await state.inventory.forget()
+    state.use(state.inventory.after(state.parent))
+    await set_finalizer(ctx, state, present=False)
+    return Result(finished=True)
+
+
+async def _record_first(ctx: ReconcileContext, state: ParentState, plan: Plan, hooks: ApplyHooks) -> None:
+    """Add the finalizer and record the new targets before creating them, so that a crash leaks nothing."""
     if plan.writes and state.parent.kind.finalizer not in state.parent.finalizers:
         await set_finalizer(ctx, state, present=True)
     announced = {d.key: record for d in plan.decisions if (record := announce(d, plan.owner)) is not None}
     if announced:
-        state.records.update(announced)
-        await work.write()
+        state.put_all(announced)
+        await hooks.write()
 
 
 async def _execute(
-    ctx: ReconcileContext, state: ParentState, plan: Plan, result: Result, work: ApplyHooks, *, last: bool
-) -> frozenset[Key]:
-    """Carry out a plan. Answers the targets that must be read and decided again."""
+    ctx: ReconcileContext, state: ParentState, plan: Plan, hooks: ApplyHooks, *, last: bool
+) -> tuple[frozenset[Key], Result]:
+    """Execute a plan once. Returns the targets that must be planned again, and the result for the others."""
+    result, pruned = Result(), 0
     stale: set[Key] = set()
-    pruned = 0
     failed: dict[str, list[Problem]] = {}
-    uid = state.parent.uid
-    plan_ctx = ctx.plan_ctx(state.parent)
-    options = ExecuteOptions(
-        ctx.cluster,
-        ctx.now,
-        exists=plan_ctx.exists,
-        holds=lambda: ctx.holds(uid),
-        between=work.between,
-        until=work.until,
-        whole=work.whole,
-        width=ctx.width,
-    )
+    exists, holds = ctx.scheduler.plan_context(state.parent).exists, partial(ctx.scheduler.holds, state.parent.uid)
+    options = ExecuteOptions(ctx.cluster, ctx.clock.now, exists, holds, hooks.between, hooks.until, hooks.whole, ctx.width)
     state.in_flight.update(decision.key for decision in plan.writes)
     before = {decision.key: state.records.get(decision.key) for decision in plan.decisions}
     try:
         async for outcome in execute(options, plan):
             decision = outcome.decision
-            # What a nested pass has settled meanwhile stands unless we wrote after it.
+            # Keep a record that a nested reconcile has changed, unless this write came after it.
             if outcome.wrote or state.records.get(decision.key) is before[decision.key]:
-                settle_outcome(ctx, state, outcome, result)
+                result.merge(settle_outcome(ctx, state, outcome))
             pruned += outcome.wrote and decision.verb in PRUNES
             if outcome.stale and not last:
-                stale.add(outcome.decision.key)
-            elif (problem := outcome.problem or _unseen(decision)) is not None:
+                stale.add(decision.key)
+            elif (problem := outcome.problem or _read_failure(decision)) is not None:
                 failed.setdefault(unit_of(decision), []).append(problem)
             if outcome.wrote and decision.reason == Reason.DRIFTED:
-                state.repaired(decision.key, ctx.monotonic())
+                state.retries.repaired(decision.key, ctx.clock.monotonic())
     finally:
         state.in_flight.difference_update(decision.key for decision in plan.writes)
-    state.prune(pruned, ctx.now().timestamp())
-    _schedule_failures(state, plan, failed, result)
-    return frozenset(stale)
+    state.count_pruned(pruned, ctx.clock.now().timestamp())
+    for unit in {unit_of(decision) for decision in plan.decisions} - failed.keys():
+        state.retries.reset(unit)
+    for unit, problems in failed.items():
+        result.merge(retry(state, unit, problems))
+    return frozenset(stale), result
 
 
-def throttle_repairs(ctx: ReconcileContext, state: ParentState, plan: Plan, result: Result) -> Plan:
-    """A target that somebody else keeps changing is left alone for a while."""
-    now = ctx.monotonic()
-    decisions = []
+def retry_delay(problem: Problem, attempt: int) -> float | None:
+    """The back-off in seconds, with jitter. None if only an edit can fix the problem."""
+    return backoff(problem, attempt, random.random())  # noqa: S311 - jitter needs no secure randomness
+
+
+def retry(state: ParentState, unit: str, problems: Iterable[Problem]) -> Result:
+    """Count one failure of a unit, and requeue it after the shortest back-off of its problems."""
+    result, attempt = Result(), state.retries.failed(unit)
+    for problem in problems:
+        result.requeue_after(unit, retry_delay(problem, attempt))
+    return result
+
+
+def throttle_repairs(ctx: ReconcileContext, state: ParentState, plan: Plan) -> tuple[Plan, Result]:
+    """Postpone the repair of targets that another client keeps changing."""
+    now, result, decisions = ctx.clock.monotonic(), Result(), []
     for decision in plan.decisions:
-        wait = repair_delay(state.repairs.get(decision.key, ()), now) if decision.reason == Reason.DRIFTED else 0.0
+        wait = repair_delay(state.retries.repairs.get(decision.key, ()), now) if decision.reason == Reason.DRIFTED else 0.0
         if wait > 0:
             message = f"somebody keeps changing what we apply to {decision.key}: repairs are slowed down"
             decision = replace(decision, verb=Verb.SKIP, reason=Reason.CONTESTED, message=message)
             result.requeue_after(unit_of(decision), wait)
         decisions.append(decision)
-    return replace(plan, decisions=tuple(decisions))
+    return replace(plan, decisions=tuple(decisions)), result
 
 
-def delay_pruning(ctx: ReconcileContext, state: ParentState, plan: Plan, result: Result) -> Plan:
-    """What we made is removed a moment after it is not wanted any more.
-
-    A target that moves to another parent is taken over meanwhile, whichever of the two parents was edited first.
-    """
-    now = ctx.monotonic()
-    waiting: dict[Key, float] = {}
+def delay_pruning(ctx: ReconcileContext, state: ParentState, plan: Plan) -> tuple[Plan, Result]:
+    """Postpone removals briefly, so that a target can move between two parents that are edited in either order."""
+    now, result, decisions = ctx.clock.monotonic(), Result(), []
     for decision in plan.decisions:
-        since = state.unwanted.pop(decision.key, now)
-        left = since + ctx.patience - now
-        if decision.verb == Verb.REMOVE and left > TIMER_SLACK:
-            waiting[decision.key] = since
-            result.requeue_after(unit_of(decision), left)
-    state.unwanted.update(waiting)
-    return replace(plan, decisions=tuple(decision for decision in plan.decisions if decision.key not in waiting))
+        if wait := state.retries.removal_wait(decision, now, ctx.patience):
+            result.requeue_after(unit_of(decision), wait)
+        else:
+            decisions.append(decision)
+    return replace(plan, decisions=tuple(decisions)), result
 
 
-def settle_outcome(ctx: ReconcileContext, state: ParentState, outcome: Outcome, result: Result) -> None:
-    """The outcome goes into the records; what is waited for, into the watches."""
-    decision, record = outcome.decision, outcome.record
-    key = decision.key
-    former = decision.item.record
-    if record is None and former is not None and decision.item.desired is None:
-        record = _unsure(ctx, state, former, result)
-    if record is None:
-        state.records.pop(key, None)
-    else:
-        state.records[key] = record
-    desired = decision.item.desired
+def settle_outcome(ctx: ReconcileContext, state: ParentState, outcome: Outcome) -> Result:
+    """Update the record of a target with the outcome of its decision."""
+    result, decision, record = Result(), outcome.decision, outcome.record
+    former, desired = decision.item.record, decision.item.desired
+    if record is None and former is not None and desired is None and (tombstone := _tombstone(ctx, state, former)):
+        record, seconds = tombstone
+        result.requeue_after(former.unit, seconds)
+    state.put(decision.key, record)
     if record is None and desired is not None and outcome.wrote:
-        result.requeue_after(desired.unit, 0.0)  # let go of because somebody deleted it, and wanted
+        result.requeue_after(desired.unit, 0.0)  # another client deleted a wanted target: create it again
     if record is not None and desired is not None and _waits(state, decision, record.reason):
         result.waits.add(Wait(resource_of(desired), desired.ref.namespace, desired.ref.name, desired.unit))
-    ctx.settled(state, outcome)
+    if isinstance(outcome.problem, Conflict):
+        ctx.observer.conflict(state.parent)
+    ctx.scheduler.settled(state, outcome)
+    ctx.observer.settled(state, outcome)
+    return result
 
 
 def _waits(state: ParentState, decision: Decision, reason: Reason) -> bool:
-    """Does a target wait for its object, and does no other watch show how that changes?"""
+    """Whether a target waits for a change of an object that no other watch covers."""
     if reason in (Reason.CONDITION_NOT_MET, Reason.CONDITION_FAILED):
         live = decision.item.live
         return live is None or live.held_by(state.parent.manager) is None
     return reason in (Reason.FOREIGN, Reason.FIELD_TAKEN, Reason.TAKEN_OVER, Reason.CONTROLLER_TAKEN)
 
 
-def _unseen(decision: Decision) -> Problem | None:
-    """Why a target could not be looked at, where no event tells that it can be now."""
+def _read_failure(decision: Decision) -> Problem | None:
+    """The problem of reading a target, if no watch event will report that it is fixed."""
     problem = decision.item.condition
     return problem if isinstance(problem, Forbidden | Unavailable | Stale) else None
 
 
-def _unsure(ctx: ReconcileContext, state: ParentState, former: Record, result: Result) -> Record | None:
-    """A write that may still land keeps its record for a while: its answer was lost, or another replica was in charge."""
-    grace = max(ctx.grace(state.parent.uid), WRITE_TIMEOUT if former.pending else 0.0)
+def _tombstone(ctx: ReconcileContext, state: ParentState, former: Record) -> tuple[Record, float] | None:
+    """The record to keep for an absent target, and for how long: an unanswered write, or another replica's, may still arrive."""
+    grace = max(ctx.scheduler.grace(state.parent.uid), WRITE_TIMEOUT if former.pending else 0.0)
     if not grace or not former.resource:
         return None
-    now = ctx.now()
-    since = _moment(former.gone) if former.gone else now
+    now = ctx.clock.now()
+    since = parse_time(former.gone) if former.gone else now
     left = grace - (now - since).total_seconds()
-    if left <= 0:
-        return None
-    result.requeue_after(former.unit, left)
-    return replace(former, gone=format_time(since), ok=True, reason=Reason.ABSENT, message="")
-
-
-def _moment(text: str) -> datetime:
-    return datetime.strptime(text, "%Y-%m-%dT%H:%M:%SZ").replace(tzinfo=UTC)
+    return (replace(former, gone=format_time(since), ok=True, reason=Reason.ABSENT, message=""), left) if left > 0 else None
 
 
 def unit_of(decision: Decision) -> str:
-    """The unit that renders the target of a decision, or that did."""
+    """The unit that renders the target of a decision, or that last rendered it."""
     source = decision.item.desired or decision.item.record
     return source.unit if source is not None else WHOLE
 
 
-def _schedule_failures(state: ParentState, plan: Plan, failed: Mapping[str, list[Problem]], result: Result) -> None:
-    for unit in {unit_of(decision) for decision in plan.decisions} - failed.keys():
-        state.attempts.pop(unit, None)
-    for unit, problems in failed.items():
-        attempt = state.attempt(unit)
-        for problem in problems:
-            result.requeue_after(unit, backoff(problem, attempt, random.random()))  # noqa: S311 - spreads load
+def announce_ready(ctx: ReconcileContext, state: ParentState, status: Manifest, success: Reason | None = None) -> bool:
+    """Emit an Event if the Ready condition changed, and return whether it did. `success` replaces the reason of Ready=True."""
+    ready = next(condition for condition in status["conditions"] if condition["type"] == "Ready")
+    if ready["status"] == "Unknown" or not state.note_ready(ready["status"], ready["message"]):
+        return False
+    good = ready["status"] == "True"
+    reason = success if good and success else Reason(ready["reason"])
+    ctx.observer.event(state.parent, "Normal" if good else "Warning", reason, ready["message"])
+    return True
 
 
 async def set_finalizer(ctx: ReconcileContext, state: ParentState, *, present: bool) -> None:
-    """Put our finalizer on the parent, or take it off. An edit that shows on the way is left to the next pass."""
+    """Add or remove Copyhold's finalizer on the parent. A concurrent spec change is left to the next reconcile."""
     parent = state.parent
     resource = await ctx.cluster.resource(parent.kind.api_version, parent.kind.kind)
     proof = parent.uid if parent.kind.gated else ""
@@ -235,6 +255,6 @@ async def set_finalizer(ctx: ReconcileContext, state: ParentState, *, present: b
             continue
         if parent.generation != state.parent.generation:
             changed = state.parent.object | {"metadata": state.parent.object["metadata"] | {"finalizers": wanted}}
-        state.parent = Parent(parent.kind, changed)
+        state.use(Parent(parent.kind, changed))
         return
     raise Unavailable(f"{parent} changes faster than its finalizer can be set")

@@ -1,21 +1,24 @@
-"""What reconciling a parent needs beside the parent, and what it answers: when to look again, and what to wait for."""
+"""The contract between the controller and a reconciler: what a reconcile receives, and what it returns."""
 
-from collections.abc import Callable, Mapping
+import time
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from datetime import datetime
+from typing import Protocol
 
 from apis.kind import Parent
+from apis.meta import Key, Manifest
 from apis.reasons import Reason
 from manager.kube.interfaces import Cluster, Resource
-from manager.reconcile.executor import Outcome
-from manager.reconcile.plan_context import PlanContext
+from manager.reconcile.executor import MAX_CONCURRENT_WRITES, Outcome
+from manager.reconcile.plan_context import Dependencies, PlanContext
 from manager.reconcile.planner import Proposal
 from manager.reconcile.state import ParentState
 
 
 @dataclass(frozen=True, slots=True)
 class Wait:
-    """A foreign object that a unit waits for."""
+    """An object that Copyhold does not manage, and whose change triggers a reconcile of a unit."""
 
     resource: Resource
     namespace: str
@@ -25,39 +28,95 @@ class Wait:
 
 @dataclass(slots=True)
 class Result:
-    """When to look again: seconds by unit (WHOLE for all), and what to watch meanwhile."""
+    """When to reconcile again, and which objects to watch until then."""
 
-    after: dict[str, float] = field(default_factory=dict)
+    after: dict[str, float] = field(default_factory=dict)  # seconds, by unit or WHOLE
     waits: set[Wait] = field(default_factory=set)
-    finished: bool = False  # the parent has been taken down
+    finished: bool = False  # the parent is finalized
 
     def requeue_after(self, unit: str, seconds: float | None) -> None:
-        """Look at a unit again after this many seconds, or earlier if that was said before."""
+        """Reconcile a unit again after this many seconds. The earliest request wins, and None requests nothing."""
         if seconds is not None:
             self.after[unit] = min(seconds, self.after.get(unit, seconds))
 
     def merge(self, other: "Result") -> None:
-        """Take in what another pass over the same parent said."""
+        """Add the result of another step of the same reconcile."""
         for unit, seconds in other.after.items():
             self.requeue_after(unit, seconds)
         self.waits |= other.waits
+        self.finished |= other.finished
+
+
+@dataclass(frozen=True, slots=True)
+class Clock:
+    """The time of day in UTC, and monotonic seconds."""
+
+    now: Callable[[], datetime]
+    monotonic: Callable[[], float] = time.monotonic
+
+
+class Scheduler(Protocol):
+    """What a reconcile needs from the controller's cache, queue, watches and Leases."""
+
+    def plan_context(self, parent: Parent) -> PlanContext:
+        """The current inputs for planning this parent."""
+
+    def dependencies(self, parent: Parent) -> Dependencies:
+        """What the parents of the same kind and namespace depend on, and which of them are Ready."""
+
+    def holds(self, uid: str) -> bool:
+        """Whether this replica may still write for the parent."""
+
+    def grace(self, uid: str) -> float:
+        """Seconds for which a write of the previous replica may still arrive."""
+
+    def urgent(self, parent: Parent, free: Callable[[str], bool]) -> frozenset[str]:
+        """Dequeue the `free` units that were triggered during this reconcile."""
+
+    def watch(self, proposal: Proposal) -> None:
+        """Start watching the kinds that the proposal writes."""
+
+    def unwatched(self, state: ParentState) -> tuple[str, ...]:
+        """The resources of the parent's targets that the controller may not watch."""
+
+    def settled(self, state: ParentState, outcome: Outcome) -> None:
+        """Update the target index with the response to a write."""
+
+
+@dataclass(frozen=True, slots=True)
+class Observer:
+    """Callbacks for logs, Events, metrics and dashboards."""
+
+    event: Callable[[Parent, str, Reason, str], None] = lambda _parent, _type, _reason, _note: None
+    passed: Callable[[ParentState, str, float], None] = lambda _state, _result, _seconds: None  # a reconcile ended
+    dropped: Callable[[Parent], None] = lambda _parent: None  # the parent is deleted, or moved to another replica
+    template: Callable[[Manifest, bool | None], None] = lambda _template, _ready: None  # a permit template; None: deleted
+    kept: Callable[[Key, bool, float], None] = lambda _template, _failed, _seconds: None  # a reconcile of a Template ended
+    conflict: Callable[[Parent], None] = lambda _parent: None
+    interrupted: Callable[[str, str], None] = lambda _resource, _cause: None  # a watch failed
+    settled: Callable[[ParentState, Outcome], None] = lambda _state, _outcome: None  # a decision was executed
 
 
 @dataclass(frozen=True, slots=True)
 class ReconcileContext:
-    """What reconciling needs beside the parent: the cluster, the surroundings of this moment, time, and whom to tell."""
+    """Everything that a reconcile needs besides the parent."""
 
     cluster: Cluster
-    plan_ctx: Callable[[Parent], PlanContext]
-    now: Callable[[], datetime]
-    monotonic: Callable[[], float]
-    dependencies: Callable[[Parent], tuple[Mapping[str, tuple[str, ...]], Mapping[str, bool]]]
-    holds: Callable[[str], bool] = lambda _uid: True
-    grace: Callable[[str], float] = lambda _uid: 0.0
-    urgent: Callable[[Parent, Callable[[str], bool]], frozenset[str]] = lambda _parent, _free: frozenset()
-    tell: Callable[[Parent, str, Reason, str], None] = lambda _parent, _type, _reason, _note: None
-    watch: Callable[[Proposal], None] = lambda _proposal: None
-    unwatched: Callable[[ParentState], tuple[str, ...]] = lambda _state: ()
-    settled: Callable[[ParentState, Outcome], None] = lambda _state, _outcome: None
-    width: int = 24
-    patience: float = 0.0  # seconds between the moment that a target is not wanted any more and its removal
+    clock: Clock
+    scheduler: Scheduler
+    observer: Observer = field(default_factory=Observer)
+    width: int = MAX_CONCURRENT_WRITES
+    patience: float = 0.0  # seconds that a target waits for its removal after it is no longer wanted
+
+
+class Reconciler(Protocol):
+    """Reconciles the parents of one kind."""
+
+    async def reconcile(self, ctx: ReconcileContext, state: ParentState, units: frozenset[str] | None) -> Result:
+        """Reconcile these units, or the whole parent if None. Raises the problems of saving the inventory."""
+
+    def urgent(self, parent: Parent) -> bool:
+        """Whether the parent must not wait behind others in the queue, such as an expired permit."""
+
+    async def inventory_lost(self, parent: Parent) -> bool:
+        """Whether a parent that has the finalizer and no records may have targets anyway."""

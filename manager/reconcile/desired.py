@@ -8,13 +8,13 @@ from datetime import datetime
 from apis.intent import Group, Intent
 from apis.meta import Key, Ref
 from apis.problems import Invalid, Problem
+from apis.reasons import Reason
 from apis.record import Record
 from manager.kube.interfaces import ClusterReader, Resource
 from manager.reconcile.plan_context import PlanContext, UnitProblem
 from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Inputs
 from manager.render.documents import Document, Job
-from manager.stakater.rendering import render_instances as instances_made
 from policy.plan.decide import Owner
 from policy.plan.order import distinct
 from policy.plan.placement import KindInfo, Place, check_document, place
@@ -30,7 +30,7 @@ class Rendering:
     problems: list[UnitProblem] = field(default_factory=list)
     unknown: set[str] = field(default_factory=set)
     noted: dict[Key, Record] = field(default_factory=dict)
-    made: dict[str, RenderedInstance] = field(default_factory=dict)  # what instances of Templates came to, by unit
+    instances: dict[str, RenderedInstance] = field(default_factory=dict)  # what instances of Templates came to, by unit
     failed: dict[str, Problem] = field(default_factory=dict)  # the units of which nothing could be made out
 
     def fail(self, unit: str, problem: Problem, source: str = "", ref: Ref | None = None) -> None:
@@ -85,7 +85,7 @@ async def render(
 
 def _take_in(result: Rendering, unit: Unit, made: RenderedInstance, title: str) -> None:
     """What an instance came to: sources that failed leave the unit unknown, and what could be rendered is applied."""
-    result.made[unit.key] = made
+    result.instances[unit.key] = made
     for problem in made.problems:
         result.fail(unit.key, problem, title)
 
@@ -95,7 +95,10 @@ async def _answers(
 ) -> list[RenderedInstance | list[Document] | Problem]:
     """What each group comes to, for its unit."""
     instances = [(unit, group) for unit, group, _ in pairs if group.instance is not None]
-    shares = iter(await instances_made(plan_ctx, inputs, intent, instances, now))
+    source = plan_ctx.instances
+    if instances and source is None:
+        raise Invalid(Reason.INVALID, f"{inputs.parent}: Templates cannot be rendered: the PlanContext has no `instances`")
+    shares = iter(await source.render(plan_ctx, inputs, intent, instances, now) if instances and source else ())
     jobs = iter(await inputs.jobs([pair for pair in pairs if not pair[1].rendered and pair[1].instance is None]))
     found: list[RenderedInstance | Job | list[Document] | Problem] = []
     for _, group, _ in pairs:

@@ -115,7 +115,7 @@ class Inventory:
         The status stops counting them first: what is counted and absent is a loss, and a crash in between would look like one.
         """
         if self._stored.layout.shards:
-            await self.write({}, {name: value for name, value in self._wanted.items() if name not in STATUS_FIELDS})
+            await self.write({}, without_inventory(self._wanted))
 
     # Reading
 
@@ -242,6 +242,11 @@ class Inventory:
         self._wanted = wanted
         # The server may have pruned or defaulted; compare later states with its form, and our wishes with ours.
         self._known = [answer.get("status", wanted)]
+
+
+def without_inventory(status: Manifest) -> Manifest:
+    """The status without the fields that the inventory writes."""
+    return {name: value for name, value in status.items() if name not in STATUS_FIELDS}
 
 
 def merge_patch(before: Manifest, after: Manifest) -> Manifest:

@@ -31,7 +31,7 @@ class LiveReader:
     tenancy: Tenancy
     index: TargetIndex
     exists: Callable[[str], bool]
-    records_say: CreatedBy
+    created_by: CreatedBy
     kin: frozenset[str]  # the houses (`Holding.house`) whose parents are kin
     optimistic: bool = True
     _absent: "dict[str, asyncio.Task[bool]]" = field(default_factory=dict, init=False)  # of namespaces that no watch shows
@@ -108,7 +108,7 @@ class LiveReader:
     async def is_kin(self, desired: Desired, held: tuple[Holding, ...]) -> bool:
         """Did a living parent of our family create this object? Its proven mark and its own record must both say so."""
         for hold in held:
-            if hold.house in self.kin and hold.mark == "created" and await self.records_say(hold.parent, desired.key):
+            if hold.house in self.kin and hold.mark == "created" and await self.created_by(hold.parent, desired.key):
                 return True
         return False
 

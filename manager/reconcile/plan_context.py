@@ -1,32 +1,50 @@
-"""What a pass looks at beside its parent, what it is asked for, and what may keep it from knowing."""
+"""The inputs of the planner: the cluster as the controller sees it, and the part of a parent to plan."""
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
-from typing import TYPE_CHECKING
+from typing import Protocol
 
+from apis.intent import Group, Intent
+from apis.kind import Parent
 from apis.meta import Key, Manifest, Ref
 from apis.problems import Problem
 from manager.kube.interfaces import ClusterReader
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.live import CreatedBy
+from manager.reconcile.rendered import RenderedInstance
+from manager.reconcile.sources import Inputs
 from manager.render.coercion import Schemas
 from manager.render.pool import Renderer
 from policy.account import Accounts
 from policy.plan.prune_budget import Pruned
-from policy.tenancy import Tenancy
+from policy.tenancy import Tenancy, Unit
 
-if TYPE_CHECKING:
-    from manager.render.helm.charts import Charts
+Dependencies = tuple[Mapping[str, tuple[str, ...]], Mapping[str, bool]]
+"""By the name of a parent: the names that it depends on, and whether it is Ready."""
+
+
+class InstanceSource(Protocol):
+    """Renders the parents that refer to a Template instead of containing their manifests."""
+
+    async def sync(self, parent: Parent, intent: Intent) -> None:
+        """Wait for the current version of the Template, if a later reconcile could not correct an outdated one."""
+
+    async def render(
+        self, plan_ctx: "PlanContext", inputs: Inputs, intent: Intent, pairs: Sequence[tuple[Unit, Group]], now: datetime
+    ) -> list[RenderedInstance | Problem]:
+        """Render the Template for each unit, in order."""
+
+    def frozen(self, parent: Parent, intent: Intent, namespaces: Mapping[str, Manifest]) -> frozenset[str]:
+        """The units whose targets are neither rendered nor repaired any more."""
+
+    def may_freeze(self, parent: Parent, intent: Intent) -> bool:
+        """Whether this rendering may be the last one."""
 
 
 @dataclass(frozen=True, slots=True)
 class PlanContext:
-    """What a pass looks at beside its parent. The same type serves the controller, `plan` and tests.
-
-    `templates` tells the Template by group, kind, namespace and name as the watches have shown it; None: it is not there.
-    `catch_up` waits until that is as new as the server's; None where no watch can lag. Without `charts` no chart is rendered.
-    """
+    """Everything that the planner reads besides the parent. The controller and `copyhold plan` both build one."""
 
     reader: ClusterReader
     renderer: Renderer
@@ -35,36 +53,34 @@ class PlanContext:
     accounts: Accounts
     index: TargetIndex
     exists: Callable[[str], bool]
-    records_say: CreatedBy
+    created_by: CreatedBy
     optimistic: bool = True
     note: Callable[[str], None] = lambda _text: None
-    templates: Callable[[Ref], Manifest | None] = lambda _ref: None
-    catch_up: Callable[[Ref], Awaitable[None]] | None = None
-    charts: "Charts | None" = None
+    instances: InstanceSource | None = None
 
     @property
     def reserved(self) -> frozenset[str]:
-        """Namespaces that no selection reaches."""
+        """The namespaces that no scope selects."""
         return frozenset({self.accounts.manager_namespace})
 
 
 @dataclass(frozen=True, slots=True)
 class PlanRequest:
-    """What one pass is asked for. `units` None: all of them, `still`: those that are frozen. `fresh`: targets to be read anew."""
+    """Which part of a parent to plan."""
 
     now: datetime
-    units: frozenset[str] | None = None
-    fresh: frozenset[Key] = frozenset()
-    recent: tuple[Pruned, ...] = ()
-    only: frozenset[Key] | None = None
-    still: frozenset[str] = frozenset()
+    units: frozenset[str] | None = None  # None: all units
+    fresh: frozenset[Key] = frozenset()  # targets to read from the API server instead of the index
+    recent: tuple[Pruned, ...] = ()  # removals that count against the delete budget
+    only: frozenset[Key] | None = None  # None: all targets of the units
+    frozen: frozenset[str] = frozenset()  # units that are left unchanged
 
 
 @dataclass(frozen=True, slots=True)
 class UnitProblem:
-    """Why something of a unit could not be made out: nothing of the parent is removed there."""
+    """Why the desired targets of a unit are not fully known. Nothing is pruned in such a unit."""
 
     unit: str
     problem: Problem
     source: str = ""
-    ref: Ref | None = None  # of the document that it is about
+    ref: Ref | None = None  # the manifest that has the problem

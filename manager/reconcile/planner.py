@@ -7,13 +7,12 @@ import asyncio
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from apis.intent import Family, Identity, Intent, ScopeKind
+from apis.intent import Identity, Intent, ScopeKind
 from apis.kind import EVERY, Parent, parents
 from apis.meta import CONFIRM_PRUNE, Key, Manifest
 from apis.problems import Forbidden, Invalid, Problem
 from apis.reasons import Reason
 from apis.record import SHARED, Record
-from apis.stakater.marks import OUTPUT_FINALIZER
 from manager.kube.interfaces import Actor, Resource
 from manager.reconcile.desired import Rendering, render
 from manager.reconcile.live import LiveReader, resource_of
@@ -28,7 +27,6 @@ from policy.plan.order import Plan, held_back, in_apply_order
 from policy.plan.prune_budget import budget
 from policy.ssa.ownership import Live, observe
 from policy.ssa.payload import Desired
-from policy.stakater.frozen import frozen_namespaces, may_freeze
 from policy.tenancy import Selection, Unit, select, terminating
 
 CONDITION_PERIOD = 60.0
@@ -46,12 +44,17 @@ class Proposal:
     noted: Mapping[Key, Record] = field(default_factory=dict)  # targets whose document is at fault: kept, and shown so
     sources: Mapping[Source, frozenset[str]] = field(default_factory=dict)
     kinds: frozenset[Resource] = frozenset()  # what is written: to be watched
-    look_again: float | None = None  # seconds
+    requeue_after: float | None = None  # seconds
     prune_message: str = ""
     narrow: bool = False  # a part of the parent was looked at, and turned out to concern others: look at all of it
-    made: Mapping[str, RenderedInstance] = field(default_factory=dict)  # what instances of Templates came to, by unit
+    instances: Mapping[str, RenderedInstance] = field(default_factory=dict)  # what instances of Templates came to, by unit
     failed: Mapping[str, Problem] = field(default_factory=dict)  # the units of which a whole stage failed
     frozen: frozenset[str] = frozenset()  # units that keep what they have: neither rendered nor decided
+
+    @property
+    def wanted(self) -> frozenset[Key]:
+        """The desired targets of the plan."""
+        return frozenset(decision.key for decision in self.plan.decisions if decision.item.desired is not None)
 
 
 async def propose(
@@ -66,16 +69,18 @@ async def propose(
     if not isinstance(gate(intent.gate, request.now), Open):
         return await propose_nothing(plan_ctx, parent, records, request)
     identity = account(intent, parent.namespace, plan_ctx.accounts)
-    owner = replace(owner_of(parent, identity), final=may_freeze(parent, intent))
+    templates = plan_ctx.instances if intent.instance is not None else None
+    owner = replace(owner_of(parent, identity), final=templates is not None and templates.may_freeze(parent, intent))
     selection = select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved)
     actor = Actor(identity, parent.uid)
     inputs = Inputs(plan_ctx.reader, plan_ctx.renderer, parent, intent, plan_ctx.tenancy, actor, plan_ctx.note)
-    await _catch_up(plan_ctx, parent, intent, selection, request)
-    still = frozen_units(plan_ctx, parent, intent) & selection.units.keys()
-    rendering = await render(plan_ctx, inputs, intent, owner, _wanted(selection, request.units, still), records, request.now)
-    rendering.desired = _as_shared(rendering.desired, records, still)
+    if templates is not None and _wanted(selection, request.units, frozen_units(plan_ctx, parent, intent)):
+        await templates.sync(parent, intent)
+    frozen = frozen_units(plan_ctx, parent, intent) & selection.units.keys()
+    rendering = await render(plan_ctx, inputs, intent, owner, _wanted(selection, request.units, frozen), records, request.now)
+    rendering.desired = _as_shared(rendering.desired, records, frozen)
     final = rendering.desired.keys() & records.keys() if owner.final else set()
-    request = replace(request, still=still, fresh=request.fresh | final)
+    request = replace(request, frozen=frozen, fresh=request.fresh | final)
     items = await _items(plan_ctx, parent, intent, rendering, records, request, actor)
     decisions = in_apply_order((decide(item, owner) for item in items), temporary=owner.temporary)
     plan, message = _within_budget(Plan(owner, decisions), parent, records, request)
@@ -87,47 +92,32 @@ async def propose(
         noted=rendering.noted,
         sources={source: frozenset(units) for source, units in inputs.sources.items()},
         kinds=frozenset(resource_of(desired) for desired in rendering.desired.values()),
-        look_again=CONDITION_PERIOD if _looks_at_the_clock(intent) else None,
+        requeue_after=CONDITION_PERIOD if _looks_at_the_clock(intent) else None,
         prune_message=message,
-        made=rendering.made,
+        instances=rendering.instances,
         failed=rendering.failed,
-        frozen=still,
+        frozen=frozen,
         narrow=request.units is not None and (bool(message) or _concerns_others(rendering, records, request.units)),
     )
 
 
 def owner_of(parent: Parent, identity: Identity | None) -> Owner:
-    """Who decides for a parent, acting as this account."""
-    return Owner(
-        parent.manager,
-        parent.uid,
-        f"{identity.namespace}/{identity.name}" if identity else "",
-        parent.kind.gated,
-        finalizer=OUTPUT_FINALIZER if parent.kind.family is Family.V2 else "",
-    )
+    """The owner of a parent's targets, when the parent impersonates this ServiceAccount."""
+    name = f"{identity.namespace}/{identity.name}" if identity else ""
+    return Owner(parent.manager, parent.uid, name, parent.kind.gated, finalizer=parent.kind.target_finalizer)
 
 
 def frozen_units(plan_ctx: PlanContext, parent: Parent, intent: Intent) -> frozenset[str]:
-    """The units that keep what they have."""
-    template = plan_ctx.templates(intent.instance.template) if intent.instance is not None else None
-    return frozen_namespaces(parent, intent, template, plan_ctx.tenancy.namespaces)
+    """The units whose targets are left unchanged."""
+    source = plan_ctx.instances if intent.instance is not None else None
+    return source.frozen(parent, intent, plan_ctx.tenancy.namespaces) if source is not None else frozenset()
 
 
-async def _catch_up(plan_ctx: PlanContext, parent: Parent, intent: Intent, selection: Selection, request: PlanRequest) -> None:
-    """A Template is neither rendered for good nor said to be missing on the word of a watch alone (ADR 31)."""
-    if intent.instance is None or plan_ctx.catch_up is None:
-        return
-    template = intent.instance.template
-    matters = may_freeze(parent, intent) or plan_ctx.templates(template) is None
-    if matters and _wanted(selection, request.units, frozen_units(plan_ctx, parent, intent)):
-        await plan_ctx.catch_up(template)
-
-
-def _as_shared(desired: Mapping[Key, Desired], records: Mapping[Key, Record], still: frozenset[str]) -> dict[Key, Desired]:
+def _as_shared(desired: Mapping[Key, Desired], records: Mapping[Key, Record], frozen: frozenset[str]) -> dict[Key, Desired]:
     """What a unit renders and one that is frozen has as well belongs to both, although only one of them says so now."""
-    if not still:
+    if not frozen:
         return dict(desired)
-    both = {key for key in desired if (record := records.get(key)) is not None and record.unit in still | {SHARED}}
+    both = {key for key in desired if (record := records.get(key)) is not None and record.unit in frozen | {SHARED}}
     return {key: replace(target, unit=SHARED) if key in both else target for key, target in desired.items()}
 
 
@@ -159,8 +149,8 @@ def _last_account(parent: Parent, records: Mapping[Key, Record], accounts: Accou
     return Identity(namespace, name) if name else None
 
 
-def _wanted(selection: Selection, units: frozenset[str] | None, still: frozenset[str]) -> list[Unit]:
-    return [unit for key, unit in selection.units.items() if (units is None or key in units) and key not in still]
+def _wanted(selection: Selection, units: frozenset[str] | None, frozen: frozenset[str]) -> list[Unit]:
+    return [unit for key, unit in selection.units.items() if (units is None or key in units) and key not in frozen]
 
 
 def _concerns_others(rendering: Rendering, records: Mapping[Key, Record], units: frozenset[str]) -> bool:
@@ -174,9 +164,7 @@ def _concerns_others(rendering: Rendering, records: Mapping[Key, Record], units:
 
 
 def _within_budget(plan: Plan, parent: Parent, records: Mapping[Key, Record], request: PlanRequest) -> tuple[Plan, str]:
-    if (
-        request.only is not None or parent.kind.gated or parent.kind.family is not Family.NATIVE
-    ):  # a second look at some targets of a judged plan; what was given for a time; or APIs that know no budget
+    if request.only is not None or not parent.kind.prune_budget:  # stale targets were counted in their first plan
         return plan, ""
     confirmed = parent.annotations.get(CONFIRM_PRUNE, "")
     total = sum(1 for record in records.values() if record.uid)
@@ -223,7 +211,7 @@ def _is_known(record: Record, rendering: Rendering, intent: Intent, plan_ctx: Pl
 def _looked_at(record: Record, request: PlanRequest, plan_ctx: PlanContext) -> bool:
     if request.only is not None and record.key not in request.only:
         return False
-    if request.still and record.unit in request.still | {SHARED}:
+    if request.frozen and record.unit in request.frozen | {SHARED}:
         # It stays as it is, unless nothing but our finalizer keeps its namespace from going.
         return terminating(plan_ctx.tenancy.namespaces.get(record.key.namespace))
     return request.units is None or record.unit in request.units
@@ -232,7 +220,7 @@ def _looked_at(record: Record, request: PlanRequest, plan_ctx: PlanContext) -> b
 def _live_reader(plan_ctx: PlanContext, parent: Parent, actor: Actor) -> LiveReader:
     kin = frozenset(f"{kind.field_manager}/{kind.kind.lower()}" for kind in parents(EVERY) if kind.kin == parent.kind.kin)
     return LiveReader(
-        plan_ctx.reader, actor, plan_ctx.tenancy, plan_ctx.index, plan_ctx.exists, plan_ctx.records_say, kin, plan_ctx.optimistic
+        plan_ctx.reader, actor, plan_ctx.tenancy, plan_ctx.index, plan_ctx.exists, plan_ctx.created_by, kin, plan_ctx.optimistic
     )
 
 
@@ -320,7 +308,7 @@ async def _leaving(live_reader: LiveReader, parent: Parent, record: Record, *, k
     """An item for a target that is recorded and not rendered."""
     live: Live | None = None
     unit_problem: Problem | None = None
-    if known or parent.kind.family is Family.V2:  # one that somebody else deleted is let go, wanted or not
+    if known or parent.kind.target_finalizer:  # if another client deleted the target, its finalizer must be removed
         try:
             live = await live_reader.live(resource_of(record), record.key, record, fresh=record.key in request.fresh)
         except Problem as problem:

@@ -1,244 +1,224 @@
-"""The path: propose, remember, execute, report. One parent, one pass.
+"""The standard reconciler, which treats each target independently.
 
-1. What holds the parent: deletion, cordon, an invalid spec, its account, its dependencies, its scope.
-2. Propose a plan (reads only).
-3. Remember: finalizer first, then records that are wider than what will be made.
-4. Execute; what turned out to be stale is read and decided again.
-5. Report: records and conditions in one write, and only when something differs.
+1. Check the parent: deletion, cordon, spec, ServiceAccount and dependencies.
+2. Plan. This step only reads.
+3. Add the finalizer, and record the new targets in the inventory.
+4. Execute the plan. Targets that changed concurrently are read and planned again.
+5. Write the records and conditions together, if they changed.
 """
 
-import random
+from collections.abc import Callable, Mapping
+from dataclasses import replace
+from functools import partial
 
-from apis.meta import Key, Manifest
+from apis.kind import Parent
+from apis.meta import Key
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
-from apis.record import SHARED
-from manager.reconcile.apply import ApplyHooks, apply_plan, delay_pruning, set_finalizer, throttle_repairs, unit_of
+from apis.record import SHARED, Record
+from manager.reconcile.apply import (
+    ApplyHooks,
+    announce_ready,
+    apply_plan,
+    delay_pruning,
+    finish,
+    plan_targets,
+    retry,
+    throttle_repairs,
+    unit_of,
+)
 from manager.reconcile.context import ReconcileContext, Result
-from manager.reconcile.executor import Between
 from manager.reconcile.hooks import NATIVE, Hooks
-from manager.reconcile.plan_context import PlanRequest
-from manager.reconcile.planner import Proposal, check_templates, propose
-from manager.reconcile.state import WHOLE, ParentState
+from manager.reconcile.plan_context import Dependencies, PlanContext
+from manager.reconcile.planner import Proposal, check_templates
+from manager.reconcile.state import WHOLE, LastPlan, ParentState
 from manager.reconcile.status import StatusInput
 from policy.account import account
 from policy.kube.timestamps import format_time
-from policy.plan.backoff import backoff
 from policy.plan.dependencies import check_dependencies
 from policy.plan.order import Plan
+
+
+class ResourceReconciler:
+    """The `Reconciler` of TenantResources and GlobalTenantResources, and the base class of the others."""
+
+    async def reconcile(self, ctx: ReconcileContext, state: ParentState, units: frozenset[str] | None) -> Result:
+        """Run the standard reconcile."""
+        return await reconcile(ctx, state, units)
+
+    def urgent(self, parent: Parent) -> bool:  # noqa: ARG002 - the protocol's signature
+        """No parent skips the queue."""
+        return False
+
+    async def inventory_lost(self, parent: Parent) -> bool:
+        """Whether the status was lost, as in a restore from a backup."""
+        return "observedGeneration" not in parent.status
 
 
 async def reconcile(
     ctx: ReconcileContext, state: ParentState, units: frozenset[str] | None = None, hooks: Hooks = NATIVE
 ) -> Result:
-    """One pass over a parent, or over some of its units; `course` is what its family does in its own way.
+    """Reconcile a parent, or some of its units. Problems of targets are reported in the status.
 
-    Raises Stale when another replica wrote its memory, and the problems of writing memory; problems of targets are in the status.
+    Raises the problems of saving the inventory, and Stale if another replica has saved it.
     """
     parent = state.parent
     if parent.deleting:
         return await _finalize(ctx, state, hooks)
     if parent.cordoned:
-        await _write(ctx, state, hooks, cordoned=True)
+        await _save(ctx, state, hooks, cordoned=True)
         return Result()
     try:
-        await _check(ctx, state)
-        await hooks.adopt(ctx, state)
-        proposal = await _part(ctx, state, units) if units is not None and state.covered == parent.generation else None
+        await _prepare(ctx, state, hooks)
+        partial_ok = units is not None and state.last_plan.covered == parent.generation
+        proposal = await _plan_units(ctx, state, units) if partial_ok else None
         if proposal is None:
-            units, state.covered = None, 0
-            proposal = await _propose(ctx, state, units)
+            units, state.last_plan = None, replace(state.last_plan, covered=0)
+            proposal = await plan_targets(ctx, state)
     except Problem as problem:
-        return await _held(ctx, state, hooks, problem)
-    result = await _realize(ctx, state, hooks, proposal, units)
-    state.covered = parent.generation
-    _learn(state, ended=True)
+        state.last_plan = replace(state.last_plan, problems={}, covered=0)
+        result = retry(state, WHOLE, [problem])
+        await _save(ctx, state, hooks, hold=problem)
+        return result
+    result = await _apply(ctx, state, hooks, proposal, units)
+    state.last_plan = replace(state.last_plan, covered=parent.generation)
+    state.use(state.inventory.after(state.parent))  # the next reconcile sees this status even if the watch lags
     return result
 
 
-async def _realize(
-    ctx: ReconcileContext, state: ParentState, hooks: Hooks, proposal: Proposal, units: frozenset[str] | None
-) -> Result:
-    """Remember, execute, report. A nested pass gives no verdict: the one around it has not ended."""
-    _take_in(state, proposal, units)
-    ctx.watch(proposal)
-    result = Result()
-    plan = _paced(ctx, state, proposal.plan, result)
-    between = None if state.nested else _yielding(ctx, state, hooks, plan, result)
-    await apply_plan(ctx, state, plan, result, _round(ctx, state, hooks, units, between))
-    _schedule_troubles(state, proposal, result)
-    _note_blocked(state, proposal)
-    await _write(ctx, state, hooks, working=state.nested or bool(state.unwanted))
-    result.requeue_after(WHOLE, proposal.look_again)
-    return result
-
-
-async def _propose(ctx: ReconcileContext, state: ParentState, units: frozenset[str] | None) -> Proposal:
-    request = PlanRequest(ctx.now(), units, recent=state.pruned)
-    return await propose(ctx.plan_ctx(state.parent), state.parent, state.records, request)
-
-
-async def _part(ctx: ReconcileContext, state: ParentState, units: frozenset[str]) -> Proposal | None:
-    """The proposal for these units alone; None where they concern others, so that all have to be looked at."""
-    if state.shared:
-        return None
-    proposal = await _propose(ctx, state, units)
-    return None if proposal.narrow else proposal
-
-
-async def _check(ctx: ReconcileContext, state: ParentState) -> None:
-    """What holds a parent, in this order: its spec, its account, its dependencies."""
-    parent = state.parent
-    intent, plan_ctx = parent.intent(), ctx.plan_ctx(parent)
-    if state.checked != parent.generation:
+async def check_parent(
+    plan_ctx: PlanContext, parent: Parent, dependencies: Callable[[Parent], Dependencies], *, templates: bool = True
+) -> None:
+    """Raise the first problem that blocks the whole parent: in its spec, its ServiceAccount or its dependencies."""
+    intent = parent.intent()
+    if templates:
         await check_templates(plan_ctx, parent, intent)
-        state.checked = parent.generation
     account(intent, parent.namespace, plan_ctx.accounts)
     if intent.depends_on:
-        graph, ready = ctx.dependencies(parent)
-        check_dependencies(parent.name, intent.depends_on, graph, ready)
+        check_dependencies(parent.name, intent.depends_on, *dependencies(parent))
 
 
-async def _held(ctx: ReconcileContext, state: ParentState, hooks: Hooks, problem: Problem) -> Result:
-    """Something holds the whole parent: say so, and come back when that may have changed."""
-    result = Result()
-    state.problems.clear()
-    state.covered = 0
-    result.requeue_after(WHOLE, backoff(problem, state.attempt(WHOLE), random.random()))  # noqa: S311 - spreads load
-    await _write(ctx, state, hooks, hold=problem)
+async def _prepare(ctx: ReconcileContext, state: ParentState, hooks: Hooks) -> None:
+    parent, plan_ctx = state.parent, ctx.scheduler.plan_context(state.parent)
+    if state.last_plan.checked != parent.generation:  # once for each generation, even if a later check fails
+        await check_templates(plan_ctx, parent, parent.intent())
+        state.last_plan = replace(state.last_plan, checked=parent.generation)
+    await check_parent(plan_ctx, parent, ctx.scheduler.dependencies, templates=False)
+    await hooks.adopt(ctx, state)
+
+
+async def _plan_units(ctx: ReconcileContext, state: ParentState, units: frozenset[str] | None) -> Proposal | None:
+    """Plan only these units. Returns None if they affect other units, so that a full reconcile is needed."""
+    proposal = None if state.shared else await plan_targets(ctx, state, units=units)
+    return None if proposal is None or proposal.narrow else proposal
+
+
+async def _apply(
+    ctx: ReconcileContext,
+    state: ParentState,
+    hooks: Hooks,
+    proposal: Proposal,
+    units: frozenset[str] | None,
+    *,
+    nested: bool = False,
+) -> Result:
+    """Apply a proposal and write the status. After a nested reconcile, the status still shows work in progress."""
+
+    async def again(stale: frozenset[Key]) -> Plan:
+        return (await plan_targets(ctx, state, stale, units=units)).plan
+
+    state.last_plan = _updated(state.last_plan, state.records, proposal, units)
+    state.put_all(proposal.noted)
+    state.retries.reset(WHOLE)
+    ctx.scheduler.watch(proposal)
+    plan, result = throttle_repairs(ctx, state, proposal.plan)
+    plan, delayed = delay_pruning(ctx, state, plan)
+    others = _Interleaver(ctx, state, hooks, plan)
+    save = partial(_save, ctx, state, hooks, working=True)
+    applied = await apply_plan(ctx, state, plan, ApplyHooks(save, again, None if nested else others.run))
+    retried = [retry(state, each.unit, [each.problem]) for each in proposal.problems if not isinstance(each.problem, Invalid)]
+    for part in (delayed, applied, others.result, *retried):
+        result.merge(part)
+    # PruneBlocked lasts as long as any removal is blocked, also in units that were not planned now.
+    blocked = any(record.reason == Reason.PRUNE_BLOCKED for record in state.records.values())
+    state.last_plan = replace(state.last_plan, blocked=(proposal.prune_message or state.last_plan.blocked) if blocked else "")
+    await _save(ctx, state, hooks, working=nested or bool(state.retries.unwanted))
+    result.requeue_after(WHOLE, proposal.requeue_after)
     return result
 
 
-def _take_in(state: ParentState, proposal: Proposal, units: frozenset[str] | None) -> None:
-    """What the proposal showed becomes what the tenure knows; a partial pass replaces only its part."""
-    looked_at = frozenset(proposal.selection.units) if units is None else units
-    if units is None:
-        state.problems.clear()
-        state.sources = dict(proposal.sources)
-        state.wanted.clear()
-    else:
-        for unit in looked_at:
-            state.problems.pop(unit, None)
-        for source, of in proposal.sources.items():
-            state.sources[source] = state.sources.get(source, frozenset()) | of
-        state.wanted -= {key for key, record in state.records.items() if record.unit in looked_at}
-    for unit_problem in proposal.problems:
-        state.problems[unit_problem.unit] = (*state.problems.get(unit_problem.unit, ()), unit_problem)
-    state.records.update(proposal.noted)
-    state.wanted.update(proposal.noted)
-    state.wanted.update(decision.key for decision in proposal.plan.decisions if decision.item.desired is not None)
+def _updated(last: LastPlan, records: Mapping[Key, Record], proposal: Proposal, units: frozenset[str] | None) -> LastPlan:
+    """Merge a proposal into the last plan. A partial proposal replaces only its own units."""
+    planned = frozenset(proposal.selection.units) if units is None else units
+    kept = LastPlan() if units is None else last
+    problems = {unit: each for unit, each in kept.problems.items() if unit not in planned}
+    for each in proposal.problems:
+        problems[each.unit] = (*problems.get(each.unit, ()), each)
+    sources = {**kept.sources, **{one: kept.sources.get(one, frozenset()) | of for one, of in proposal.sources.items()}}
+    wanted = kept.wanted - {key for key, record in records.items() if record.unit in planned}
     if proposal.frozen:
-        still = proposal.frozen | {SHARED}
-        state.wanted.update(key for key, record in state.records.items() if record.unit in still)
-    kept = proposal.selection.units.keys() - (looked_at - proposal.frozen)
-    state.made = {unit: made for unit, made in state.made.items() if unit in kept} | dict(proposal.made)
-    state.units = frozenset(proposal.selection.units)
-    state.tenants = proposal.selection.tenants
-    state.identity = proposal.identity
-    state.attempts.pop(WHOLE, None)
+        untouched = proposal.frozen | {SHARED}
+        wanted |= {key for key, record in records.items() if record.unit in untouched}
+    unchanged = proposal.selection.units.keys() - (planned - proposal.frozen)
+    return replace(
+        last,
+        problems=problems,
+        sources=sources,
+        wanted=wanted.union(proposal.noted, proposal.wanted),
+        instances={unit: each for unit, each in last.instances.items() if unit in unchanged} | dict(proposal.instances),
+        units=frozenset(proposal.selection.units),
+        tenants=proposal.selection.tenants,
+        identity=proposal.identity,
+    )
 
 
-def _paced(ctx: ReconcileContext, state: ParentState, plan: Plan, result: Result) -> Plan:
-    return delay_pruning(ctx, state, throttle_repairs(ctx, state, plan, result), result)
+class _Interleaver:
+    """Reconciles newly triggered units between the writes of a long reconcile, so that a new namespace does not wait."""
 
+    def __init__(self, ctx: ReconcileContext, state: ParentState, hooks: Hooks, plan: Plan) -> None:
+        self._ctx, self._state, self._hooks = ctx, state, hooks
+        self._running = False
+        self._writes: dict[str, list[Key]] = {}
+        for decision in plan.writes:
+            self._writes.setdefault(unit_of(decision), []).append(decision.key)
+        self.result = Result()
 
-def _round(
-    ctx: ReconcileContext, state: ParentState, hooks: Hooks, units: frozenset[str] | None, between: Between | None
-) -> ApplyHooks:
-    async def again(stale: frozenset[Key]) -> Plan:
-        request = PlanRequest(ctx.now(), units, fresh=stale, only=stale)
-        return (await propose(ctx.plan_ctx(state.parent), state.parent, state.records, request)).plan
+    def _free(self, unit: str) -> bool:
+        """A unit with pending writes must wait. Otherwise the older decision would overwrite the newer one."""
+        return self._state.in_flight.isdisjoint(self._writes.get(unit, ()))
 
-    return ApplyHooks(lambda: _write(ctx, state, hooks, working=True), again, between)
-
-
-def _yielding(ctx: ReconcileContext, state: ParentState, hooks: Hooks, plan: Plan, result: Result) -> Between:
-    """A full pass yields to single units: a namespace that joins waits for nobody.
-
-    A unit in which the plan has still to write waits for that, or the older decision would be carried out after the newer one.
-    """
-    writes: dict[str, list[Key]] = {}
-    for decision in plan.writes:
-        writes.setdefault(unit_of(decision), []).append(decision.key)
-
-    def free(unit: str) -> bool:
-        return state.in_flight.isdisjoint(writes.get(unit, ()))
-
-    async def between() -> None:
-        if state.nested:
+    async def run(self) -> None:
+        if self._running or not (units := self._ctx.scheduler.urgent(self._state.parent, self._free)):
             return
-        units = ctx.urgent(state.parent, free)
-        if not units:
-            return
-        state.nested = True
+        self._running = True
         try:
-            result.merge(await _nested(ctx, state, hooks, units))
+            self.result.merge(await self._reconcile(units))
         finally:
-            state.nested = False
+            self._running = False
 
-    return between
-
-
-async def _nested(ctx: ReconcileContext, state: ParentState, hooks: Hooks, units: frozenset[str]) -> Result:
-    """A pass over some units in the middle of another. What concerns the whole parent is left to a full pass after both."""
-    try:
-        await _check(ctx, state)
-        await hooks.adopt(ctx, state)
-        proposal = await _part(ctx, state, units)
-    except Problem:
-        proposal = None  # the full pass meets it again, and reports it
-    return Result({WHOLE: 0.0}) if proposal is None else await _realize(ctx, state, hooks, proposal, units)
-
-
-def _schedule_troubles(state: ParentState, proposal: Proposal, result: Result) -> None:
-    for unit_problem in proposal.problems:
-        if not isinstance(unit_problem.problem, Invalid):
-            attempt = state.attempt(unit_problem.unit)
-            result.requeue_after(unit_problem.unit, backoff(unit_problem.problem, attempt, random.random()))  # noqa: S311 - spreads load
-
-
-def _note_blocked(state: ParentState, proposal: Proposal) -> None:
-    """The condition PruneBlocked stands for as long as a removal is held, whatever part of the parent was looked at."""
-    held = any(record.reason == Reason.PRUNE_BLOCKED for record in state.records.values())
-    state.blocked = (proposal.prune_message or state.blocked) if held else ""
-
-
-def _warnings(ctx: ReconcileContext, state: ParentState) -> tuple[tuple[Reason, str], ...]:
-    """What a user should know although it is no failure."""
-    found: list[tuple[Reason, str]] = []
-    if state.blocked:
-        found.append((Reason.PRUNE_BLOCKED, state.blocked))
-    unwatched = ctx.unwatched(state)
-    if unwatched:
-        message = (
-            f"the manager may not watch {', '.join(unwatched)}: changes of these targets are only seen at the resync; give it "
-            'list and watch with a ClusterRole labelled rbac.copyhold.dev/aggregate-to-watch: "true"'
-        )
-        found.append((Reason.WATCH_FORBIDDEN, message))
-    return tuple(found)
-
-
-# Taking down.
+    async def _reconcile(self, units: frozenset[str]) -> Result:
+        try:
+            await _prepare(self._ctx, self._state, self._hooks)
+            proposal = await _plan_units(self._ctx, self._state, units)
+        except Problem:
+            proposal = None  # the following full reconcile reports the problem
+        if proposal is None:
+            return Result({WHOLE: 0.0})
+        return await _apply(self._ctx, self._state, self._hooks, proposal, units, nested=True)
 
 
 async def _finalize(ctx: ReconcileContext, state: ParentState, hooks: Hooks) -> Result:
-    """The parent is being deleted: everything is taken back, from memory alone; the finalizer goes last."""
-    result = Result()
+    """Prune the targets of a deleted parent. The finalizer is removed after the last one."""
     if state.parent.kind.finalizer not in state.parent.finalizers:
         return Result(finished=True)
-    await hooks.finalize(ctx, state, result, lambda: _write(ctx, state, hooks, working=True))
-    if state.records:
-        await _write(ctx, state, hooks)
-        return result
-    await state.inventory.forget()
-    await set_finalizer(ctx, state, present=False)
-    return Result(finished=True)
+    result = await hooks.finalize(ctx, state, partial(_save, ctx, state, hooks, working=True))
+    if not state.records:
+        return await finish(ctx, state)
+    await _save(ctx, state, hooks)
+    return result
 
 
-# Writing down.
-
-
-async def _write(
+async def _save(
     ctx: ReconcileContext,
     state: ParentState,
     hooks: Hooks,
@@ -247,46 +227,36 @@ async def _write(
     cordoned: bool = False,
     working: bool = False,
 ) -> None:
-    """Records and conditions, if they differ from what is written."""
-    status_input = StatusInput(
+    last = state.last_plan
+    facts = StatusInput(
         parent=state.parent,
         records=state.records,
-        now=format_time(ctx.now()),
+        now=format_time(ctx.clock.now()),
         hold=hold,
         cordoned=cordoned,
         working=working,
-        problems=tuple(state.all_troubles()),
-        identity=state.identity,
-        tenants=state.tenants,
+        problems=tuple(last.all_problems()),
+        identity=last.identity,
+        tenants=last.tenants,
         pruned=state.pruned,
         warnings=_warnings(ctx, state),
-        leaving=frozenset(key for key in state.records if key not in state.wanted),
-        units=state.units,
-        made=state.made,
-        spaces=ctx.plan_ctx(state.parent).tenancy.namespaces,
+        leaving=frozenset(state.records.keys() - last.wanted),
+        units=last.units,
+        instances=last.instances,
+        spaces=ctx.scheduler.plan_context(state.parent).tenancy.namespaces,
     )
-    status = hooks.report(status_input)
-    state.inventory.see(state.parent)
-    await state.inventory.write(state.records, status)
-    _learn(state)
-    _announce_ready(ctx, state, status)
+    status = hooks.report(facts)
+    await state.save(status, keep_generation=True)
+    announce_ready(ctx, state, status)
 
 
-def _learn(state: ParentState, *, ended: bool = False) -> None:
-    """What was just written is what comes next stands on (of Templates: what is frozen), however far behind the watch is.
-
-    A spec that is newer than the one of this pass is the next one's: this pass says of which generation it speaks.
-    """
-    latest = state.inventory.after(state.parent)
-    if ended or latest.generation == state.parent.generation:
-        state.parent = latest
-
-
-def _announce_ready(ctx: ReconcileContext, state: ParentState, status: Manifest) -> None:
-    """An Event when the state of the parent changed, not when it was merely looked at."""
-    ready = next(condition for condition in status["conditions"] if condition["type"] == "Ready")
-    told = (ready["status"], ready["message"])
-    if ready["status"] == "Unknown" or told == state.told:
-        return
-    state.told = told
-    ctx.tell(state.parent, "Normal" if ready["status"] == "True" else "Warning", Reason(ready["reason"]), ready["message"])
+def _warnings(ctx: ReconcileContext, state: ParentState) -> tuple[tuple[Reason, str], ...]:
+    """The additional conditions that warn without failing the parent."""
+    found = [(Reason.PRUNE_BLOCKED, state.last_plan.blocked)] if state.last_plan.blocked else []
+    if unwatched := ctx.scheduler.unwatched(state):
+        message = (
+            f"the manager may not watch {', '.join(unwatched)}: changes of these targets are only seen at the resync; give it "
+            'list and watch with a ClusterRole labelled rbac.copyhold.dev/aggregate-to-watch: "true"'
+        )
+        found.append((Reason.WATCH_FORBIDDEN, message))
+    return tuple(found)

@@ -1,11 +1,12 @@
-"""What this replica knows of one parent while it reconciles it. Lost with the process; memory has what must not be lost."""
+"""What a replica keeps in process memory about one parent. Everything that must survive a restart is in the inventory."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
+from itertools import chain
 
 from apis.intent import Identity
 from apis.kind import Parent
-from apis.meta import Key
+from apis.meta import Key, Manifest
 from apis.reasons import Reason
 from apis.record import SHARED, Record
 from manager.reconcile.inventory import Inventory
@@ -13,79 +14,151 @@ from manager.reconcile.plan_context import UnitProblem
 from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Source
 from policy.plan.backoff import FIGHT_CAP, FIGHT_WINDOW
+from policy.plan.decide import Decision, Verb
 from policy.plan.prune_budget import WINDOW, Pruned
 
 WHOLE = "*"
-"""Stands for all units where a unit is counted."""
+"""The unit name that means all units of a parent."""
+
+ALL_UNITS = frozenset({""})
+"""In `LastPlan.sources`: a change of the source concerns all units."""
+
+TIMER_SLACK = 0.01
+"""Seconds by which a timer may fire early."""
 
 MINUTE = 60.0
 
 
+@dataclass(frozen=True, slots=True)
+class LastPlan:
+    """What the most recent plans of a parent showed. A reconcile replaces the whole value."""
+
+    problems: Mapping[str, tuple[UnitProblem, ...]] = field(default_factory=dict)  # by unit
+    sources: Mapping[Source, frozenset[str]] = field(default_factory=dict)  # what was read, and for which units
+    units: frozenset[str] | None = None  # the selected units; None until the scope has been evaluated
+    tenants: tuple[str, ...] | None = None
+    identity: Identity | None = None
+    wanted: frozenset[Key] = frozenset()
+    instances: Mapping[str, RenderedInstance] = field(default_factory=dict)  # by unit
+    blocked: str = ""  # the message of the delete budget, while it blocks removals
+    covered: int = 0  # the generation of the last full reconcile; a partial reconcile requires it to be current
+    checked: int = 0  # the generation whose templates and conditions passed validation
+
+    def all_problems(self) -> Iterator[UnitProblem]:
+        """The problems of all units."""
+        return chain.from_iterable(self.problems.values())
+
+
+@dataclass(slots=True)
+class Retries:
+    """The failure counts of units, and the throttles of targets. Times are monotonic seconds."""
+
+    attempts: dict[str, int] = field(default_factory=dict)
+    repairs: dict[Key, list[float]] = field(default_factory=dict)
+    unwanted: dict[Key, float] = field(default_factory=dict)  # the targets that wait for their removal, and since when
+
+    def failed(self, unit: str) -> int:
+        """Count a failure of a unit. Returns the number of earlier failures."""
+        self.attempts[unit] = self.attempts.get(unit, 0) + 1
+        return self.attempts[unit] - 1
+
+    def reset(self, unit: str) -> None:
+        """Forget the failures of a unit."""
+        self.attempts.pop(unit, None)
+
+    def repaired(self, key: Key, now: float) -> None:
+        """Record a drift repair, and drop the repairs that no longer count."""
+        self.repairs[key] = [*(at for at in self.repairs.get(key, ()) if now - at < FIGHT_WINDOW + FIGHT_CAP), now]
+
+    def removal_wait(self, decision: Decision, now: float, delay: float) -> float:
+        """Seconds until a decision may be executed: a removal waits for `delay`, counted from when it was first planned."""
+        since = self.unwanted.pop(decision.key, now)
+        if decision.verb != Verb.REMOVE or since + delay - now <= TIMER_SLACK:
+            return 0.0
+        self.unwanted[decision.key] = since
+        return since + delay - now
+
+
+class InFlight(set[Key]):
+    """The targets that are being written. Their watch events are ignored until the response arrives."""
+
+    def __init__(self) -> None:
+        self.deleted: set[str] = set()  # UIDs
+
+    def note_deleted(self, uid: str) -> None:
+        """Record that a watch reported the deletion of an object during its write."""
+        self.deleted.add(uid)
+
+    def forget_deleted(self, uid: str) -> None:
+        """The deletion of this object has been handled."""
+        self.deleted.discard(uid)
+
+
 @dataclass(slots=True)
 class ParentState:
-    """One parent in the hands of this replica. `records` is ahead of memory while a pass runs."""
+    """A parent and its inventory. During a reconcile, `records` contains changes that are not saved yet."""
 
     parent: Parent
     inventory: Inventory
     records: dict[Key, Record]
-    problems: dict[str, tuple[UnitProblem, ...]] = field(default_factory=dict)
-    sources: dict[Source, frozenset[str]] = field(default_factory=dict)
-    units: frozenset[str] | None = None  # what the scope selects; None: it was not made out yet
-    tenants: tuple[str, ...] | None = None
-    identity: Identity | None = None
-    attempts: dict[str, int] = field(default_factory=dict)
-    repairs: dict[Key, list[float]] = field(default_factory=dict)
-    unwanted: dict[Key, float] = field(default_factory=dict)  # what waits for its removal, and since when
-    in_flight: set[Key] = field(default_factory=set)
-    vanished: set[str] = field(default_factory=set)  # UIDs that the watch saw go while a write to them was under way
-    wanted: set[Key] = field(default_factory=set)
-    made: dict[str, RenderedInstance] = field(default_factory=dict)  # what instances of Templates last came to, by unit
-    pruned: tuple[Pruned, ...] = ()
-    blocked: str = ""  # what the delete budget says while it holds removals
-    nested: bool = False  # a pass over some units runs in the middle of another
-    covered: int = 0  # the generation that the last full pass has carried out; a pass over some units stands on that
-    checked: int = 0  # the generation whose templates and conditions were found right
-    told: tuple[str, str] = ("", "")  # the last Ready condition that an Event spoke of
+    pruned: tuple[Pruned, ...] = ()  # the recent removals, for the delete budget
+    ready: tuple[str, str] = ("", "")  # status and message of the last Ready condition that caused an Event
+    last_plan: LastPlan = field(default_factory=LastPlan)
+    retries: Retries = field(default_factory=Retries)
+    in_flight: InFlight = field(default_factory=InFlight)
 
     @property
     def shared(self) -> bool:
-        """True when several units render a target: a look at one cannot tell whether it is still wanted, or still disputed."""
+        """Whether several units render the same target. Only a full reconcile can decide about such a target."""
         return any(record.unit == SHARED or record.reason == Reason.DUPLICATE_TARGET for record in self.records.values())
 
-    def all_troubles(self) -> Iterator[UnitProblem]:
-        """What could not be made out, over all units."""
-        for problems in self.problems.values():
-            yield from problems
+    def use(self, parent: Parent) -> None:
+        """Continue with this version of the parent."""
+        self.parent = parent
 
-    def attempt(self, unit: str) -> int:
-        """Count a failure of a unit; answers how many were before it."""
-        count = self.attempts.get(unit, 0)
-        self.attempts[unit] = count + 1
-        return count
-
-    def repaired(self, key: Key, now: float) -> None:
-        """Note a repair of a target, and forget old ones."""
-        times = [at for at in self.repairs.get(key, ()) if now - at < FIGHT_WINDOW + FIGHT_CAP]
-        self.repairs[key] = [*times, now]
-
-    def prune(self, count: int, now: float) -> None:
-        """Note that targets were taken back, and forget what is older than the budget's hour."""
-        recent = [entry for entry in self.pruned if now - entry.at < WINDOW]
-        if count and recent and now - recent[-1].at < MINUTE:  # the list stays short however often something is taken back
-            *recent, last = recent
-            self.pruned = (*recent, Pruned(last.at, last.count + count))
+    def put(self, key: Key, record: Record | None) -> None:
+        """Set the record of a target. None removes it."""
+        if record is None:
+            self.records.pop(key, None)
         else:
-            self.pruned = (*recent, Pruned(now, count)) if count else tuple(recent)
+            self.records[key] = record
+
+    def put_all(self, records: Mapping[Key, Record]) -> None:
+        """Set the records of several targets."""
+        self.records.update(records)
+
+    async def save(self, status: Manifest, *, keep_generation: bool = False) -> None:
+        """Write the records and the status if they changed, and continue with the parent from the response.
+
+        With `keep_generation`, a response with a newer spec is ignored, so that the status describes one generation.
+        """
+        self.inventory.see(self.parent)
+        await self.inventory.write(self.records, status)
+        latest = self.inventory.after(self.parent)
+        if not keep_generation or latest.generation == self.parent.generation:
+            self.parent = latest
+
+    def count_pruned(self, count: int, now: float) -> None:
+        """Record removals, and drop those that are older than the window of the delete budget."""
+        recent = [entry for entry in self.pruned if now - entry.at < WINDOW]
+        if count and recent and now - recent[-1].at < MINUTE:  # at most one entry a minute keeps the status small
+            recent[-1] = Pruned(recent[-1].at, recent[-1].count + count)
+        elif count:
+            recent.append(Pruned(now, count))
+        self.pruned = tuple(recent)
+
+    def note_ready(self, status: str, message: str) -> bool:
+        """Record the Ready condition. Returns whether it changed."""
+        before, self.ready = self.ready, (status, message)
+        return before != self.ready
 
 
 def pruned_of(parent: Parent) -> tuple[Pruned, ...]:
-    """What the status says was taken back within the last hour."""
+    """The removals of the last hour, from the parent's status."""
     return tuple(Pruned(float(entry["at"]), int(entry["count"])) for entry in parent.status.get("pruned") or ())
 
 
 def ready_of(parent: Parent) -> tuple[str, str]:
-    """The Ready condition as it stands: an Event is told when it changes, not when a replica starts."""
-    for condition in parent.status.get("conditions") or ():
-        if condition["type"] == "Ready":
-            return condition["status"], condition["message"]
-    return "", ""
+    """Status and message of the stored Ready condition, so that a restart does not repeat its Event."""
+    found = (each for each in parent.status.get("conditions") or () if each["type"] == "Ready")
+    return next(((each["status"], each["message"]) for each in found), ("", ""))

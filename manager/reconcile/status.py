@@ -39,7 +39,7 @@ class StatusInput:
     warnings: tuple[tuple[Reason, str], ...] = ()
     leaving: frozenset[Key] = field(default_factory=frozenset)  # what is recorded and no longer wanted
     units: frozenset[str] | None = None  # what the scope selects; None: it was not made out yet
-    made: Mapping[str, RenderedInstance] = field(default_factory=dict)  # what instances of Templates last came to, by unit
+    instances: Mapping[str, RenderedInstance] = field(default_factory=dict)  # what instances of Templates last came to, by unit
     spaces: Mapping[str, Manifest] = field(default_factory=dict)  # the namespaces that there are
 
 

@@ -1,30 +1,45 @@
 """Instances of Templates: what each unit's share comes to, by the family that the instance is of."""
 
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from datetime import datetime
 
 from apis.intent import Family, Group, Intent
+from apis.kind import Parent
+from apis.meta import Manifest
 from apis.problems import Problem
 from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Inputs
+from manager.stakater.library import Library
 from manager.stakater.v1 import rendering as v1
 from manager.stakater.v2 import rendering as v2
+from policy.stakater.frozen import frozen_namespaces, may_freeze
 from policy.tenancy import Unit
 
 Pairs = Sequence[tuple[Unit, Group]]
-Maker = Callable[[PlanContext, Inputs, Intent, Pairs, datetime], Awaitable[list[RenderedInstance | Problem]]]
-
-MAKERS: Mapping[Family, Maker] = {
-    Family.V1: v1.render_instances,
-    Family.LEGACY: v1.render_instances,
-    Family.V2: v2.render_instances,
-}
-"""Who renders the instances of a family; the native one has none."""
 
 
 async def render_instances(
     plan_ctx: PlanContext, inputs: Inputs, intent: Intent, pairs: Pairs, now: datetime
 ) -> list[RenderedInstance | Problem]:
-    """What the Template comes to for each unit, in their order; a Problem where a whole stage failed."""
-    return await MAKERS[intent.family](plan_ctx, inputs, intent, pairs, now) if pairs else []
+    """Render the Template for each unit, in order. A unit gets a Problem if a whole stage failed."""
+    api = v2 if intent.family is Family.V2 else v1
+    rendered: list[RenderedInstance | Problem] = await api.render_instances(plan_ctx, inputs, intent, pairs, now) if pairs else []
+    return rendered
+
+
+class TemplateSource(Library):
+    """The `InstanceSource` of Template Operator's API groups."""
+
+    render = staticmethod(render_instances)
+    may_freeze = staticmethod(may_freeze)
+
+    def frozen(self, parent: Parent, intent: Intent, namespaces: Mapping[str, Manifest]) -> frozenset[str]:
+        """The units whose targets are left unchanged."""
+        template = self.templates(intent.instance.template) if intent.instance else None
+        return frozen_namespaces(parent, intent, template, namespaces)
+
+    async def sync(self, parent: Parent, intent: Intent) -> None:
+        """Wait for the cache before a final rendering, and before reporting a Template as missing (ADR 31)."""
+        if intent.instance and self.catch_up and (may_freeze(parent, intent) or not self.templates(intent.instance.template)):
+            await self.catch_up(intent.instance.template)

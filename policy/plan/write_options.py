@@ -14,7 +14,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from apis.intent import WriteOptions
-from apis.meta import Manifest
+from apis.meta import GROUP, Manifest
 from apis.problems import Blocked
 from apis.reasons import Reason
 from policy.plan.decide import Decision, Owner, Verb
@@ -22,7 +22,6 @@ from policy.ssa.ignore_fields import ignoring
 from policy.ssa.ownership import controller_of, entry_of, extract, field_manager, pointer
 from policy.ssa.paths import parse
 from policy.ssa.payload import SERVER_SET, Desired, is_mark, payload
-from policy.stakater.v2labels import restamped
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,7 +58,7 @@ def prepare_apply(decision: Decision, owner: Owner, found: Manifest) -> Prepared
     if decision.verb == Verb.APPLY and desired.write_options.ignore:
         for path in desired.write_options.ignore:
             manifest = ignoring(manifest, found, fields, parse(path))
-        manifest = restamped(_ours(manifest, desired), desired.manifest)
+        manifest = restore_identity(_ours(manifest, desired), desired.manifest, desired.write_options.keep)
     uid, version = found["metadata"]["uid"], found["metadata"]["resourceVersion"]
     body = payload(replace(desired, manifest=manifest), owner.parent, owner.account, created=created, uid=uid, version=version)
     if before:
@@ -67,7 +66,21 @@ def prepare_apply(decision: Decision, owner: Owner, found: Manifest) -> Prepared
     return PreparedApply(replace(decision, created=created), body, tuple(before))
 
 
-# Whose it is.
+def restore_identity(manifest: Manifest, wanted: Manifest, keep: tuple[str, ...]) -> Manifest:
+    """Copy from `wanted` what an ignored path must not change: the identity, Copyhold's keys, and the keys in `keep`."""
+    metadata, of = manifest.get("metadata") or {}, wanted["metadata"]
+    fixed: dict[str, Any] = {field: of[field] for field in ("name", "namespace") if field in of}
+
+    def kept(key: str) -> bool:
+        return f"{GROUP}/" in key or key.startswith(keep)
+
+    for place in ("labels", "annotations"):
+        values = {key: value for key, value in (metadata.get(place) or {}).items() if not kept(key)}
+        values |= {key: value for key, value in (of.get(place) or {}).items() if kept(key)}
+        fixed |= {place: values} if values or place in metadata else {}
+    if finalizers := [one for one in of.get("finalizers") or () if one in keep]:
+        fixed["finalizers"] = [*(one for one in metadata.get("finalizers") or () if one not in finalizers), *finalizers]
+    return {**manifest, "apiVersion": wanted["apiVersion"], "kind": wanted["kind"], "metadata": {**metadata, **fixed}}
 
 
 def _owned(decision: Decision, desired: Desired, found: Manifest) -> tuple[bool, list[Manifest]]:

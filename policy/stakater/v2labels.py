@@ -1,13 +1,13 @@
 """What a target of v2 is given in its manifest: whose it is, and the finalizer that holds it for a clean removal. Pure."""
 
 from hashlib import sha256
-from typing import Any
 
 from apis.intent import WriteOptions
 from apis.meta import GROUP, Manifest
 from apis.stakater import V2
 from apis.stakater.marks import OUTPUT_FINALIZER, STRICT
 from apis.stakater.v2template import Mode, Sync
+from policy.plan.write_options import restore_identity
 from policy.ssa.paths import parse
 
 INSTANCE_UID = f"{V2}/instance-uid"
@@ -15,6 +15,8 @@ INSTANCE_NAME = f"{V2}/instance-name"
 INSTANCE_NAMESPACE = f"{V2}/instance-namespace"
 INSTANCE = f"{V2}/instance"
 INSTANCE_REF = f"{V2}/instance-ref"
+
+KEEP = (f"{V2}/", OUTPUT_FINALIZER)
 
 LONGEST = 63
 """Characters of a label value."""
@@ -49,18 +51,8 @@ def is_stamp(key: str) -> bool:
 
 
 def restamped(manifest: Manifest, wanted: Manifest) -> Manifest:
-    """A manifest as `sync.ignoreFields` have left it, with the identity and the marks of the one that is `wanted`."""
-    metadata, of = manifest.get("metadata") or {}, wanted["metadata"]
-    fixed: dict[str, Any] = {field: of[field] for field in ("name", "namespace") if field in of}
-    for place in ("labels", "annotations"):
-        theirs = {key: value for key, value in (metadata.get(place) or {}).items() if not is_stamp(key)}
-        ours = {key: value for key, value in (of.get(place) or {}).items() if is_stamp(key)}
-        fixed |= {place: {**theirs, **ours}} if theirs or ours or place in metadata else {}
-    if OUTPUT_FINALIZER in (of.get("finalizers") or ()):
-        others = [one for one in metadata.get("finalizers") or () if one != OUTPUT_FINALIZER]
-        fixed["finalizers"] = [*others, OUTPUT_FINALIZER]
-    identity = {field: wanted[field] for field in ("apiVersion", "kind")}
-    return {**manifest, **identity, "metadata": {**metadata, **fixed}}
+    """Restore the name, the instance's labels and the finalizer after `sync.ignoreFields` were applied."""
+    return restore_identity(manifest, wanted, KEEP)
 
 
 def label_value(name: str) -> str:
@@ -79,4 +71,4 @@ def write_options(sync: Sync | None, *, secret: bool = False) -> WriteOptions:
     ignored = sync.ignore_fields if sync else ()
     for path in ignored:
         parse(path)
-    return WriteOptions(take=True, ignore=ignored, secret=secret)
+    return WriteOptions(take=True, ignore=ignored, secret=secret, keep=KEEP)

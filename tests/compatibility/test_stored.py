@@ -21,7 +21,7 @@ from click.testing import CliRunner
 from apis.intent import Identity
 from apis.kind import EVERY
 from manager.app.connect import endpoint
-from manager.app.inprocess import Clock, InProcess, Wiring, in_process, rest
+from manager.app.inprocess import InProcess, OffsetClock, Wiring, in_process, rest
 from manager.app.local_webhook import LocalWebhook
 from manager.cli.commands import main
 from manager.cli.up import UpSettings
@@ -51,7 +51,7 @@ class Opened:
     cluster: Embedded
     api: Api
     kubeconfig: Path
-    clock: Clock
+    clock: OffsetClock
     stack: AsyncExitStack
 
     async def upgrade(self) -> InProcess:
@@ -130,7 +130,7 @@ async def opened(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterato
         facts = dict(database.execute("SELECT key, value FROM fact"))
     (tmp_path / "ca.crt").write_bytes(facts["ca"])
     recorded = max(datetime.fromisoformat(each["metadata"]["creationTimestamp"]) for each in stored)
-    clock = Clock(recorded + timedelta(minutes=1) - datetime.now(UTC))
+    clock = OffsetClock(recorded + timedelta(minutes=1) - datetime.now(UTC))
     async with AsyncExitStack() as stack:
         cluster = await stack.enter_async_context(Embedded(data=tmp_path / "data", clock=clock))
         api = stack.enter_context(Api(cluster.url, tmp_path / "ca.crt", json.loads(facts["tokens"])["admin"]))

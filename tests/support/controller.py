@@ -15,15 +15,16 @@ from apis.kind import Parent
 from apis.meta import Manifest
 from apis.reasons import Reason
 from manager.app import connect
-from manager.app.inprocess import Clock as Passing
+from manager.app.inprocess import OffsetClock as Passing
+from manager.app.wiring import WiredController
 from manager.controller.controller import Controller, Options
-from manager.controller.controller import Observer as Tellings
 from manager.election.elector import NoElection
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Cluster
 from manager.permits.controller.context import PermitObserver, Permits
 from manager.permits.signing.keys import Keyring
 from manager.permits.webhook.handlers import template_reader
+from manager.reconcile.context import Observer
 from manager.render.coercion import Schemas
 from manager.render.helm.charts import Charts
 from manager.transport.client import Client
@@ -165,13 +166,13 @@ class RunningController:
         cluster = self.wrap(ApiCluster(client, observer=self._observe))
         renderer = Shared()
         mine, charts = OwnParentsElector(self.mark), self.charts()
-        self.controller = Controller(
+        self.controller = WiredController(
             cluster,
             renderer,
             Schemas(cluster.get_raw),
             self.options,
             elector=mine,
-            told=Tellings(self._tell),
+            observer=Observer(self._tell),
             now=self.clock,
             permits=await self._permits(cluster),
             charts=charts,

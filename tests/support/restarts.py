@@ -9,7 +9,8 @@ from time import monotonic
 from typing import Any
 
 from apis.problems import Problem
-from manager.controller.controller import Controller, Options
+from manager.app.wiring import WiredController
+from manager.controller.controller import Options
 from manager.kube.client import ApiCluster
 from manager.permits.controller.context import Permits
 from manager.permits.signing.keys import Keyring
@@ -38,7 +39,7 @@ class Replica:
     """One manager, from its start to its end."""
 
     faulty: Faulty
-    controller: Controller
+    controller: WiredController
     client: Client
 
     async def start(self) -> bool:
@@ -96,7 +97,7 @@ class Restarter:
         faulty = Faulty(ApiCluster(client), self.judge, within=self.within)
         mine = OwnParentsElector(self.mark)
         permits = Permits(Keyring(faulty, NAMESPACE, self.now), NAMESPACE, template_reader(faulty)) if self.permits else None
-        controller = Controller(
+        controller = WiredController(
             faulty,
             self.renderer,
             Schemas(faulty.get_raw),

@@ -20,6 +20,7 @@ from manager.render.coercion import Schemas
 from manager.render.helm.chart import Release
 from manager.render.helm.charts import Charts
 from manager.render.pool import Renderer
+from manager.stakater.rendering import TemplateSource
 from manager.stakater.v1.rendering import render_instances
 from policy.account import Accounts
 from policy.substitution import TENANT_LABEL
@@ -147,9 +148,8 @@ def bench(renderer: Renderer) -> Bench:
         accounts=Accounts(manager_namespace="copyhold-system"),
         index=TargetIndex(),
         exists=lambda _: True,
-        records_say=nobody,
-        templates=look,
-        charts=cast(Charts, helm),
+        created_by=nobody,
+        instances=TemplateSource(look, charts=cast(Charts, helm)),
     )
     return Bench(plan_ctx, world, helm, templates)
 

@@ -4,20 +4,19 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 
 from apis.copyhold.permitstatus import Phase
-from apis.intent import Gate, Intent
+from apis.intent import Gate
 from apis.meta import Key, Manifest
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from apis.record import Record
-from manager.permits.controller.context import Permits, Write, shown
+from manager.permits.controller.context import Permits
 from manager.permits.snapshot import secrets
 from manager.permits.snapshot.build import Prepared, recheck_snapshot
 from manager.permits.snapshot.compare import describe_growth
 from manager.permits.snapshot.layout import with_targets
-from manager.reconcile.apply import ApplyHooks, apply_plan, throttle_repairs
+from manager.reconcile.apply import ApplyHooks, Save, apply_plan, plan_targets, throttle_repairs
 from manager.reconcile.context import ReconcileContext, Result
-from manager.reconcile.plan_context import PlanRequest
-from manager.reconcile.planner import Proposal, propose
+from manager.reconcile.inventory import without_inventory
 from manager.reconcile.state import WHOLE, ParentState
 from policy.kube.timestamps import parse_time
 from policy.permits import manager_steps
@@ -63,7 +62,7 @@ async def examine(ctx: ReconcileContext, state: ParentState, permits: Permits, s
         return StepOutcome(*manager_steps.fail(status, APPROVAL_INVALID, refused.message, now))
     except Blocked as problem:
         return StepOutcome(*manager_steps.fail(status, str(problem.reason), str(problem), now))
-    found = await recheck_snapshot(ctx.cluster, ctx.plan_ctx(parent), parent.object, clear, now)
+    found = await recheck_snapshot(ctx.cluster, ctx.scheduler.plan_context(parent), parent.object, clear, now)
     return _judged(status, found, now)
 
 
@@ -80,73 +79,57 @@ def _judged(status: Manifest, found: Prepared, now: datetime) -> StepOutcome:
     return StepOutcome(*manager_steps.begin(status, now))
 
 
-async def activate(ctx: ReconcileContext, state: ParentState, permits: Permits, result: Result, write: Write) -> StepOutcome:
-    """Apply every target. One that cannot be applied fails the permit: the caller takes back what was."""
-    problem = await _apply(ctx, state, permits, result, write, whole=True)
-    status, now = shown(state.parent.status), ctx.now()
-    if problem is not None:
-        return StepOutcome(*manager_steps.fail(status, APPLY_FAILED, str(problem), now))
+async def activate(ctx: ReconcileContext, state: ParentState, permits: Permits, write: Save) -> tuple[StepOutcome, Result]:
+    """Apply every target. If one cannot be applied, the permit fails, and the caller revokes the others."""
+    problem, result = await _apply(ctx, state, permits, write, whole=True)
+    status, now = without_inventory(state.parent.status), ctx.clock.now()
     bad = [record for record in state.records.values() if not record.ok]
     lasting = [record for record in bad if record.reason not in TRANSIENT]
-    if lasting:
-        return StepOutcome(*manager_steps.fail(status, APPLY_FAILED, _said(lasting), now))
+    if problem is not None or lasting:
+        return StepOutcome(*manager_steps.fail(status, APPLY_FAILED, str(problem or _said(lasting)), now)), result
     if bad:
-        return StepOutcome(
-            with_ready(status, now, "False", Reason.PROGRESSING, f"is being activated: {_said(bad)}"), again=RETRY_DELAY
-        )
-    return StepOutcome(*manager_steps.activate(status, now))
+        waiting = with_ready(status, now, "False", Reason.PROGRESSING, f"is being activated: {_said(bad)}")
+        return StepOutcome(waiting, again=RETRY_DELAY), result
+    return StepOutcome(*manager_steps.activate(status, now)), result
 
 
-async def keep(ctx: ReconcileContext, state: ParentState, permits: Permits, result: Result, write: Write) -> StepOutcome:
-    """Compare and repair. What cannot be repaired is said, and does not end the permit."""
-    problem = await _apply(ctx, state, permits, result, write)
-    status, now = shown(state.parent.status), ctx.now()
+async def keep(ctx: ReconcileContext, state: ParentState, permits: Permits, write: Save) -> tuple[StepOutcome, Result]:
+    """Repair drift. A failure is reported in the status, and does not end the permit."""
+    problem, result = await _apply(ctx, state, permits, write)
+    status, now = without_inventory(state.parent.status), ctx.clock.now()
     bad = [record for record in state.records.values() if not record.ok]
     if problem is not None or bad:
-        message = str(problem) if problem is not None else _said(bad)
-        reason = problem.reason if problem is not None else bad[0].reason
-        return StepOutcome(with_ready(status, now, "False", reason, message), again=30.0)
-    return StepOutcome(with_ready(status, now, *READY_BY_PHASE[Phase.ACTIVE]))
+        reason, message = (problem.reason, str(problem)) if problem is not None else (bad[0].reason, _said(bad))
+        return StepOutcome(with_ready(status, now, "False", reason, message), again=30.0), result
+    return StepOutcome(with_ready(status, now, *READY_BY_PHASE[Phase.ACTIVE])), result
 
 
 async def _apply(
-    ctx: ReconcileContext, state: ParentState, permits: Permits, result: Result, write: Write, *, whole: bool = False
-) -> Problem | None:
-    """Bring the targets to what the snapshot says; answers what concerns all of them. What concerns one is in its record.
+    ctx: ReconcileContext, state: ParentState, permits: Permits, write: Save, *, whole: bool = False
+) -> tuple[Problem | None, Result]:
+    """Apply the snapshot. Returns the problem that concerns all targets; the problem of one target is in its record.
 
-    `whole`: rights are not given when something else failed.
+    With `whole`, no permissions are granted after another target has failed.
     """
+    until = (state.parent.status.get("active") or {}).get("until") or ""
     try:
-        intent = await _intent(ctx, permits, state)
-        proposal = await _proposed(ctx, state, intent)
+        clear = await secrets.read(ctx.cluster, permits.namespace, state.parent.object)
+        intent = replace(with_targets(state.parent.intent(), clear), gate=Gate("Active", until))
+        proposal = await plan_targets(ctx, state, intent=intent)
     except (Invalid, Blocked) as problem:
-        return problem
+        return problem, Result()
     if proposal.problems:
-        return proposal.problems[0].problem
-    state.identity = proposal.identity
-    state.wanted = {decision.key for decision in proposal.plan.decisions if decision.item.desired is not None}
-    ctx.watch(proposal)
-    plan = throttle_repairs(ctx, state, proposal.plan, result)
+        return proposal.problems[0].problem, Result()
 
     async def again(stale: frozenset[Key]) -> Plan:
-        return (await _proposed(ctx, state, intent, stale)).plan
+        return (await plan_targets(ctx, state, stale, intent=intent)).plan
 
-    until = (state.parent.status.get("active") or {}).get("until")
-    await apply_plan(ctx, state, plan, result, ApplyHooks(write, again, until=parse_time(until) if until else None, whole=whole))
-    result.requeue_after(WHOLE, proposal.look_again)
-    return None
-
-
-async def _intent(ctx: ReconcileContext, permits: Permits, state: ParentState) -> Intent:
-    """What the snapshot wants, with the clear values of Secrets, until the end that was fixed."""
-    clear = await secrets.read(ctx.cluster, permits.namespace, state.parent.object)
-    until = (state.parent.status.get("active") or {}).get("until") or ""
-    return replace(with_targets(state.parent.intent(), clear), gate=Gate("Active", until))
-
-
-async def _proposed(ctx: ReconcileContext, state: ParentState, intent: Intent, stale: frozenset[Key] | None = None) -> Proposal:
-    request = PlanRequest(ctx.now(), fresh=stale or frozenset(), only=stale)
-    return await propose(ctx.plan_ctx(state.parent), state.parent, state.records, request, intent)
+    state.last_plan = replace(state.last_plan, identity=proposal.identity, wanted=proposal.wanted)
+    ctx.scheduler.watch(proposal)
+    plan, result = throttle_repairs(ctx, state, proposal.plan)
+    result.merge(await apply_plan(ctx, state, plan, ApplyHooks(write, again, None, parse_time(until) if until else None, whole)))
+    result.requeue_after(WHOLE, proposal.requeue_after)
+    return None, result
 
 
 def _said(records: list[Record]) -> str:

@@ -1,15 +1,11 @@
 """What conducting permits needs beside what every parent needs: the keys, the manager's namespace, and whom to tell."""
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import Any
 
 from apis.meta import Manifest
 from manager.permits.signing.keys import Keyring
 from manager.permits.validation.template import TemplateOf
-
-Write = Callable[[], Awaitable[None]]
-"""Writes the permit's records and status as they are known now."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,8 +31,3 @@ class Permits:
     def forget(self, uid: str) -> None:
         """A permit is gone, or another replica's."""
         self.heads.pop(uid, None)
-
-
-def shown(status: Manifest) -> dict[str, Any]:
-    """The status without what memory writes into it."""
-    return {name: value for name, value in status.items() if name not in ("processedItems", "size", "records")}

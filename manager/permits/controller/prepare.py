@@ -41,7 +41,7 @@ async def prepare_permit(
     """Render and try it. The clear values are kept before the snapshot is written."""
     try:
         template = await _template(permits, parent)
-        found = await prepare(ctx.cluster, ctx.plan_ctx(parent), template, parent.object, now)
+        found = await prepare(ctx.cluster, ctx.scheduler.plan_context(parent), template, parent.object, now)
     except Stuck as stuck:
         return PrepareOutcome(
             manager_steps.block(status, stuck.reason, str(stuck), now), problem=stuck.problem, sources=stuck.sources
@@ -66,7 +66,7 @@ async def retry(ctx: ReconcileContext, parent: Parent, permits: Permits, status:
         clear = await secrets.read(ctx.cluster, permits.namespace, parent.object)
     except Blocked as problem:
         return PrepareOutcome(*manager_steps.fail(status, str(problem.reason), str(problem), now))
-    found = await recheck_snapshot(ctx.cluster, ctx.plan_ctx(parent), parent.object, clear, now)
+    found = await recheck_snapshot(ctx.cluster, ctx.scheduler.plan_context(parent), parent.object, clear, now)
     if found.failure:
         return PrepareOutcome(*manager_steps.fail(status, Reason.DRY_RUN_FAILED, found.failure, now, found.snapshot))
     refusal = _unmet(parent, found) if rules_of(status).get("auto") else ""

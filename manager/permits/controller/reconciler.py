@@ -9,31 +9,32 @@ Guarantees: each step is written once, since the write is refused when somebody 
 before they are made. At and after `until` nothing is applied, and taking back needs neither template nor context nor the trail.
 """
 
-import random
 from collections.abc import Awaitable, Callable
+from dataclasses import dataclass, replace
 from datetime import datetime
 
 from apis.copyhold.permitstatus import Phase
+from apis.kind import Parent
 from apis.meta import FINALIZER, Manifest
 from apis.problems import Stale, Unavailable
 from apis.reasons import Reason
 from manager.kube.interfaces import Resource
 from manager.permits.controller.activate import StepOutcome, activate, examine, keep
-from manager.permits.controller.context import Permits, shown
+from manager.permits.controller.context import Permits
 from manager.permits.controller.prepare import PrepareOutcome, prepare_permit, retry
 from manager.permits.controller.revoke import describe_remaining, revoke
 from manager.permits.signing import verify
 from manager.permits.snapshot import secrets
-from manager.reconcile.apply import set_finalizer
+from manager.reconcile.apply import finish, retry_delay, set_finalizer
 from manager.reconcile.context import ReconcileContext, Result
-from manager.reconcile.state import WHOLE, ParentState
+from manager.reconcile.inventory import without_inventory
+from manager.reconcile.state import ALL_UNITS, WHOLE, ParentState
 from policy.kube.timestamps import format_time, parse_time
 from policy.permits import manager_steps
 from policy.permits.conditions import PRUNED, with_ready
-from policy.permits.schedule import Action, Due, due, phase_of
+from policy.permits.schedule import Action, Due, due, ending, phase_of
 from policy.permits.trail import append, head
 from policy.permits.transition import Transition
-from policy.plan.backoff import backoff
 from policy.tenancy import terminating
 
 MAX_STEPS = 12
@@ -49,9 +50,29 @@ _AWAITED = frozenset({Phase.CREATED, Phase.RETRYING, Phase.APPROVED})
 """Phases that lead on by themselves."""
 
 
+@dataclass(frozen=True, slots=True)
+class PermitReconciler:
+    """The `Reconciler` of ResourcePermits."""
+
+    permits: Permits
+    now: Callable[[], datetime]
+
+    async def reconcile(self, ctx: ReconcileContext, state: ParentState, _units: frozenset[str] | None) -> Result:
+        """A permit is always reconciled as a whole."""
+        return await reconcile(ctx, state, self.permits)
+
+    def urgent(self, parent: Parent) -> bool:
+        """Revoking access must not wait for other reconciles."""
+        return ending(parent.object, self.now())
+
+    async def inventory_lost(self, parent: Parent) -> bool:
+        """A status that fails verification cannot prove that the permit has no targets."""
+        return "observedGeneration" not in parent.status or bool(await verification_errors(self.permits, parent.object))
+
+
 async def reconcile(ctx: ReconcileContext, state: ParentState, permits: Permits) -> Result:
     """One pass. Raises Stale when somebody else wrote the permit meanwhile, and the problems of writing it."""
-    work = _Pass(ctx, state, permits)
+    work = _Reconcile(ctx, state, permits)
     for _ in range(MAX_STEPS):
         if not await work.step():
             break
@@ -67,7 +88,7 @@ async def verification_errors(permits: Permits, permit: Manifest) -> str:
     return "; ".join(str(finding) for finding in verify.check(permit, permits.keyring.public, known=known)[:3])
 
 
-class _Pass:
+class _Reconcile:
     """The permit in hand. Each action answers whether there may be more to do at once."""
 
     def __init__(self, ctx: ReconcileContext, state: ParentState, permits: Permits) -> None:
@@ -84,11 +105,11 @@ class _Pass:
     @property
     def status(self) -> Manifest:
         """Its status, without what memory writes."""
-        return shown(self.state.parent.status)
+        return without_inventory(self.state.parent.status)
 
     async def step(self) -> bool:
         """Do what is due. False: nothing more now."""
-        parent, now = self.state.parent, self.ctx.now()
+        parent, now = self.state.parent, self.ctx.clock.now()
         if parent.deleting and FINALIZER not in parent.finalizers:
             self.result.finished = True
             return False
@@ -104,9 +125,9 @@ class _Pass:
 
     async def _tell_held(self, problem: Unavailable) -> None:
         """Who waits for the permit is told what holds it up, unless that passes at once."""
-        if phase_of(self.status) in _AWAITED and self.state.attempts.get(WHOLE, 0) >= SILENT_ATTEMPTS:
+        if phase_of(self.status) in _AWAITED and self.state.retries.attempts.get(WHOLE, 0) >= SILENT_ATTEMPTS:
             message = f"this holds the request up, and is tried again: {problem}"
-            await self._write(with_ready(self.status, self.ctx.now(), "False", Reason.UNAVAILABLE, message))
+            await self._write(with_ready(self.status, self.ctx.clock.now(), "False", Reason.UNAVAILABLE, message))
 
     # What is signed and what is there.
 
@@ -126,9 +147,9 @@ class _Pass:
 
     async def _distrust(self, doubt: str) -> bool:
         """Nothing is applied, what was given is taken back, and somebody has to look."""
-        await revoke(self.ctx, self.state, self.result, self._remember)
+        self.result.merge(await revoke(self.ctx, self.state, self._remember))
         message = f"nothing is applied, since this cannot be proved: {doubt}; expire the permit, and make another one"
-        await self._write(with_ready(self.status, self.ctx.now(), "False", Reason.TRAIL_BROKEN, message))
+        await self._write(with_ready(self.status, self.ctx.clock.now(), "False", Reason.TRAIL_BROKEN, message))
         return False
 
     # Beginning.
@@ -152,13 +173,12 @@ class _Pass:
     async def _made(self, made: PrepareOutcome, now: datetime) -> bool:
         # The time that its approval says, however long the trial took: the trail proves approvals by it.
         await self._write(made.status, made.step, at=now)
-        self.state.sources = {source: frozenset({""}) for source in made.sources}
+        self.state.last_plan = replace(self.state.last_plan, sources=dict.fromkeys(made.sources, ALL_UNITS))
         if made.problem is not None:
-            attempt = self.state.attempt(WHOLE)
-            pause = backoff(made.problem, attempt, random.random())  # noqa: S311 - spreads load, guards nothing
+            pause = retry_delay(made.problem, self.state.retries.failed(WHOLE))
             self.result.requeue_after(WHOLE, PREPARE_RETRY_DELAY if pause is None else pause)
         else:
-            self.state.attempts.pop(WHOLE, None)
+            self.state.retries.reset(WHOLE)
         return made.step is not None
 
     # Waiting.
@@ -175,15 +195,17 @@ class _Pass:
             examined = await examine(self.ctx, self.state, self.permits, self.status, now)
             await self._write(examined.status, examined.step, at=now)
             return self._after(examined, found)
-        outcome = await activate(self.ctx, self.state, self.permits, self.result, self._remember)
+        outcome, result = await activate(self.ctx, self.state, self.permits, self._remember)
+        self.result.merge(result)
         if outcome.step is not None and outcome.step.type != "Active":
-            await revoke(self.ctx, self.state, self.result, self._remember)
+            self.result.merge(await revoke(self.ctx, self.state, self._remember))
         await self._write(outcome.status, outcome.step)
         return self._after(outcome, found)
 
     async def _keep(self, found: Due, _: datetime) -> bool:
         """Repair drift, and try again what was left out by its condition."""
-        outcome = await keep(self.ctx, self.state, self.permits, self.result, self._remember)
+        outcome, result = await keep(self.ctx, self.state, self.permits, self._remember)
+        self.result.merge(result)
         await self._write(outcome.status, outcome.step)
         return self._after(outcome, found)
 
@@ -197,7 +219,7 @@ class _Pass:
     async def _expire(self, found: Due, _: datetime) -> bool:
         """The access goes first: that it is over is written down afterwards."""
         gone = await self._revoke()
-        status, step = manager_steps.expire(self.status, found.reason, self.ctx.now())
+        status, step = manager_steps.expire(self.status, found.reason, self.ctx.clock.now())
         await self._write(self._told_left(status), step)
         self._measure_removal(gone)
         return True
@@ -214,15 +236,15 @@ class _Pass:
     async def _revoke(self) -> datetime | None:
         """Take back; answers when the last of it went, None unless that was now."""
         there = self._stays()
-        await revoke(self.ctx, self.state, self.result, self._remember)
-        return self.ctx.now() if there and not self._stays() else None
+        self.result.merge(await revoke(self.ctx, self.state, self._remember))
+        return self.ctx.clock.now() if there and not self._stays() else None
 
     def _stays(self) -> bool:
         """Is anything still there? What went is only remembered, for a write of a replica before us that may still land."""
         return any(not record.gone for record in self.state.records.values())
 
     def _told_left(self, status: Manifest) -> Manifest:
-        now = self.ctx.now()
+        now = self.ctx.clock.now()
         if self._stays():
             message = f"access is over, and this is not gone yet: {describe_remaining(self.state.records)}"
             return with_ready(status, now, "False", Reason.REVOCATION_INCOMPLETE, message)
@@ -245,10 +267,8 @@ class _Pass:
             )
             return False
         await secrets.drop(self.ctx.cluster, permits.namespace, self.permit)
-        await self.state.inventory.forget()
-        await set_finalizer(self.ctx, self.state, present=False)
+        self.result.merge(await finish(self.ctx, self.state))
         permits.forget(parent.uid)
-        self.result.finished = True
         return False
 
     # Writing and telling.
@@ -258,7 +278,7 @@ class _Pass:
 
     async def _write(self, status: Manifest, step: Transition | None = None, *, at: datetime | None = None) -> None:
         """One write, if anything differs: the step, signed, with status and records. What was written is told afterwards."""
-        now = self.ctx.now()
+        now = self.ctx.clock.now()
         if step is not None:
             status = append(status, self.state.parent.uid, step, at or now, self.permits.keyring.sign)
         untold = [each for each in status.get("transitions") or () if not each.get("eventTime")]
@@ -268,10 +288,7 @@ class _Pass:
         account = (status.get("request") or {}).get("impersonation")
         if account:
             status = status | {"serviceAccount": account}
-        inventory = self.state.inventory
-        inventory.see(self.state.parent)
-        await inventory.write(self.state.records, status)
-        self.state.parent = inventory.after(self.state.parent)
+        await self.state.save(status)
         if step is not None:
             self.permits.heads[self.state.parent.uid] = head(self.status)
         for each in untold:
@@ -307,10 +324,10 @@ class _Pass:
 
     def _look_at(self, at: datetime | None) -> None:
         if at is not None:
-            self.result.requeue_after(WHOLE, max((at - self.ctx.now()).total_seconds(), 0.0))
+            self.result.requeue_after(WHOLE, max((at - self.ctx.clock.now()).total_seconds(), 0.0))
 
     def _going(self) -> bool:
-        return terminating(self.ctx.plan_ctx(self.state.parent).tenancy.namespaces.get(self.state.parent.namespace))
+        return terminating(self.ctx.scheduler.plan_context(self.state.parent).tenancy.namespaces.get(self.state.parent.namespace))
 
     async def _resource(self) -> Resource:
         kind = self.state.parent.kind
@@ -320,16 +337,16 @@ class _Pass:
 _NEEDS_NO_PROOF = frozenset({Action.EXPIRE, Action.TAKE_BACK, Action.RETAIN, Action.DELETE})
 """Taking back must not depend on what could be damaged."""
 
-_ACTIONS: dict[Action, Callable[[_Pass, Due, datetime], Awaitable[bool]]] = {
-    Action.CREATE: _Pass._create,
-    Action.PREPARE: _Pass._prepare,
-    Action.RETRY: _Pass._retry,
-    Action.AWAIT_REVIEW: _Pass._wait,
-    Action.AWAIT_START: _Pass._wait,
-    Action.ACTIVATE: _Pass._activate,
-    Action.KEEP: _Pass._keep,
-    Action.EXPIRE: _Pass._expire,
-    Action.TAKE_BACK: _Pass._take_back,
-    Action.RETAIN: _Pass._retain,
-    Action.DELETE: _Pass._delete,
+_ACTIONS: dict[Action, Callable[[_Reconcile, Due, datetime], Awaitable[bool]]] = {
+    Action.CREATE: _Reconcile._create,
+    Action.PREPARE: _Reconcile._prepare,
+    Action.RETRY: _Reconcile._retry,
+    Action.AWAIT_REVIEW: _Reconcile._wait,
+    Action.AWAIT_START: _Reconcile._wait,
+    Action.ACTIVATE: _Reconcile._activate,
+    Action.KEEP: _Reconcile._keep,
+    Action.EXPIRE: _Reconcile._expire,
+    Action.TAKE_BACK: _Reconcile._take_back,
+    Action.RETAIN: _Reconcile._retain,
+    Action.DELETE: _Reconcile._delete,
 }

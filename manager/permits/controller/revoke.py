@@ -14,8 +14,7 @@ from apis.problems import Gone, Problem, Stale
 from apis.reasons import Reason
 from apis.record import Record
 from manager.kube.interfaces import Resource
-from manager.permits.controller.context import Write
-from manager.reconcile.apply import prune_all, settle_outcome
+from manager.reconcile.apply import Save, prune_all, settle_outcome
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.executor import ExecuteOptions, execute_one
 from manager.reconcile.live import read_metadata, resource_of
@@ -31,39 +30,46 @@ _CONTENT = {"Role": "rules", "ClusterRole": "rules", "RoleBinding": "subjects", 
 _HINDERED = frozenset({Reason.FORBIDDEN, Reason.REFUSED, Reason.UNRESOLVED, Reason.ACCOUNT_MISSING, Reason.ACCOUNT_REFUSED})
 
 
-async def revoke(ctx: ReconcileContext, state: ParentState, result: Result, write: Write) -> None:
-    """Take everything back, as far as that goes now; what is left is recorded, and when to go on is in `following`."""
+async def revoke(ctx: ReconcileContext, state: ParentState, write: Save) -> Result:
+    """Remove every target that can be removed now. The others stay recorded, and are retried."""
     if not state.records:
-        return
-    await prune_all(ctx, state, result, write)
+        return Result()
+    result = await prune_all(ctx, state, write)
     for record in list(state.records.values()):
         if record.reason in _HINDERED:
-            await _take_back_ourselves(ctx, state, record, result)
+            result.merge(await _remove_as_controller(ctx, state, record))
     for record in list(state.records.values()):
         if record.reason == Reason.TERMINATING:
             await _empty(ctx, state, record)
     if state.records:
         result.requeue_after(WHOLE, RECHECK_DELAY)
+    return result
 
 
-async def _take_back_ourselves(ctx: ReconcileContext, state: ParentState, record: Record, result: Result) -> None:
-    """With the manager's own rights, and only what the permit's field manager provably holds."""
+async def _remove_as_controller(ctx: ReconcileContext, state: ParentState, record: Record) -> Result:
+    """Remove a target with the controller's own permissions, if the permit's field manager provably owns it."""
     parent, key = state.parent, record.key
     owner = Owner(parent.manager, parent.uid, record.account, temporary=True, itself=True)
     try:
         found = await _metadata(ctx, record)
         live = None if found is None else observe(found)
         decision = decide(Item(key, None, live, record), owner)
-        options = ExecuteOptions(ctx.cluster, ctx.now, exists=ctx.plan_ctx(parent).exists, holds=lambda: ctx.holds(parent.uid))
+        options = ExecuteOptions(
+            ctx.cluster,
+            ctx.clock.now,
+            exists=ctx.scheduler.plan_context(parent).exists,
+            holds=lambda: ctx.scheduler.holds(parent.uid),
+        )
         outcome = await execute_one(options, owner, decision)
     except Problem:
-        return  # the record says what keeps the account from it, and that is what somebody has to mend
+        return Result()  # the record already reports why the ServiceAccount failed
     if outcome.problem is not None:
-        return
-    settle_outcome(ctx, state, outcome, result)
+        return Result()
+    result = settle_outcome(ctx, state, outcome)
     if outcome.wrote:
         note = f"{key}: {record.message or 'the account may not take it back'}: the manager took it back itself"
-        ctx.tell(parent, "Warning", Reason.REMOVED_BY_MANAGER, note)
+        ctx.observer.event(parent, "Warning", Reason.REMOVED_BY_MANAGER, note)
+    return result
 
 
 async def _empty(ctx: ReconcileContext, state: ParentState, record: Record) -> None:
@@ -82,7 +88,7 @@ async def _empty(ctx: ReconcileContext, state: ParentState, record: Record) -> N
         return  # it went, or changed: the next look tells
     except Problem as problem:
         message = f"waiting until the object is gone; it could not be emptied meanwhile ({problem})"
-        state.records[record.key] = replace(record, message=message)
+        state.put(record.key, replace(record, message=message))
 
 
 def _emptying(found: Manifest, field: str) -> list[Manifest]:

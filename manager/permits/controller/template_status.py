@@ -1,147 +1,82 @@
 """Permit templates report whether, and where, permits can be made from them. Their own small loop: they apply nothing."""
 
-import asyncio
 from collections.abc import Callable, Mapping
 from datetime import datetime
-from typing import Any, Protocol
-
-import structlog
+from typing import Any
 
 from apis.copyhold import globalresourcepermittemplate
-from apis.kind import Kind
 from apis.meta import Manifest
-from apis.problems import Invalid, Problem, Stale
+from apis.problems import Invalid
 from apis.reasons import Reason
+from manager.controller.cache import Cache
+from manager.controller.status_loop import StatusLoop
 from manager.election.elector import Elector
 from manager.kube.interfaces import Cluster
 from manager.permits.validation.template import EVERYWHERE, GLOBAL, KINDS, Check, judge, warnings
 from policy.kube.conditions import condition
 from policy.kube.timestamps import format_time
 
-log = structlog.get_logger("copyhold")
-
-PAUSE = 1.0
-"""Seconds after which what could not be judged or written is tried again."""
-
 REVALIDATE_DELAY = 600.0
 """Seconds after which a template that is not Ready is looked at again: a worker may only have been slow."""
 
 
-class Known(Protocol):
-    """What the watches have shown."""
+class PermitTemplateLoop(StatusLoop[str]):
+    """Keeps the status of permit templates up to date. The key is the template's UID."""
 
-    templates: dict[str, Manifest]  # of both kinds, by UID
-    namespaces: dict[str, Manifest]  # by name
-
-
-class PermitTemplateLoop:
-    """Writes the status of permit templates, when it differs from what is there."""
+    failure = "template status not written"
 
     def __init__(
         self,
         cluster: Cluster,
-        cache: Known,
+        cache: Cache,
         elector: Elector,
         now: Callable[[], datetime],
         check: Check,
         ready: Callable[[Manifest, bool | None], None] = lambda _template, _ready: None,
     ) -> None:
-        """`check` is the renderer's. `ready` is told whether permits can be made from a template; None: it is gone."""
-        self._cluster = cluster
-        self._cache = cache
-        self._elector = elector
-        self._now = now
-        self._check = check
-        self._ready = ready
-        self._told: dict[str, Manifest] = {}  # of which `ready` was told
-        self._sound: dict[str, int] = {}  # by UID: the generation that was found to be sound
-        self._timers: dict[str, asyncio.TimerHandle] = {}
-        self._changed: set[str] = set()
-        self._wake = asyncio.Event()
-
-    def changed(self, uid: str) -> None:
-        """A template is not what it was, or is gone."""
-        self._changed.add(uid)
-        self._wake.set()
+        """`check` validates templates and conditions. `ready` receives each result, and None for a deleted template."""
+        super().__init__(cluster, cache, elector, now)
+        self._check, self._ready = check, ready
+        self._reported: dict[str, Manifest] = {}  # the templates that were passed to `ready`
+        self._sound: dict[str, int] = {}  # the generation that passed validation
 
     def moved(self) -> None:
-        """Namespaces came, went or have other labels."""
+        """Queue the templates that select namespaces, because namespaces or their labels have changed."""
         for uid, template in self._cache.templates.items():
             if template["kind"] == GLOBAL and (template.get("spec") or {}).get("namespaceSelectors") is not None:
                 self.changed(uid)
 
-    async def run(self) -> None:
-        """Work until cancelled."""
-        while True:
-            await self._wake.wait()
-            self._wake.clear()
-            uids, self._changed = self._changed, set()
-            for uid in sorted(uids):
-                template = self._cache.templates.get(uid)
-                if template is None:
-                    self._forget(uid)
-                    continue
-                try:
-                    with self._elector.writing(uid):
-                        await self._report(uid, template)
-                except Exception:
-                    # Unreported it serves no permit; the templates of others are judged all the same.
-                    log.exception("template failed by a defect", template=KINDS[template["kind"]].title(template))
+    def _get(self, key: str) -> Manifest | None:
+        return self._cache.templates.get(key)
 
-    async def _report(self, uid: str, template: Manifest) -> None:
-        if not self._elector.holds(uid):
-            return
-        metadata = template["metadata"]
-        try:
-            verdict = await self._verdict(uid, template)
-            self._told[uid] = template
-            self._ready(template, verdict is None)
-            status = template_status(template, verdict, self._cache.namespaces, format_time(self._now()))
-            if status == template.get("status"):
-                return
-            kind: Kind = KINDS[template["kind"]]
-            marks = {"uid": uid, "resourceVersion": metadata["resourceVersion"]}
-            resource = await self._cluster.resource(kind.api_version, kind.kind)
-            patch = {"metadata": marks, "status": status}
-            await self._cluster.merge_patch(
-                resource, metadata.get("namespace") or "", metadata["name"], patch, subresource="status"
-            )
-        except Stale:
-            # A newer state is on its way through the watch; if only its status differs, nobody brings it back here.
-            self._later(uid, PAUSE)
-        except Problem as problem:
-            name = KINDS[template["kind"]].title(template)
-            log.warning("template status not written", template=name, reason=str(problem.reason), message=str(problem))
-            self._later(uid, PAUSE)
+    def _title(self, key: str) -> str:
+        template = self._get(key)
+        return KINDS[template["kind"]].title(template) if template else key
 
-    async def _verdict(self, uid: str, template: Manifest) -> Invalid | None:
-        """What is wrong with this generation of a template; a sound one is judged once. Raises Unavailable."""
+    async def _settle(self, key: str, manifest: Manifest) -> None:
+        problem = await self._validate(key, manifest)
+        self._reported[key] = manifest
+        self._ready(manifest, problem is None)
+        status = template_status(manifest, problem, self._cache.namespaces, format_time(self._now()))
+        await self._write_status(KINDS[manifest["kind"]], manifest, status)
+
+    async def _validate(self, uid: str, template: Manifest) -> Invalid | None:
+        """What is wrong with a template. A valid generation is validated only once. Raises Unavailable."""
         generation = template["metadata"].get("generation", 0)
         if self._sound.get(uid) == generation:
             return None
         try:
             await judge(template, self._check)
         except Invalid as problem:
-            self._later(uid, REVALIDATE_DELAY)
+            self.later(uid, REVALIDATE_DELAY)
             return problem
         self._sound[uid] = generation
         return None
 
-    def _later(self, uid: str, seconds: float) -> None:
-        self._stop(uid)
-        self._timers[uid] = asyncio.get_running_loop().call_later(seconds, self.changed, uid)
-
-    def _stop(self, uid: str) -> None:
-        timer = self._timers.pop(uid, None)
-        if timer is not None:
-            timer.cancel()
-
-    def _forget(self, uid: str) -> None:
-        self._sound.pop(uid, None)
-        self._stop(uid)
-        gone = self._told.pop(uid, None)
-        if gone is not None:
-            self._ready(gone, None)
+    def _forget(self, key: str) -> None:
+        self._sound.pop(key, None)
+        if (deleted := self._reported.pop(key, None)) is not None:
+            self._ready(deleted, None)
 
 
 def template_status(template: Manifest, problem: Invalid | None, namespaces: Mapping[str, Manifest], now: str) -> Manifest:

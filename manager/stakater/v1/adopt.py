@@ -36,7 +36,7 @@ async def adopt(ctx: ReconcileContext, state: ParentState) -> None:
     A kind that the account may not list is left out, and the log says so. Raises the problems of reading: then the status goes on
     to say where there is something to look for.
     """
-    parent, plan_ctx = state.parent, ctx.plan_ctx(state.parent)
+    parent, plan_ctx = state.parent, ctx.scheduler.plan_context(state.parent)
     deployed = of_original(parent)
     if not deployed:
         return
@@ -59,7 +59,7 @@ async def adopt(ctx: ReconcileContext, state: ParentState) -> None:
     unread = sorted({kind.plural for (kind, _), found in answers if found is None})
     log.info("looked for what the original has made", parent=str(parent), namespaces=left, forbidden=unread)
     records = (_record(one, kind, space, who) for (kind, space), found in answers for one in found or ())
-    state.records |= {record.key: record for record in records if record.key not in state.records}
+    state.put_all({record.key: record for record in records if record.key not in state.records})
 
 
 async def _controlled(reader: ClusterReader, kind: Resource, space: str, actor: Actor, parent: Parent) -> list[Manifest] | None:

@@ -10,6 +10,7 @@ from manager.reconcile.plan_context import PlanContext
 from manager.render.documents import ChartJob, ChartTexts, Document
 from manager.render.helm.chart import ChartRef, Release
 from manager.stakater.errors import with_reason
+from manager.stakater.library import library
 from manager.stakater.v1.request import REPOSITORY, RenderRequest
 from manager.stakater.v1.sources import SourceObjects
 from manager.stakater.v1.texts import Answers, objects
@@ -44,11 +45,12 @@ async def _printed(
     """What helm prints for one namespace."""
     if isinstance(texts, Problem):
         return _told(one, texts, texts.reason)
-    if plan_ctx.charts is None:
+    charts = library(plan_ctx).charts
+    if charts is None:
         message = "this manager renders no charts: install helm where it runs, or name it by --helm"
         return _told(one, Blocked(Reason.HELM_FAILED, message))
     try:
-        return await plan_ctx.charts.render(await _release(originals, one, texts))
+        return await charts.render(await _release(originals, one, texts))
     except Problem as problem:
         return _told(one, problem, problem.reason)
 

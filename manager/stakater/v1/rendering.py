@@ -16,6 +16,7 @@ from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.rendered import RenderedInstance, ResolvedParameter
 from manager.reconcile.sources import Inputs
 from manager.render.documents import Document
+from manager.stakater.library import library
 from manager.stakater.v1.mappings import Copies, copies
 from manager.stakater.v1.releases import render_releases
 from manager.stakater.v1.request import Chosen, RenderRequest, ask, choose
@@ -54,7 +55,7 @@ def _chosen(plan_ctx: PlanContext, group: Group) -> Chosen | Problem:
     if group.instance is None:
         return Invalid(Reason.INVALID, "spec.template: required: add the name of a Template")
     try:
-        return choose(plan_ctx.templates, group.instance)
+        return choose(library(plan_ctx).templates, group.instance)
     except Problem as problem:
         return problem
 

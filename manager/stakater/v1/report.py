@@ -60,7 +60,7 @@ class _Seen:
 
     def is_made(self, space: str) -> bool:
         """Was it rendered for the namespace that is there? One of the same name may have been before it."""
-        made, live = self.standing.made.get(space), self.standing.spaces.get(space)
+        made, live = self.standing.instances.get(space), self.standing.spaces.get(space)
         return made is not None and (live is None or made.space in ("", live["metadata"].get("uid")))
 
 
@@ -89,7 +89,7 @@ def _fast(standing: StatusInput) -> frozenset[str]:
 
 def _single(seen: _Seen) -> Manifest:
     standing, space = seen.standing, seen.standing.parent.namespace
-    made = standing.made.get(space)
+    made = standing.instances.get(space)
     verdict = _verdict(seen, space, seen.before)
     status: Manifest = {
         "observedGeneration": standing.parent.generation,
@@ -125,7 +125,7 @@ def _distributed(seen: _Seen) -> Manifest:
         "namespaceCount": len(spaces),
         **_all_mapped(seen, spaces),
     }
-    template = next((made.template for made in standing.made.values()), None)
+    template = next((made.template for made in standing.instances.values()), None)
     if template is not None:
         resources = template.get("resources") or {}
         sources = {name: value for name, value in resources.items() if name != "resourceMappings"}
@@ -137,7 +137,7 @@ def _distributed(seen: _Seen) -> Manifest:
 
 def _uid(seen: _Seen, space: str, known: Mapping[str, Manifest]) -> str:
     """Which namespace an entry speaks of: the one that is there, unless this pass tells nothing new of it."""
-    made = seen.standing.made.get(space)
+    made = seen.standing.instances.get(space)
     if made is None or seen.as_before(space):
         return (known.get(space) or {}).get("uid") or ""
     return made.space
@@ -145,7 +145,7 @@ def _uid(seen: _Seen, space: str, known: Mapping[str, Manifest]) -> str:
 
 def _text(standing: StatusInput, space: str, known: Mapping[str, Manifest]) -> str:
     """The manifests of a namespace, as rendered now or as told before."""
-    made = standing.made.get(space)
+    made = standing.instances.get(space)
     if made is not None:
         return format_manifests(_manifests(made))
     return (known.get(space) or {}).get("templateManifests") or ""
@@ -165,7 +165,7 @@ def _left(seen: _Seen, spaces: frozenset[str]) -> dict[str, UnitStatus]:
 def _all_mapped(seen: _Seen, spaces: Iterable[str]) -> Manifest:
     found: dict[str, dict[str, Entries]] = {name: {} for name in _FIELDS.values()}
     for space in spaces:
-        made = seen.standing.made.get(space)
+        made = seen.standing.instances.get(space)
         told = _mapped(seen, space, made) if made is not None else {}
         for name, namespaces in found.items():
             entries = told.get(name) if made is not None else _mapped_before(seen, space, name)
@@ -189,7 +189,7 @@ def _verdict(seen: _Seen, space: str, before: Manifest) -> UnitStatus:
         return UnitStatus(V1State.FAILED, str(problems[0].reason), "; ".join(dict.fromkeys(map(str, problems))))
     failed = [*seen.failed.get(space, ()), *seen.failed.get(SHARED, ())]
     if failed:
-        return _failed(failed, standing.leaving, _copies(space, standing.made.get(space)))
+        return _failed(failed, standing.leaving, _copies(space, standing.instances.get(space)))
     return UnitStatus(V1State.DEPLOYED) if seen.is_made(space) else as_told(before)
 
 

@@ -11,8 +11,8 @@ import structlog
 
 from apis.kind import Parent, find
 from apis.meta import Key, Manifest
-from manager.controller.status_loop import StatusLoop
 from manager.stakater.finalizers import desired_finalizers, write
+from manager.stakater.library import TemplateLoop
 
 log = structlog.get_logger("copyhold")
 
@@ -20,7 +20,7 @@ MAX_LISTED_USERS = 10
 """How many referrers a message names."""
 
 
-class V1TemplateLoop(StatusLoop[str]):
+class V1TemplateLoop(TemplateLoop[str]):
     """Puts the finalizer on Templates, and takes it off those that are being deleted and that nothing names any more."""
 
     async def _settle(self, key: Key, template: Manifest) -> None:

@@ -10,6 +10,7 @@ from apis.problems import Invalid, Problem, Unavailable
 from apis.stakater.v2template import KIND, Helm, TemplateSpec
 from manager.kube.interfaces import Actor
 from manager.reconcile.plan_context import PlanContext
+from manager.stakater.library import library
 from manager.stakater.v2.documents import GOTEMPLATE, VALUES, Engines, TemplateData
 from manager.stakater.v2.values import check_secrets
 from policy.account import of_family
@@ -100,4 +101,4 @@ def _engines(plan_ctx: PlanContext, template: Manifest, now: datetime) -> Engine
         resource = await plan_ctx.reader.resource("v1", "Secret")
         return await plan_ctx.reader.get(resource, namespace, name, actor=actor)
 
-    return Engines(plan_ctx.renderer, plan_ctx.charts, secret, now)
+    return Engines(plan_ctx.renderer, library(plan_ctx).charts, secret, now)

@@ -51,7 +51,7 @@ class _Reader:
     """The objects of one instance, each read once."""
 
     def __init__(self, ctx: ReconcileContext, state: ParentState) -> None:
-        plan_ctx, parent = ctx.plan_ctx(state.parent), state.parent
+        plan_ctx, parent = ctx.scheduler.plan_context(state.parent), state.parent
         self._reader = plan_ctx.reader
         self._actor = Actor(account(parent.intent(), parent.namespace, plan_ctx.accounts), parent.uid)
         self._home = parent.namespace

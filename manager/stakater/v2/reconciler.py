@@ -12,7 +12,6 @@ Guarantees: while anything of a new rendering fails, what the one before made st
 or labels, and nothing else.
 """
 
-import random
 from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import replace
 from functools import partial
@@ -23,18 +22,28 @@ from apis.meta import Key, Manifest
 from apis.problems import Problem, Unavailable
 from apis.reasons import Reason
 from apis.stakater.marks import OUTPUT_FINALIZER
-from manager.reconcile.apply import MAX_ATTEMPTS, ApplyHooks, apply_plan, prune_all, set_finalizer, throttle_repairs
+from manager.reconcile.apply import (
+    MAX_ATTEMPTS,
+    ApplyHooks,
+    announce_ready,
+    apply_plan,
+    finish,
+    plan_targets,
+    prune_all,
+    retry_delay,
+    set_finalizer,
+    throttle_repairs,
+)
 from manager.reconcile.context import ReconcileContext, Result
-from manager.reconcile.inventory import STATUS_FIELDS
-from manager.reconcile.plan_context import PlanRequest
-from manager.reconcile.planner import Proposal, propose
+from manager.reconcile.inventory import without_inventory
+from manager.reconcile.planner import Proposal
 from manager.reconcile.rendered import RenderedInstance
-from manager.reconcile.state import WHOLE, ParentState
+from manager.reconcile.state import ALL_UNITS, WHOLE, LastPlan, ParentState
+from manager.stakater.library import library
 from manager.stakater.v2.dryrun import DryRunVerdict, dry_run
 from manager.stakater.v2.outputs import OutputValues, discover, parameters_of, read_outputs
 from manager.stakater.v2.report import build_status, resolved_parameters
 from policy.kube.timestamps import format_time
-from policy.plan.backoff import backoff
 from policy.plan.decide import Decision, Verb
 from policy.plan.order import Plan, in_apply_order
 from policy.stakater.frozen import mode
@@ -64,12 +73,12 @@ RETRY = {Reason.TEMPLATE_NOT_FOUND: 30.0, Reason.REPOSITORY_UNREACHABLE: 60.0}
 
 async def reconcile(ctx: ReconcileContext, state: ParentState) -> Result:
     """One pass. Raises Stale when somebody else wrote the instance meanwhile, and the problems of writing its memory."""
-    work = _Pass(ctx, state)
-    await (work.take_down() if state.parent.deleting else work.keep())
+    work = _Reconcile(ctx, state)
+    await (work.finalize() if state.parent.deleting else work.keep())
     return work.result
 
 
-class _Pass:
+class _Reconcile:
     """The instance in hand."""
 
     def __init__(self, ctx: ReconcileContext, state: ParentState) -> None:
@@ -85,7 +94,7 @@ class _Pass:
         if self.state.parent.kind.finalizer not in self.state.parent.finalizers:
             await set_finalizer(self.ctx, self.state, present=True)
         try:
-            proposal = await self._propose()
+            proposal = await plan_targets(self.ctx, self.state)
         except Problem as problem:
             await self._fail(failure_of(problem), [problem])
             return
@@ -96,24 +105,19 @@ class _Pass:
         elif home in proposal.failed:
             await self._fail(failure_of(proposal.failed[home]), [proposal.failed[home]])
         else:
-            await self._apply(proposal, proposal.made[home])
-
-    async def _propose(self, only: frozenset[Key] | None = None) -> Proposal:
-        request = PlanRequest(self.ctx.now(), fresh=only or frozenset(), only=only)
-        return await propose(self.ctx.plan_ctx(self.state.parent), self.state.parent, self.state.records, request)
+            await self._apply(proposal, proposal.instances[home])
 
     def _take_in(self, proposal: Proposal) -> None:
-        """What the proposal showed is what the tenure knows. Records stay as they are: a rendering that fails changes none."""
-        state = self.state
-        # Whichever namespace a source is in, it concerns the one unit that there is.
-        state.sources = {source: frozenset({""}) for source in proposal.sources}
-        state.problems = {state.parent.namespace: proposal.problems} if proposal.problems else {}
-        state.wanted = {decision.key for decision in proposal.plan.decisions if decision.item.desired is not None}
-        state.made = dict(proposal.made)
-        if proposal.frozen:
-            state.wanted = set(state.records)
-        state.units, state.identity = frozenset(proposal.selection.units), proposal.identity
-        self.ctx.watch(proposal)
+        """Replace the last plan. The records stay unchanged, because a failed rendering must not change them."""
+        self.state.last_plan = LastPlan(
+            problems={self.state.parent.namespace: proposal.problems} if proposal.problems else {},
+            sources=dict.fromkeys(proposal.sources, ALL_UNITS),  # a source in any namespace concerns the only unit
+            units=frozenset(proposal.selection.units),
+            identity=proposal.identity,
+            wanted=frozenset(self.state.records) if proposal.frozen else proposal.wanted,
+            instances=proposal.instances,
+        )
+        self.ctx.scheduler.watch(proposal)
 
     async def _stay(self, proposal: Proposal) -> None:
         """Nothing is applied any more; what terminates with its namespace is let go, and outputs are read again."""
@@ -121,7 +125,9 @@ class _Pass:
         await self._succeed(None, self._template())
 
     async def _apply(self, proposal: Proposal, made: RenderedInstance) -> None:
-        plan = await self._let_go(throttle_repairs(self.ctx, self.state, proposal.plan, self.result))
+        plan, throttled = throttle_repairs(self.ctx, self.state, proposal.plan)
+        self.result.merge(throttled)
+        plan = await self._let_go(plan)
         refs = (decision.item.desired.ref for decision in plan.decisions if decision.item.desired is not None)
         self.tracked = track_kinds(self.tracked, refs)
         plan, verdict = await self._rehearse(plan, proposal)
@@ -129,7 +135,9 @@ class _Pass:
             await self._fail(not_applied(verdict.lines), verdict.refused, made)
             return
         await self._carry_out(plan, _desired)
-        missing = [line(key, self.state.records.get(key)) for key in sorted(self.state.wanted) if not self._is_applied(key)]
+        missing = [
+            line(key, self.state.records.get(key)) for key in sorted(self.state.last_plan.wanted) if not self._is_applied(key)
+        ]
         if missing or verdict.later:
             if missing:
                 self.result.requeue_after(WHOLE, SLOW_RETRY_DELAY)
@@ -160,16 +168,18 @@ class _Pass:
     async def _anew(self, plan: Plan, keys: frozenset[Key]) -> Plan:
         """The plan with these targets read, and decided, again."""
         staying = tuple(decision for decision in plan.decisions if decision.key not in keys)
-        return replace(plan, decisions=in_apply_order([*staying, *(await self._propose(keys)).plan.decisions]))
+        return replace(
+            plan, decisions=in_apply_order([*staying, *(await plan_targets(self.ctx, self.state, keys)).plan.decisions])
+        )
 
     async def _carry_out(self, plan: Plan, part: Callable[[Decision], bool]) -> None:
         def chosen(whole: Plan) -> Plan:
             return replace(whole, decisions=tuple(decision for decision in whole.decisions if part(decision)))
 
         async def again(stale: frozenset[Key]) -> Plan:
-            return chosen((await self._propose(stale)).plan)
+            return chosen((await plan_targets(self.ctx, self.state, stale)).plan)
 
-        await apply_plan(self.ctx, self.state, chosen(plan), self.result, ApplyHooks(self._remember, again))
+        self.result.merge(await apply_plan(self.ctx, self.state, chosen(plan), ApplyHooks(self._remember, again)))
 
     def _is_applied(self, key: Key) -> bool:
         record = self.state.records.get(key)
@@ -177,24 +187,21 @@ class _Pass:
 
     # Ending.
 
-    async def take_down(self) -> None:
+    async def finalize(self) -> None:
         """The instance is being deleted: everything goes, from memory or by its labels; the finalizer goes last."""
         state = self.state
         if state.parent.kind.finalizer not in state.parent.finalizers:
             self.result.finished = True
             return
         if not state.records:
-            state.records.update(await discover(self.ctx.cluster, state.parent, tracked_kinds(self.tracked)))
-        await prune_all(self.ctx, state, self.result, self._remember)
+            state.put_all(await discover(self.ctx.cluster, state.parent, tracked_kinds(self.tracked)))
+        self.result.merge(await prune_all(self.ctx, state, self._remember))
         if state.records:
             disposal = self._undisposed(state.records)
             self.result.requeue_after(WHOLE, SLOW_RETRY_DELAY)
             await (self._write(self._summary(disposal=disposal)) if disposal else self._remember())
             return
-        await state.inventory.forget()
-        state.parent = state.inventory.after(state.parent)
-        await set_finalizer(self.ctx, state, present=False)
-        self.result.finished = True
+        self.result.merge(await finish(self.ctx, state))
 
     # Telling.
 
@@ -206,7 +213,7 @@ class _Pass:
 
     async def _succeed(self, made: RenderedInstance | None, template: Manifest) -> None:
         """Everything is applied; `made` None: it was so once, and is frozen since."""
-        left = self.state.records.keys() - self.state.wanted
+        left = self.state.records.keys() - self.state.last_plan.wanted
         synced = mode(template) != "off"
         back = await self._look_back(made, template, frozen=not synced)
         if back.problems and _passing(back.problems, self._again(back.problems)):
@@ -216,7 +223,7 @@ class _Pass:
         if left:
             self.result.requeue_after(WHOLE, SLOW_RETRY_DELAY)
         if not disposal and not back.problems:
-            self.state.attempts.pop(WHOLE, None)
+            self.state.retries.reset(WHOLE)
         summary = self._summary(
             synced=synced, frozen=not synced and not left, clean=not left, disposal=disposal, outputs=back.failures
         )
@@ -226,12 +233,12 @@ class _Pass:
         shown = resolved_parameters(made) if made is not None else ()
         parameters = parameters_of(made, self.state.parent, shown, frozen=frozen)
         back = await read_outputs(self.ctx, self.state, template, parameters)
-        for source in back.sources:
-            self.state.sources[source] = frozenset({""})
+        last = self.state.last_plan
+        self.state.last_plan = replace(last, sources={**last.sources, **dict.fromkeys(back.sources, ALL_UNITS)})
         return back
 
     def _undisposed(self, keys: Iterable[Key]) -> Mapping[Key, str]:
-        index = self.ctx.plan_ctx(self.state.parent).index
+        index = self.ctx.scheduler.plan_context(self.state.parent).index
 
         def kept(key: Key) -> tuple[str, ...]:
             live = index.live(key)
@@ -243,15 +250,15 @@ class _Pass:
         """The Template of a frozen instance, which is there, or it would not be frozen."""
         instance = self.state.parent.intent().instance
         assert instance is not None  # noqa: S101 - every instance names one
-        return self.ctx.plan_ctx(self.state.parent).templates(instance.template) or {}
+        return library(self.ctx.scheduler.plan_context(self.state.parent)).templates(instance.template) or {}
 
     def _again(self, problems: Iterable[Problem], *, stubborn: bool = False) -> int:
         """When to come back; answers how many failures were before. `stubborn`: also where only an edit seems to help."""
-        attempt = self.state.attempt(WHOLE)
+        attempt = self.state.retries.failed(WHOLE)
         for problem in problems:
             pause = RETRY.get(problem.reason)
             if pause is None:
-                pause = backoff(problem, attempt, random.random())  # noqa: S311 - spreads load
+                pause = retry_delay(problem, attempt)
             if pause is None and stubborn:
                 pause = SLOW_RETRY_DELAY
             self.result.requeue_after(WHOLE, pause)
@@ -260,34 +267,20 @@ class _Pass:
     @property
     def _summary(self) -> Callable[..., Summary]:
         """A Course of this moment; the keywords are its."""
-        return partial(Summary, self.state.parent.generation, format_time(self.ctx.now()), count=len(self.state.wanted))
+        return partial(
+            Summary, self.state.parent.generation, format_time(self.ctx.clock.now()), count=len(self.state.last_plan.wanted)
+        )
 
     async def _remember(self) -> None:
         """Records, and the status as it was but for the kinds: nothing is told before it is known."""
-        status = {name: value for name, value in self.state.parent.status.items() if name not in STATUS_FIELDS}
-        await self._put(status | ({"trackedGVKs": self.tracked} if self.tracked else {}))
+        tracked = {"trackedGVKs": self.tracked} if self.tracked else {}
+        await self.state.save(without_inventory(self.state.parent.status) | tracked)
 
     async def _write(self, summary: Summary, made: RenderedInstance | None = None, back: OutputValues | None = None) -> None:
         status = build_status(self.state, summary, self.tracked, made, back)
-        await self._put(status)
-        self._announce(status)
-
-    async def _put(self, status: Manifest) -> None:
-        self.state.inventory.see(self.state.parent)
-        await self.state.inventory.write(self.state.records, status)
-        self.state.parent = self.state.inventory.after(self.state.parent)
-
-    def _announce(self, status: Manifest) -> None:
-        ready = next(condition for condition in status["conditions"] if condition["type"] == "Ready")
-        told = (ready["status"], ready["message"])
-        if told == self.state.told:
-            return
-        self.state.told = told
-        good = ready["status"] == "True"
-        if good:
+        await self.state.save(status)
+        if announce_ready(self.ctx, self.state, status, Reason.SUCCEEDED) and self.state.ready[0] == "True":
             log.info("Successfully reconciled TemplateInstance", parent=str(self.state.parent))
-        reason = Reason.SUCCEEDED if good else Reason(ready["reason"])
-        self.ctx.tell(self.state.parent, "Normal" if good else "Warning", reason, ready["message"])
 
 
 def _passing(problems: Collection[Problem], attempt: int) -> bool:

@@ -16,6 +16,7 @@ from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.rendered import RenderedInstance, ResolvedParameter
 from manager.reconcile.sources import Inputs
 from manager.render.documents import Document
+from manager.stakater.library import library
 from manager.stakater.v2.documents import Engines, TemplateData, executing
 from manager.stakater.v2.values import SECRETS, ValueReader
 from policy.stakater.v2labels import add_labels, write_options
@@ -53,7 +54,7 @@ async def _made(
 
 
 def _template(plan_ctx: PlanContext, ref: Ref) -> tuple[Manifest, TemplateSpec]:
-    template = plan_ctx.templates(ref)
+    template = library(plan_ctx).templates(ref)
     if template is None:
         message = f"Template {ref.namespace}/{ref.name} is not there: create it, or correct spec.templateRef"
         raise Blocked(Reason.TEMPLATE_NOT_FOUND, message)
@@ -83,7 +84,7 @@ async def _documents(
     parent = reader.inputs.parent
     secrets = [parameters[one.name] for one in instance.parameters if _secret(one)]
     context = TemplateData(parameters, parent.name, reader.home, parent.labels, bool(secrets), frozenset(_texts(secrets)))
-    engines = Engines(plan_ctx.renderer, plan_ctx.charts, partial(reader.secret, instance.template.namespace), now)
+    engines = Engines(plan_ctx.renderer, library(plan_ctx).charts, partial(reader.secret, instance.template.namespace), now)
     documents = await engines.documents(spec, context)
     for document in documents:
         check_output(Ref.of(document.manifest), plan_ctx.reserved, document.source)

@@ -15,8 +15,8 @@ import structlog
 
 from apis.meta import Key, Manifest
 from apis.stakater.v2template import KIND
-from manager.controller.status_loop import StatusLoop
 from manager.stakater.finalizers import desired_finalizers, write
+from manager.stakater.library import TemplateLoop
 from manager.stakater.v2.check import check_template
 from policy.kube.timestamps import format_time
 from policy.stakater.v2template import TemplatePhase, TemplateVerdict, template_status
@@ -41,7 +41,7 @@ class _Judged:
         return self.verdict.phase is TemplatePhase.ERROR and (now - self.at).total_seconds() >= REVALIDATE_DELAY
 
 
-class V2TemplateLoop(StatusLoop[_Judged]):
+class V2TemplateLoop(TemplateLoop[_Judged]):
     """Writes the status of v2's Templates when it differs from what is there, and keeps their finalizers."""
 
     async def _settle(self, key: Key, template: Manifest) -> None:
@@ -57,7 +57,7 @@ class V2TemplateLoop(StatusLoop[_Judged]):
         elif finalizers is not None:
             log.info("Added finalizer to Template", template=KIND.title(template))
         verdict = await self._verdict(key, template)
-        await self._report(template, template_status(template, verdict, users, format_time(self._now())))
+        await self._write_status(KIND, template, template_status(template, verdict, users, format_time(self._now())))
         if verdict.phase is TemplatePhase.ERROR:
             self.later(key, REVALIDATE_DELAY)
 
@@ -69,12 +69,3 @@ class V2TemplateLoop(StatusLoop[_Judged]):
             known = _Judged(uid, generation, await check_template(self._plan_ctx(), template, self._now()), self._now())
             self._noted[key] = known
         return known.verdict
-
-    async def _report(self, template: Manifest, status: Manifest) -> None:
-        if status == template.get("status"):
-            return
-        metadata = template["metadata"]
-        pinned = {"uid": metadata["uid"], "resourceVersion": metadata["resourceVersion"]}
-        resource = await self._cluster.resource(KIND.api_version, KIND.kind)
-        patch = {"metadata": pinned, "status": status}
-        await self._cluster.merge_patch(resource, metadata["namespace"], metadata["name"], patch, subresource="status")

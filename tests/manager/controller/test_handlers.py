@@ -40,7 +40,7 @@ class Scene:
             {},
             frozenset(),
             tenant_changed=self.tenants.append,
-            shelf_changed=self.shelf.append,
+            library_changed=self.shelf.append,
         )
         self.moved: list[str] = []
         self.ours = EventHandlers(self.state, triggers, self.moved.append)

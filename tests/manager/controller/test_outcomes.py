@@ -7,6 +7,7 @@ import pytest
 
 from apis.intent import Family
 from apis.record import Record
+from manager.app.wiring import WiredController
 from manager.controller.controller import Controller, Options
 from manager.kube.interfaces import Cluster, Resource
 from manager.reconcile.executor import Outcome
@@ -31,7 +32,7 @@ TAKEN = (hold(ME), hold(OTHER, fields="0000000000000000"))
 
 def controller(**options: Any) -> Controller:
     """A controller that has not been started: it only remembers."""
-    return Controller(cast(Cluster, Objects()), cast(Renderer, None), cast(Schemas, None), Options(**options))
+    return WiredController(cast(Cluster, Objects()), cast(Renderer, None), cast(Schemas, None), Options(**options))
 
 
 def parent_state(of: Controller, uid: str, *records: Record) -> ParentState:
@@ -72,7 +73,7 @@ async def test_an_answer_wakes_the_other_parents_that_it_concerns(outcome: Outco
     mine, _ = parent_state(subject, ME, record()), parent_state(subject, OTHER, record())
     subject.index.note(TARGET.key, live(*BOTH))
     mine.in_flight.add(TARGET.key)
-    subject.ctx.settled(mine, outcome)
+    subject.scheduler.settled(mine, outcome)
     assert await woken(subject) == expected
     assert mine.in_flight == set()
 
@@ -94,6 +95,6 @@ async def test_an_answer_that_comes_after_a_newer_event_is_looked_at_again() -> 
     subject.index.note(TARGET.key, newer)
     subject.triggers.target(TARGET.key, None, newer)
     assert await woken(subject) == set()
-    subject.ctx.settled(mine, applied(live(hold(ME), version="11")))
+    subject.scheduler.settled(mine, applied(live(hold(ME), version="11")))
     assert await woken(subject) == {ME}
     assert subject.index.live(TARGET.key) == newer

@@ -8,11 +8,12 @@ import pytest
 
 from apis.copyhold.tenant import KIND
 from apis.meta import TENANT_LABEL, Manifest
-from manager.controller import tenant_status
+from manager.controller import status_loop
 from manager.controller.cache import Cache
 from manager.controller.tenant_status import TenantStatusLoop
 from manager.election.elector import NoElection
 from manager.kube.interfaces import Cluster, Resource
+from tests.support.logs import logged
 from tests.support.objects import Objects
 from tests.support.timeouts import scaled
 
@@ -27,7 +28,7 @@ def tenant() -> Manifest:
 
 async def test_a_status_that_met_a_newer_tenant_is_written_once_that_is_known(monkeypatch: pytest.MonkeyPatch) -> None:
     """Two changes of namespaces follow each other faster than the watch shows our first status: the second is not lost."""
-    monkeypatch.setattr(tenant_status, "PAUSE", 0.001)
+    monkeypatch.setattr(status_loop, "RETRY_DELAY", 0.001)
     cluster, state = Objects(TENANTS), Cache()
     state.tenants["solar"] = cluster.put(TENANTS, tenant())
     state.namespaces["prod"] = {"metadata": {"name": "prod", "labels": {TENANT_LABEL: "solar"}}}
@@ -49,3 +50,19 @@ async def test_a_status_that_met_a_newer_tenant_is_written_once_that_is_known(mo
         await again.wait()
     working.cancel()
     assert cluster.objects(TENANTS)[0]["status"]["namespaces"] == ["prod"]
+
+
+async def test_a_defect_at_one_tenant_is_logged_and_stops_no_other() -> None:
+    """A status that is not a map makes the first Tenant fail with an exception that is no Problem."""
+    cluster, cache = Objects(TENANTS), Cache()
+    cache.tenants["solar"] = cluster.put(TENANTS, tenant())
+    cache.tenants["broken"] = tenant() | {"metadata": {"name": "broken", "uid": "broken"}, "status": "text"}
+    loop = TenantStatusLoop(cast(Cluster, cluster), cache, NoElection(), lambda: NOW)
+    working = asyncio.create_task(loop.run())
+    with logged() as lines:
+        loop.changed("broken")
+        loop.changed("solar")
+        await asyncio.wait_for(loop.still(), scaled(10))
+    working.cancel()
+    assert [(line["event"], line["tenant"]) for line in lines] == [("tenant failed by a defect", "broken")]
+    assert cluster.objects(TENANTS)[0]["status"]["size"] == 0

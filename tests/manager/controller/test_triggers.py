@@ -20,7 +20,7 @@ from manager.reconcile.inventory import Inventory
 from manager.reconcile.plan_context import UnitProblem
 from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Source
-from manager.reconcile.state import ParentState
+from manager.reconcile.state import LastPlan, ParentState
 from policy.ssa.ownership import Live
 from tests.support.build import FIELDS, OTHER, hold, live, parent, record, want
 from tests.support.objects import Objects
@@ -80,7 +80,7 @@ class Scene:
     def parent_state(self, of: Parent, *records: Record, **known: Any) -> ParentState:
         """What this replica knows of a parent that it has reconciled."""
         memory = Inventory(cast(Cluster, Objects()), of, RECORDS, PARENTS, inline=True)
-        made = ParentState(of, memory, {one.key: one for one in records}, **known)
+        made = ParentState(of, memory, {one.key: one for one in records}, last_plan=LastPlan(**known))
         self.triggers.states[of.uid] = made
         return made
 
@@ -489,7 +489,7 @@ async def test_new_kinds_wake_who_waits_for_one() -> None:
     there = scene(waiting, other, content)
     there.parent_state(waiting, problems={"a": (UnitProblem("a", Blocked(Reason.KIND_UNKNOWN, "no kind Gateway")),)})
     there.parent_state(other, problems={"a": (UnitProblem("a", Blocked(Reason.SOURCE_MISSING, "no Secret")),)})
-    there.parent_state(content).made = {"a": RenderedInstance({})}
+    there.parent_state(content, instances={"a": RenderedInstance({})})
     there.triggers.kinds_changed()
     assert await there.woken() == {"waiting": {ALL}}
 
@@ -498,7 +498,7 @@ async def test_a_new_kind_wakes_who_has_a_default_in_its_place() -> None:
     """A parameter is to be read from an object of it: nothing failed, and nothing could be watched."""
     of = selecting("waiting")
     there = scene(of)
-    there.parent_state(of).made = {"a": RenderedInstance({}, unserved=True)}
+    there.parent_state(of, instances={"a": RenderedInstance({}, unserved=True)})
     there.triggers.kinds_changed()
     assert await there.woken() == {"waiting": {ALL}}
 

@@ -197,7 +197,7 @@ async def test_replicas_that_work_for_other_kinds_exclude_nobody():
     """Each crowd has all shards, by Leases of its own, and leaves those of the others alone."""
     objects = Objects(LEASES)
     crowds = [ElectionGroup(), *(ElectionGroup.of([kind]) for kind in parents()[:2])]
-    replicas = [Replica(kept(objects), "manager", f"r{at}", terms=QUICK, crowd=crowd) for at, crowd in enumerate(crowds)]
+    replicas = [Replica(kept(objects), "manager", f"r{at}", terms=QUICK, group=group) for at, group in enumerate(crowds)]
     for replica in replicas:
         await replica.elector.start()
     await eventually(lambda: all(replica.held == SHARDS for replica in replicas))
@@ -277,7 +277,7 @@ def leases(api: Api, namespace: str) -> list[Manifest]:
 ALONE = """
 import asyncio, sys
 from pathlib import Path
-from tests.manager.test_lease import Replica, SHARDS, eventually, real
+from tests.manager.election.test_lease import Replica, SHARDS, eventually, real
 from tests.realserver.access import Access
 
 async def main():

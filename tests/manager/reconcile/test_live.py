@@ -64,10 +64,10 @@ def sight(reads: Reads, *seen: Manifest, optimistic: bool = True, **rest: Any) -
     for manifest in seen:
         index.put("", "ConfigMap", manifest)
 
-    async def records_say(uid: str, key: Key) -> bool:
+    async def created_by(uid: str, key: Key) -> bool:
         return uid == OTHER
 
-    about: dict[str, Any] = {"exists": lambda uid: uid != "uid-dead", "records_say": records_say, **rest}
+    about: dict[str, Any] = {"exists": lambda uid: uid != "uid-dead", "created_by": created_by, **rest}
     kin = frozenset({"copyhold.dev/globaltenantresource", "copyhold.dev/tenantresource"})
     return LiveReader(cast(ClusterReader, reads), ACTOR, Tenancy({}, SPACES), index, kin=kin, optimistic=optimistic, **about)
 

@@ -265,14 +265,19 @@ def _digest(**changes: Any) -> str:
         pytest.param({"policy": Policy(protect=False)}, False, "protection is a mark on the target", id="protection"),
         pytest.param({"account": "platform/other"}, False, "the next apply by a new account rewrites the mark", id="account"),
         pytest.param({"unit": Unit("solar-prod", "solar", "solar-prod")}, False, "another namespace", id="namespace"),
-        pytest.param({"manner": WriteOptions(repair=False, take=True)}, True, "how drift is met changes no payload", id="repair"),
-        pytest.param({"manner": WriteOptions(retain=True)}, True, "without nulls it is the same manifest", id="retain"),
         pytest.param(
-            {"manner": WriteOptions(retain=True), "data": {"a": "1", "b": None}}, False, "a null removes", id="a null that counts"
+            {"write_options": WriteOptions(repair=False, take=True)}, True, "how drift is met changes no payload", id="repair"
         ),
-        pytest.param({"manner": WriteOptions(salt="2/1")}, False, "the Template was edited", id="salt"),
-        pytest.param({"manner": WriteOptions(owner={"uid": "x"})}, False, "another owner", id="owner"),
-        pytest.param({"manner": WriteOptions(ignore=("spec.replicas",))}, False, "what is ignored changed", id="ignore"),
+        pytest.param({"write_options": WriteOptions(retain=True)}, True, "without nulls it is the same manifest", id="retain"),
+        pytest.param(
+            {"write_options": WriteOptions(retain=True), "data": {"a": "1", "b": None}},
+            False,
+            "a null removes",
+            id="a null that counts",
+        ),
+        pytest.param({"write_options": WriteOptions(salt="2/1")}, False, "the Template was edited", id="salt"),
+        pytest.param({"write_options": WriteOptions(owner={"uid": "x"})}, False, "another owner", id="owner"),
+        pytest.param({"write_options": WriteOptions(ignore=("spec.replicas",))}, False, "what is ignored changed", id="ignore"),
     ],
 )
 def test_the_digest_changes_with_what_is_sent(changes: dict[str, Any], same: bool, reason: str) -> None:

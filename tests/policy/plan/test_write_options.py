@@ -281,7 +281,7 @@ def test_marks_are_ours_although_their_place_is_ignored() -> None:
 
 
 @pytest.mark.parametrize(
-    ("manner", "verb", "there", "needed"),
+    ("write_options", "verb", "there", "needed"),
     [
         pytest.param(WriteOptions(), Verb.APPLY, True, False, id="plain"),
         pytest.param(RETAIN, Verb.CREATE, False, False, id="nothing is there"),

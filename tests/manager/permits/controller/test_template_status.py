@@ -12,6 +12,7 @@ from hypothesis import strategies as st
 from apis.intent import Group
 from apis.meta import Manifest
 from apis.problems import Invalid, Unavailable
+from manager.controller import status_loop
 from manager.controller.cache import Cache
 from manager.election.elector import NoElection
 from manager.kube.interfaces import Cluster, Resource
@@ -271,7 +272,7 @@ async def test_namespaces_that_move_are_seen_without_judging_anew() -> None:
 
 async def test_a_write_that_met_a_newer_template_comes_again(monkeypatch: pytest.MonkeyPatch) -> None:
     """Whether the watch brings it back is not known, so it is tried again."""
-    monkeypatch.setattr(templates, "PAUSE", 0.001)
+    monkeypatch.setattr(status_loop, "RETRY_DELAY", 0.001)
     stand = Stand(local())
     newer = stand.cluster.put(RESOURCES[0], local() | {"status": {"size": 1}})
     stand.loop.changed("t-1")
@@ -281,7 +282,7 @@ async def test_a_write_that_met_a_newer_template_comes_again(monkeypatch: pytest
 
 async def test_a_template_that_could_not_be_judged_comes_again(monkeypatch: pytest.MonkeyPatch) -> None:
     """Workers that cannot be started make no template invalid."""
-    monkeypatch.setattr(templates, "PAUSE", 0.001)
+    monkeypatch.setattr(status_loop, "RETRY_DELAY", 0.001)
     tries: list[int] = []
 
     async def check(groups: Sequence[Group]) -> list[Invalid]:

@@ -64,7 +64,7 @@ async def bench(access: Access) -> AsyncIterator[Bench]:
         accounts=ACCOUNTS,
         index=TargetIndex(),
         exists=lambda _: True,
-        records_say=nobody,
+        created_by=nobody,
     )
     try:
         yield Bench(cluster, plan_ctx)

@@ -518,7 +518,7 @@ async def test_what_another_permit_made_is_joined(stage: Stage, server: Access) 
 
     async with bench(server) as at:
         foreign = await at.prepare(template, permit(stage.home, template))
-        at.plan_ctx = replace(at.plan_ctx, records_say=recorded)
+        at.plan_ctx = replace(at.plan_ctx, created_by=recorded)
         kin = await at.prepare(template, permit(stage.home, template))
     assert rows(foreign) == {"a": "Conflict"}
     assert (rows(kin), kin.failure) == ({"a": "Patch"}, "")

@@ -20,6 +20,7 @@ from manager.cli.permit.grants import line, lines
 from manager.dryrun.folder import Folder, Found
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Actor
+from manager.permits.snapshot import grants as snapshot_grants
 from manager.permits.snapshot.grants import resolve
 from manager.transport.client import Client
 from manager.transport.endpoint import Bearer, Endpoint
@@ -391,7 +392,7 @@ async def test_files_are_a_cluster_too(cluster: ApiCluster, api: Api, namespace:
 
 async def test_too_many_roles_count_as_everything(cluster: ApiCluster, namespace: str, monkeypatch: pytest.MonkeyPatch) -> None:
     """A permit asks the server a bounded number of questions."""
-    monkeypatch.setattr(permissions, "MOST_ROLES", 1)
+    monkeypatch.setattr(snapshot_grants, "MOST_ROLES", 1)
     targets = [
         binding(f"x{index}", namespace, ref(API, "ClusterRole", f"system:{name}"))
         for index, name in enumerate(("heapster", "kube-dns"))

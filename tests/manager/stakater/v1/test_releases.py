@@ -8,6 +8,8 @@ from apis.meta import Manifest
 from apis.problems import Blocked, Invalid, Problem, Unavailable
 from apis.reasons import Reason
 from manager.render.helm.chart import ChartRef, Release
+from manager.stakater.library import library
+from manager.stakater.rendering import TemplateSource
 from tests.support.v1rendering import Bench, config, manifests
 
 REPOSITORY = {"name": "redis", "repoUrl": "https://charts.example.com", "version": "14.6.${PATCH}"}
@@ -134,7 +136,7 @@ async def test_hooks_of_other_times_are_no_objects(bench: Bench) -> None:
 
 async def test_without_helm_the_remedy_is_told(bench: Bench) -> None:
     """A manager without charts still renders everything else."""
-    bench.plan_ctx = replace(bench.plan_ctx, charts=None)
+    bench.plan_ctx = replace(bench.plan_ctx, instances=TemplateSource(library(bench.plan_ctx).templates))
     bench.template(helm={"chart": {"repository": REPOSITORY}})
     bench.template("plain", manifests=[config()])
     problem = await bench.problem()

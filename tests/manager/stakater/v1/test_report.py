@@ -46,7 +46,7 @@ def ill(name: str = "settings", unit: str = "build", **known: Any) -> Record:
 
 def stand(parent: Parent, *records: Record, **rest: Any) -> StatusInput:
     """How an instance with these records stands; its units were rendered unless it is said otherwise."""
-    rest.setdefault("made", {unit: made() for unit in rest.get("units") or ()})
+    rest.setdefault("instances", {unit: made() for unit in rest.get("units") or ()})
     return StatusInput(parent=parent, records={one.key: one for one in records}, now=NOW, **rest)
 
 
@@ -90,13 +90,19 @@ HOME = frozenset({"build"})
         pytest.param(stand(single(), target("a"), ill("b"), units=HOME), ("Failed", "ApplyFailed"), id="a target"),
         pytest.param(
             stand(
-                single(), target("a"), ill(), units=HOME, made={"build": made(mapped=(MappedObject("ConfigMap", "settings"),))}
+                single(),
+                target("a"),
+                ill(),
+                units=HOME,
+                instances={"build": made(mapped=(MappedObject("ConfigMap", "settings"),))},
             ),
             ("Failed", "ErrorMappingResources"),
             id="a copy that is read and cannot be written",
         ),
         pytest.param(
-            stand(single(), ill("a"), ill(), units=HOME, made={"build": made(mapped=(MappedObject("ConfigMap", "settings"),))}),
+            stand(
+                single(), ill("a"), ill(), units=HOME, instances={"build": made(mapped=(MappedObject("ConfigMap", "settings"),))}
+            ),
             ("Failed", "ApplyFailed"),
             id="a copy and something else",
         ),
@@ -156,15 +162,17 @@ def test_a_wrong_spec_leaves_what_was_deployed() -> None:
 
 def test_with_sync_a_deployed_instance_can_fail() -> None:
     """It says so, and keeps what it showed of the last success."""
-    status = report(stand(single(status=DEPLOYED, sync=True), units=HOME, made={}, problems=(UnitProblem("build", UNRESOLVED),)))
+    status = report(
+        stand(single(status=DEPLOYED, sync=True), units=HOME, instances={}, problems=(UnitProblem("build", UNRESOLVED),))
+    )
     assert word(status) == ("Failed", "ErrorReplaceParameters")
     assert status["templateManifests"] == "{}"
 
 
 def test_what_was_rendered_is_shown() -> None:
     """Its text, and a hash that changes with it."""
-    first = report(stand(single(), units=HOME, made={"build": made(config(a="1"))}))
-    second = report(stand(single(), units=HOME, made={"build": made(config(a="2"))}))
+    first = report(stand(single(), units=HOME, instances={"build": made(config(a="1"))}))
+    second = report(stand(single(), units=HOME, instances={"build": made(config(a="2"))}))
     assert '"a":"1"' in first["templateManifests"]
     assert first["templateHash"] != second["templateHash"]
     assert len(first["templateHash"]) == 64
@@ -179,7 +187,7 @@ def test_copies_are_told_one_by_one() -> None:
         MappedObject("ConfigMap", "later"),
     )
     records = (ill("refused", kind="Secret"), target("there"))
-    status = report(stand(single(), *records, units=HOME, made={"build": made(mapped=copies)}))
+    status = report(stand(single(), *records, units=HOME, instances={"build": made(mapped=copies)}))
     assert status["mappedSecrets"] == {
         "gone": {"status": "Failed", "reason": "Secret platform/pull is not there: create it"},
         "refused": {"status": "Failed", "reason": "Secret build/refused: Forbidden: may not patch"},
@@ -196,8 +204,8 @@ def test_observed_at_is_when_something_was_last_applied() -> None:
 def test_no_value_of_a_secret_is_told() -> None:
     """Neither of one in the Template nor of a copy."""
     secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "s"}, "data": {"a": "aHVudGVyMg=="}}
-    assert "aHVudGVyMg" not in str(report(stand(single(), units=HOME, made={"build": made(secret)})))
-    assert "aHVudGVyMg" not in str(report(stand(spread(), units=HOME, made={"build": made(secret)})))
+    assert "aHVudGVyMg" not in str(report(stand(single(), units=HOME, instances={"build": made(secret)})))
+    assert "aHVudGVyMg" not in str(report(stand(spread(), units=HOME, instances={"build": made(secret)})))
 
 
 # An instance in many namespaces.
@@ -212,7 +220,7 @@ def both(**given: RenderedInstance) -> dict[str, RenderedInstance]:
 
 def test_every_namespace_has_an_entry() -> None:
     """With its own manifests, and the count of those that match."""
-    status = report(stand(spread(), target("x", "blue"), target("x", "red"), units=BOTH, made=both()))
+    status = report(stand(spread(), target("x", "blue"), target("x", "red"), units=BOTH, instances=both()))
     assert {space: word(one) for space, one in status["deployedNamespaces"].items()} == {
         "blue": ("Deployed", ""),
         "red": ("Deployed", ""),
@@ -231,27 +239,29 @@ def test_every_namespace_has_an_entry() -> None:
 def test_a_failure_in_one_namespace_hides_no_success_elsewhere() -> None:
     """Of a source, and of a target."""
     problems = (UnitProblem("red", UNMAPPED),)
-    status = report(stand(spread(), target("x", "blue"), units=BOTH, made=both(), problems=problems))
+    status = report(stand(spread(), target("x", "blue"), units=BOTH, instances=both(), problems=problems))
     assert {space: word(one) for space, one in status["deployedNamespaces"].items()} == {
         "blue": ("Deployed", ""),
         "red": ("Failed", "ErrorMappingResources"),
     }
     assert conditions(status)["InstallSucceeded"] == ("False", "Failed")
-    refused = report(stand(spread(), target("x", "blue"), ill("x", "red"), units=BOTH, made=both()))
+    refused = report(stand(spread(), target("x", "blue"), ill("x", "red"), units=BOTH, instances=both()))
     assert word(refused["deployedNamespaces"]["red"]) == ("Failed", "ApplyFailed")
 
 
 def test_a_target_of_several_namespaces_fails_in_all_of_them() -> None:
     """A cluster-scoped object that they render alike."""
-    status = report(stand(spread(), ill("role", SHARED, kind="ClusterRole"), units=BOTH, made=both()))
+    status = report(stand(spread(), ill("role", SHARED, kind="ClusterRole"), units=BOTH, instances=both()))
     assert {word(one) for one in status["deployedNamespaces"].values()} == {("Failed", "ApplyFailed")}
 
 
 def test_a_frozen_namespace_keeps_what_it_shows() -> None:
     """A new one comes beside it; the old one is not rendered again."""
-    before = report(stand(spread(), target("x", "blue"), units=frozenset({"blue"}), made={"blue": made(config(a="old"))}))
+    before = report(stand(spread(), target("x", "blue"), units=frozenset({"blue"}), instances={"blue": made(config(a="old"))}))
     status = report(
-        stand(spread(status=before), target("x", "blue"), target("x", "red"), units=BOTH, made={"red": made(config(a="new"))})
+        stand(
+            spread(status=before), target("x", "blue"), target("x", "red"), units=BOTH, instances={"red": made(config(a="new"))}
+        )
     )
     assert status["deployedNamespaces"]["blue"] == before["deployedNamespaces"]["blue"]
     assert '"a":"new"' in status["deployedNamespaces"]["red"]["templateManifests"]
@@ -260,9 +270,9 @@ def test_a_frozen_namespace_keeps_what_it_shows() -> None:
 
 def test_a_namespace_that_joins_is_pending_while_the_pass_works() -> None:
     """Only what has been applied is Deployed, so that a crash in between freezes nothing too early."""
-    before = report(stand(spread(), target("x", "blue"), units=frozenset({"blue"}), made={"blue": made(config())}))
+    before = report(stand(spread(), target("x", "blue"), units=frozenset({"blue"}), instances={"blue": made(config())}))
     waiting = target("x", "red", ok=False, uid="", pending=True, reason=Reason.PROGRESSING)
-    status = report(stand(spread(status=before), target("x", "blue"), waiting, units=BOTH, made=both(), working=True))
+    status = report(stand(spread(status=before), target("x", "blue"), waiting, units=BOTH, instances=both(), working=True))
     assert {space: one["status"] for space, one in status["deployedNamespaces"].items()} == {"blue": "Deployed", "red": ""}
     assert conditions(status)["InstallSucceeded"] == ("Unknown", "Progressing")
     assert conditions(status)["Running"] == ("True", "Progressing")
@@ -270,20 +280,20 @@ def test_a_namespace_that_joins_is_pending_while_the_pass_works() -> None:
 
 def test_a_namespace_that_leaves_goes_with_its_last_target() -> None:
     """Until then its entry says what is still there."""
-    before = report(stand(spread(), target("x", "blue"), target("x", "red"), units=BOTH, made=both()))
+    before = report(stand(spread(), target("x", "blue"), target("x", "red"), units=BOTH, instances=both()))
     parent, only = spread(status=before), frozenset({"blue"})
-    stuck = report(stand(parent, target("x", "blue"), ill("x", "red"), units=only, made={"blue": made(config())}))
+    stuck = report(stand(parent, target("x", "blue"), ill("x", "red"), units=only, instances={"blue": made(config())}))
     assert word(stuck["deployedNamespaces"]["red"]) == ("Failed", "DisposalFailed")
-    going = report(stand(parent, target("x", "blue"), target("x", "red"), units=only, made={"blue": made(config())}))
+    going = report(stand(parent, target("x", "blue"), target("x", "red"), units=only, instances={"blue": made(config())}))
     assert word(going["deployedNamespaces"]["red"]) == ("", "NotWanted")
-    gone = report(stand(parent, target("x", "blue"), units=only, made={"blue": made(config())}))
+    gone = report(stand(parent, target("x", "blue"), units=only, instances={"blue": made(config())}))
     assert set(gone["deployedNamespaces"]) == {"blue"}
     assert [status["namespaceCount"] for status in (stuck, going, gone)] == [1, 1, 1]
 
 
 def test_nothing_is_forgotten_before_the_namespaces_are_known() -> None:
     """A pass that is held before its selection keeps the entries and their number."""
-    before = report(stand(spread(), target("x", "blue"), target("x", "red"), units=BOTH, made=both()))
+    before = report(stand(spread(), target("x", "blue"), target("x", "red"), units=BOTH, instances=both()))
     held = report(stand(spread(status=before, sync=True), target("x", "blue"), hold=HELD))
     assert set(held["deployedNamespaces"]) == set(BOTH)
     assert {word(one) for one in held["deployedNamespaces"].values()} == {("Failed", "AccountMissing")}
@@ -294,7 +304,7 @@ def test_copies_are_told_by_namespace_and_name() -> None:
     """Outer key namespace, inner key object."""
     copies = (MappedObject("Secret", "pull"),)
     shares = {"blue": made(mapped=copies), "red": made(mapped=(MappedObject("Secret", "pull", UNMAPPED),))}
-    status = report(stand(spread(), target("pull", "blue", kind="Secret"), units=BOTH, made=shares))
+    status = report(stand(spread(), target("pull", "blue", kind="Secret"), units=BOTH, instances=shares))
     assert status["mappedSecrets"] == {
         "blue": {"pull": {"status": "Deployed"}},
         "red": {"pull": {"status": "Failed", "reason": "Secret platform/pull is not there: create it"}},
@@ -306,7 +316,9 @@ def test_manifests_and_mappings_have_hashes_of_their_own() -> None:
     """An edit of one leaves the other's hash alone."""
     plain = template(manifests=[config()], resourceMappings={"secrets": [{"name": "a", "namespace": "b"}]})
     other = template(manifests=[config("x")], resourceMappings={"secrets": [{"name": "a", "namespace": "b"}]})
-    first, second = (report(stand(spread(), units=BOTH, made={"red": replace(made(), template=one)})) for one in (plain, other))
+    first, second = (
+        report(stand(spread(), units=BOTH, instances={"red": replace(made(), template=one)})) for one in (plain, other)
+    )
     assert first["templateManifestsHash"] != second["templateManifestsHash"]
     assert first["templateResourceMappingHash"] == second["templateResourceMappingHash"]
 
@@ -319,7 +331,7 @@ def test_manifests_and_mappings_have_hashes_of_their_own() -> None:
     "rest",
     [
         pytest.param({}, id="success"),
-        pytest.param({"troubles": (UnitProblem("build", UNMAPPED),)}, id="failure"),
+        pytest.param({"problems": (UnitProblem("build", UNMAPPED),)}, id="failure"),
         pytest.param({"hold": HELD}, id="held"),
     ],
 )
@@ -328,7 +340,7 @@ def test_a_second_pass_writes_the_same_status(parent: Parent, rest: dict[str, An
     share = {
         "build": made(config(a="1"), mapped=(MappedObject("Secret", "gone", UNMAPPED), MappedObject("ConfigMap", "settings")))
     }
-    standing = stand(parent, target(), units=HOME, made=share, **rest)
+    standing = stand(parent, target(), units=HOME, instances=share, **rest)
     once = report(standing)
     assert report(replace(standing, parent=of(parent, once), now="2027-01-01T00:00:00Z")) == once
 
@@ -337,7 +349,7 @@ def test_a_second_pass_writes_the_same_status(parent: Parent, rest: dict[str, An
 def test_while_a_pass_tries_again_the_status_stays_as_it_was(parent: Parent) -> None:
     """A copy that failed does not come and go with every attempt."""
     share = {"build": made(mapped=(MappedObject("ConfigMap", "settings"),))}
-    standing = stand(parent, ill(), units=HOME, made=share)
+    standing = stand(parent, ill(), units=HOME, instances=share)
     once = report(standing)
     again = replace(standing, parent=of(parent, once), records={ill().key: ill(pending=True)}, working=True)
     assert report(again)["mappedConfigmaps"] == once["mappedConfigmaps"]

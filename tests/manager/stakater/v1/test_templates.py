@@ -159,7 +159,7 @@ async def test_an_instance_of_the_other_group_names_another_template(stand: Stan
 
 async def test_a_write_on_a_state_that_is_behind_is_tried_again(stand: Stand, monkeypatch: pytest.MonkeyPatch) -> None:
     """The watch may have shown the newer state already."""
-    monkeypatch.setattr(status_loop, "PAUSE", 0.01)
+    monkeypatch.setattr(status_loop, "RETRY_DELAY", 0.01)
     stand.put(template())
     behind = stand.cluster.objects(RESOURCES[V1])[0]
     behind["metadata"]["labels"] = {"a": "b"}

@@ -22,7 +22,7 @@ from manager.reconcile.sources import Inputs, Source
 from manager.render.coercion import Schemas
 from manager.render.helm.charts import ChartRef, Release
 from manager.render.pool import Renderer
-from manager.stakater.rendering import render_instances
+from manager.stakater.rendering import TemplateSource, render_instances
 from policy.account import Accounts
 from policy.tenancy import select, tenancy
 
@@ -133,9 +133,8 @@ class Bench:
             accounts=Accounts(families={Family.V2: Identity("platform", "templates")}),
             index=TargetIndex(),
             exists=lambda _: True,
-            records_say=nobody,
-            templates=lambda ref: known.get(ref.key),
-            charts=self.charts,
+            created_by=nobody,
+            instances=TemplateSource(lambda ref: known.get(ref.key), charts=self.charts),
         )
 
     async def made(self, template: Manifest | None, parent: Parent) -> RenderedInstance | Problem:

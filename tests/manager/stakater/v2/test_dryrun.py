@@ -11,7 +11,7 @@ from apis.meta import Key, Manifest
 from apis.problems import Blocked, Gone, Invalid, Problem, Stale, Unavailable
 from apis.reasons import Reason
 from manager.kube.interfaces import Applied, Cluster
-from manager.reconcile.context import ReconcileContext, Wait
+from manager.reconcile.context import Clock, ReconcileContext, Wait
 from manager.reconcile.live import resource_of
 from manager.reconcile.plan_context import UnitProblem
 from manager.reconcile.planner import Proposal
@@ -53,15 +53,9 @@ async def rehearsed(
 ) -> tuple[DryRunVerdict, list[str]]:
     """The verdict on a plan, and what was tried."""
     cluster = Answers(refusals or {})
-    desk = ReconcileContext(
-        cast(Cluster, cluster),
-        plan_ctx=lambda _parent: cast(Any, None),
-        now=lambda: datetime(2026, 1, 1, tzinfo=UTC),
-        monotonic=lambda: 0.0,
-        dependencies=lambda _parent: ({}, {}),
-    )
+    ctx = ReconcileContext(cast(Cluster, cluster), Clock(lambda: datetime(2026, 1, 1, tzinfo=UTC)), cast(Any, None))
     plan = Plan(INSTANCE, in_apply_order(decisions))
-    return await dry_run(desk, plan, proposal or Proposal(plan)), sorted(cluster.asked)
+    return await dry_run(ctx, plan, proposal or Proposal(plan)), sorted(cluster.asked)
 
 
 async def test_what_the_server_would_take_is_applied() -> None:

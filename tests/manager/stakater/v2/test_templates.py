@@ -87,7 +87,7 @@ class Stand:
 async def stand(monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Stand]:
     """A keeper that works during the test."""
     made = Stand()
-    monkeypatch.setattr(templates, "check", made.check)
+    monkeypatch.setattr(templates, "check_template", made.check)
     working = asyncio.create_task(made.keeper.run())
     yield made
     working.cancel()

@@ -1,0 +1,69 @@
+"""Registers the reconcilers and background tasks with the controller, for `run`, `up` and `test` alike."""
+
+from collections.abc import Awaitable, Callable, Coroutine
+from datetime import UTC, datetime
+from functools import partial
+from typing import Any
+
+from apis.copyhold.resourcepermit import KIND as PERMIT
+from apis.kind import Kind, parents
+from manager.app.periodic import keeping_keys, sweeping
+from manager.controller.cache import Cache
+from manager.controller.cache_sync import catch_up
+from manager.controller.controller import Controller, Extensions, Options
+from manager.controller.tenant_status import TenantStatusLoop
+from manager.election.elector import Elector, NoElection
+from manager.kube.interfaces import Cluster
+from manager.permits.controller.context import Permits
+from manager.permits.controller.reconciler import PermitReconciler
+from manager.permits.controller.template_status import PermitTemplateLoop
+from manager.reconcile.context import Observer, Reconciler
+from manager.reconcile.reconciler import ResourceReconciler
+from manager.render.coercion import Schemas
+from manager.render.helm.charts import Charts
+from manager.render.pool import Renderer
+from manager.stakater.families import DROP_IN, LOOPS, InstanceReconciler, StatusLoops
+from manager.stakater.rendering import TemplateSource
+
+
+class WiredController(Controller):
+    """The controller for all of Copyhold's kinds. Without `permits` it ignores permits; without `charts` it renders none."""
+
+    def __init__(
+        self,
+        cluster: Cluster,
+        renderer: Renderer,
+        schemas: Schemas,
+        options: Options,
+        *,
+        elector: Elector | None = None,
+        observer: Observer | None = None,
+        now: Callable[[], datetime] = lambda: datetime.now(UTC),
+        keep_policies: Callable[[], Awaitable[None]] | None = None,
+        permits: Permits | None = None,
+        charts: Charts | None = None,
+    ) -> None:
+        self.permits = permits
+        cache, elector, observer = Cache(), elector or NoElection(), observer or Observer()
+        common = cluster, cache, elector, now
+        reconcilers: dict[Kind, Reconciler] = {kind: ResourceReconciler() for kind in parents() if not kind.gated}
+        reconcilers |= dict.fromkeys(parents(DROP_IN), InstanceReconciler())
+        tasks: list[Callable[[], Coroutine[Any, Any, None]]] = [lambda: sweeping(cluster, self.index, cache, elector, permits)]
+        listeners: dict[str, Callable[..., None]] = {}
+        if options.keeps:
+            tenants = TenantStatusLoop(*common)
+            enabled = options.families & DROP_IN
+            loops = StatusLoops(
+                {one: LOOPS[one](*common, lambda: self.scheduler.plan_context(), observer.kept) for one in enabled}
+            )
+            tasks += [tenants.run, *(loop.run for loop in loops)]
+            listeners |= {"tenant_changed": tenants.changed, "library_changed": loops.changed}
+        if permits is not None:
+            templates = PermitTemplateLoop(*common, renderer.check, observer.template)
+            reconcilers[PERMIT] = PermitReconciler(permits, now)
+            tasks += [templates.run, partial(keeping_keys, permits.keyring)]
+            listeners |= {"template_changed": templates.changed, "spaces_changed": templates.moved}
+        extensions = Extensions(
+            reconcilers, tasks, TemplateSource(cache.template, partial(catch_up, cluster, cache), charts), listeners
+        )
+        super().__init__(cluster, renderer, schemas, options, extensions, cache, elector, observer, now, keep_policies)

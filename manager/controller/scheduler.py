@@ -1,0 +1,95 @@
+"""Gives a running reconcile access to the controller's cache, queue, watches and Leases."""
+
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from apis.kind import Parent
+from apis.meta import Key
+from apis.reasons import Reason
+from manager.controller.informers import Informers
+from manager.controller.triggers import Triggers
+from manager.election.elector import Elector
+from manager.kube.interfaces import Cluster, Resource
+from manager.reconcile.context import Observer
+from manager.reconcile.executor import Outcome
+from manager.reconcile.inventory import Inventory
+from manager.reconcile.live import resource_of
+from manager.reconcile.plan_context import Dependencies, InstanceSource, PlanContext
+from manager.reconcile.planner import Proposal
+from manager.reconcile.state import ParentState
+from manager.render.coercion import Schemas
+from manager.render.pool import Renderer
+from policy.account import Accounts
+
+
+@dataclass(frozen=True, slots=True)
+class ReplicaScheduler:
+    """The `Scheduler` of a running controller. The protocol documents the methods."""
+
+    cluster: Cluster
+    renderer: Renderer
+    schemas: Schemas
+    accounts: Accounts
+    instances: InstanceSource | None
+    elector: Elector
+    observer: Observer
+    triggers: Triggers
+    informers: Informers
+
+    def plan_context(self, parent: Parent | None = None) -> PlanContext:
+        def note(text: str) -> None:
+            if parent is not None:
+                self.observer.event(parent, "Normal", Reason.SOURCE_MISSING, text)
+
+        cache = self.triggers.cache
+        known = cache.tenancy, self.accounts, self.triggers.index, cache.exists, self._created_by
+        return PlanContext(self.cluster, self.renderer, self.schemas, *known, note=note, instances=self.instances)
+
+    async def _created_by(self, uid: str, key: Key) -> bool:
+        """Whether a parent has recorded that it created a target. Another replica may be reconciling that parent."""
+        parent, state = self.triggers.cache.parents.get(uid), self.triggers.states.get(uid)
+        if parent is None:
+            return False
+        record = (state or await Inventory.load(self.cluster, parent)).records.get(key)
+        return record is not None and (record.created or record.pending)
+
+    def dependencies(self, parent: Parent) -> Dependencies:
+        return self.triggers.cache.dependencies(parent)
+
+    def holds(self, uid: str) -> bool:
+        return self.elector.holds(uid)
+
+    def grace(self, uid: str) -> float:
+        return self.elector.young(uid)
+
+    def urgent(self, parent: Parent, free: Callable[[str], bool]) -> frozenset[str]:
+        return self.triggers.queue.urgent(parent.uid, free)
+
+    def watch(self, proposal: Proposal) -> None:
+        self.informers.begin(proposal.kinds)
+
+    def unwatched(self, state: ParentState) -> tuple[str, ...]:
+        return tuple(sorted(resource.plural for resource in kinds_of(state) if self.informers.refused(resource)))
+
+    def settled(self, state: ParentState, outcome: Outcome) -> None:
+        # The watch event of this write will equal the index and trigger nothing, so other parents are triggered here.
+        key, live, index = outcome.decision.key, outcome.live, self.triggers.index
+        deleted = live is not None and (live.uid in state.in_flight.deleted or index.gone_since(key, live))
+        if live is not None and outcome.wrote and live.holdings and not deleted:
+            before, after = index.note(key, live)
+            self.triggers.target(key, before, after)
+            if after is not live:  # a newer watch event arrived during the write, and was ignored then
+                self.triggers.compare(state, key, after, changed=True)
+        elif outcome.wrote and (live is not None or outcome.record is None):
+            # The object is deleted or unmanaged now, and no further watch event will report that.
+            known = live or outcome.decision.item.live
+            self.triggers.target(key, index.remove(key, known.uid if known else ""), None)
+        state.in_flight.discard(key)
+        if live is not None and deleted:
+            state.in_flight.forget_deleted(live.uid)
+            self.triggers.compare(state, key, None)
+
+
+def kinds_of(state: ParentState) -> frozenset[Resource]:
+    """The resources of a parent's recorded targets."""
+    return frozenset(resource_of(record) for record in state.records.values() if record.resource)

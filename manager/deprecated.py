@@ -1,0 +1,56 @@
+"""Adapters for released classes whose constructors have changed. `apis/deprecated.txt` refers to them by name."""
+
+from collections.abc import Callable
+from types import SimpleNamespace
+from typing import Any
+
+from apis.intent import WriteOptions
+from manager.reconcile.context import Clock, Observer, ReconcileContext
+from manager.reconcile.plan_context import PlanContext
+from manager.stakater.rendering import TemplateSource
+from policy.stakater.v2labels import KEEP
+
+
+def _adapter(present: type, parameters: str, build: Callable[..., object]) -> type:
+    """A stand-in for `present` that accepts the released parameters. `isinstance` and `issubclass` treat it as `present`."""
+
+    class Adapter(type):
+        def __call__(cls, *args: Any, **kwargs: Any) -> object:
+            return build(**dict(zip(parameters.split()[: len(args)], args, strict=True)), **kwargs)
+
+        def __subclasscheck__(cls, other: type) -> bool:
+            return issubclass(other, present)
+
+        def __instancecheck__(cls, value: object) -> bool:
+            return isinstance(value, present)
+
+    return Adapter(present.__name__, (), {})
+
+
+def _desk(cluster: Any, around: Any, now: Any, monotonic: Any, **given: Any) -> ReconcileContext:
+    limits = {name: given.pop(name) for name in ("width", "patience") if name in given}
+    observer = Observer(given.pop("tell")) if "tell" in given else Observer()
+    answers = {"holds": True, "grace": 0.0, "urgent": frozenset(), "watch": None, "unwatched": (), "settled": None}
+    defaults = {name: lambda *_, answer=answer: answer for name, answer in answers.items()}
+    scheduler = SimpleNamespace(plan_context=around, **(defaults | given))
+    return ReconcileContext(cluster, Clock(now, monotonic), scheduler, observer, **limits)
+
+
+def _surroundings(world: Any, records_say: Any, **given: Any) -> PlanContext:
+    source = TemplateSource(**{name: given.pop(name) for name in ("templates", "catch_up", "charts") if name in given})
+    return PlanContext(reader=world, created_by=records_say, instances=source, **given)
+
+
+Desk = _adapter(
+    ReconcileContext,
+    "cluster around now monotonic dependencies holds grace urgent tell watch unwatched settled width patience",
+    _desk,
+)
+Surroundings = _adapter(
+    PlanContext,
+    "world renderer schemas tenancy accounts index exists records_say optimistic note templates catch_up charts",
+    _surroundings,
+)
+Manner = _adapter(
+    WriteOptions, "retain take owner yields ignore repair salt secret", lambda **given: WriteOptions(**given, keep=KEEP)
+)

@@ -1,0 +1,58 @@
+"""Access to the cached Templates, for the code that renders and validates them."""
+
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass
+from datetime import datetime
+from typing import Generic, TypeVar
+
+from apis.meta import Key, Manifest, Ref
+from manager.controller.cache import Cache
+from manager.controller.status_loop import StatusLoop
+from manager.election.elector import Elector
+from manager.kube.interfaces import Cluster
+from manager.reconcile.plan_context import PlanContext
+from manager.render.helm.charts import Charts
+
+T = TypeVar("T")
+
+
+@dataclass(frozen=True, slots=True)
+class Library:
+    """Where Templates and charts come from."""
+
+    templates: Callable[[Ref], Manifest | None] = lambda _ref: None  # None: the Template does not exist
+    catch_up: Callable[[Ref], Awaitable[None]] | None = None  # waits for the cache; None if there is no watch that can lag
+    charts: Charts | None = None  # None: charts are not rendered
+
+
+def library(plan_ctx: PlanContext) -> Library:
+    """The library of a plan context, or an empty one."""
+    return plan_ctx.instances if isinstance(plan_ctx.instances, Library) else Library()
+
+
+class TemplateLoop(StatusLoop[Key], Generic[T]):
+    """The status loop for the Templates of one API group. `_noted` keeps a value until its Template is deleted."""
+
+    workers = 4  # pulling a chart takes a while
+
+    def __init__(
+        self,
+        cluster: Cluster,
+        cache: Cache,
+        elector: Elector,
+        now: Callable[[], datetime],
+        plan_ctx: Callable[[], PlanContext],
+        observer: Callable[[Key, bool, float], None],
+    ) -> None:
+        super().__init__(cluster, cache, elector, now)
+        self._plan_ctx, self._observer = plan_ctx, observer
+        self._noted: dict[Key, T] = {}
+
+    def _get(self, key: Key) -> Manifest | None:
+        return self._cache.library.get(key)
+
+    def _forget(self, key: Key) -> None:
+        self._noted.pop(key, None)
+
+    def _observe(self, key: Key, failed: bool, seconds: float) -> None:
+        self._observer(key, failed, seconds)

@@ -1,0 +1,136 @@
+"""The table of old names, `apis/deprecated.txt`. This is the only test that uses old import paths."""
+
+import inspect
+import re
+import subprocess
+import sys
+import warnings
+from datetime import UTC, datetime
+from importlib import import_module
+from pathlib import Path
+from typing import Any, cast
+
+import pytest
+
+from apis.deprecated import TABLE
+from apis.intent import WriteOptions
+from manager.app.wiring import WiredController
+from manager.controller.controller import Options
+from manager.reconcile.context import Observer, ReconcileContext, Result
+from manager.reconcile.state import ParentState
+from policy.kube.timestamps import format_time
+from policy.plan.decide import Decision, Owner, Verb
+from policy.plan.order import Plan
+from tests.support.build import item, live, parent, record
+
+ROOT = Path(__file__).parents[2]
+LIST = (Path(__file__).with_name("releases") / "0.1.0.txt").read_text().splitlines()
+RELEASED = [line.split()[1:3] for line in LIST if line.startswith("name ")]
+NOW = datetime(2026, 1, 1, tzinfo=UTC)
+
+
+def load(path: str) -> tuple[Any, str]:
+    """The value of `module:name`, and the last DeprecationWarning that getting it caused."""
+    module, _, name = path.partition(":")
+    with warnings.catch_warnings(record=True, action="always", category=DeprecationWarning) as caught:
+        value = getattr(import_module(module), name)
+    assert caught is not None
+    return value, str(caught[-1].message) if caught else ""
+
+
+def old(path: str) -> Any:
+    """The value of an old name."""
+    return load(path)[0]
+
+
+def test_every_old_name_warns_with_a_new_place_that_is_not_deprecated() -> None:
+    """The released names of moved modules, and every renamed name."""
+    paths = {f"{module}:{name}" for module, name in RELEASED if module in TABLE}
+    paths |= {path for path in TABLE if ":" in path and "." not in path.partition(":")[2]}
+    wrong = []
+    for path in sorted(paths):
+        value, warning = load(path)
+        module, _, name = warning.partition(" is deprecated: use ")[2].rpartition(".")
+        present, again = load(f"{module}:{name}")
+        adapted = len(TABLE.get(path, ())) > 1
+        if again or not warning.startswith(path.replace(":", ".")) or not (adapted or value is present):
+            wrong.append(path)
+    assert (len(paths) > 1000, wrong) == (True, [])
+
+
+def test_every_old_attribute_is_a_property_of_its_class() -> None:
+    """A row with a typo in the class name would fail at import; this finds rows that are never applied."""
+    members = [re.split(r"[:.](?=\w+(?:\.\w+)?$)", path) for path in TABLE if "." in path.partition(":")[2]]
+    found = [inspect.getattr_static(old(f"{'.'.join(module)}:{owner}"), name) for *module, owner, name in members]
+    assert {type(each) for each in found} == {property}
+
+
+@pytest.mark.parametrize(
+    ("code", "warning"),
+    [
+        ("import manager.desk", "manager.desk is deprecated: use manager.reconcile.context"),
+        ("from policy import decide", "policy.decide is deprecated: use policy.plan.decide"),
+        ("from manager.cli import main; main.commands", "manager.cli.main is deprecated: use manager.cli.commands.main"),
+        ("from manager.install import install; install.__code__", "use manager.install.installer.install"),
+        ("from manager.stakater.pulling.job import Job", "use manager.render.helm.pull.job.PullJob"),
+        ("from manager.tenure import *; Tenure, WHOLE", "use manager.reconcile.state.ParentState"),
+    ],
+)
+def test_a_script_is_warned_at_its_own_line(code: str, warning: str) -> None:
+    """Python shows a DeprecationWarning by default only if it is attributed to `__main__`."""
+    done = subprocess.run([sys.executable, "-c", code], cwd=ROOT, capture_output=True, text=True, check=True)
+    assert re.search(rf"^<string>:1: DeprecationWarning: .*{re.escape(warning)}$", done.stderr, re.MULTILINE)
+
+
+@pytest.mark.parametrize("module", ["manager.cli", "manager.embedded"])
+def test_the_released_main_modules_run_without_a_warning(module: str) -> None:
+    """They are not deprecated."""
+    done = subprocess.run([sys.executable, "-W", "error", "-m", module, "--help"], cwd=ROOT, capture_output=True, text=True)
+    assert (done.returncode, done.stderr, done.stdout.lower()[:6]) == (0, "", "usage:")
+
+
+@pytest.mark.parametrize("path", ["manager.desk:absent", "manager.cli:absent", "apis.intent:absent"])
+def test_a_name_that_never_existed_is_an_attribute_error(path: str) -> None:
+    """In a moved module, in a module that became a package, and in a module that stayed."""
+    with pytest.raises(AttributeError, match="has no attribute 'absent'"):
+        load(path)
+
+
+def test_a_renamed_function_is_the_same_function() -> None:
+    """Its parameters did not change, so it needs no wrapper."""
+    assert old("policy.permits.moments:stamp") is format_time
+
+
+def test_a_released_call_with_old_keywords_fills_the_result_that_it_passes() -> None:
+    """`patient` took a Desk, a Tenure, a plan and a Next to fill. `delay_pruning` returns the result."""
+    desk = old("manager.desk:Desk")(None, None, lambda: NOW, lambda: 5.0, None, patience=2.0)
+    removal = Decision(item(None, live(), record()), Verb.REMOVE, record().reason)
+    plan, following = Plan(Owner("manager", "uid", "ns/name"), (removal,)), old("manager.desk:Next")()
+    tenure = old("manager.tenure:Tenure")(parent("one"), None, {})
+    left = old("manager.carry:patient")(desk=desk, tenure=tenure, plan=plan, following=following)
+    assert (left.decisions, following) == ((), Result({record().unit: 2.0}))
+    assert isinstance(desk, ReconcileContext)
+    assert isinstance(desk, old("manager.desk:Desk"))
+
+
+def test_old_attributes_and_constructor_keywords_work() -> None:
+    """Also those of fields that moved into a part of the object."""
+    with pytest.warns(DeprecationWarning, match="ParentState"):
+        state = cast(Any, ParentState)(parent=parent("one"), memory="stored", records={}, units=frozenset("a"))
+    with pytest.warns(DeprecationWarning, match=r"ParentState.units is deprecated: use ParentState.last_plan.units"):
+        assert state.units == frozenset("a")
+    assert (state.inventory, state.last_plan.units) == ("stored", frozenset("a"))
+
+
+def test_the_released_controller_constructor_builds_a_wired_controller() -> None:
+    """It reconciles all kinds, as before."""
+    told = old("manager.controller:Told")()
+    with pytest.warns(DeprecationWarning, match="WiredController.told"):
+        controller = old("manager.controller:Controller")(None, None, None, Options(), told=told, now=lambda: NOW)
+    assert (type(controller), type(told), controller.observer is told) == (WiredController, Observer, True)
+
+
+def test_released_write_options_keep_the_labels_of_an_instance() -> None:
+    """`Manner` protected them from `ignore` without being asked to."""
+    manner = old("apis.intent:Manner")(ignore=("metadata",))
+    assert (manner, manner.keep[0]) == (WriteOptions(ignore=("metadata",)), "templates.v2.stakater.com/")

@@ -1,0 +1,42 @@
+"""The layers also hold at run time, where the import contracts cannot see: through callbacks and registered reconcilers."""
+
+import sys
+from types import FrameType
+from typing import Any
+
+from apis.kind import EVERY, Kind
+from manager.controller.controller import Controller
+from tests.support.stage import Stage, config_map, group
+
+
+def test_the_path_of_a_native_target_enters_neither_permits_nor_template_operator(
+    stage: Stage
+) -> None:
+    """Trace the controller's thread from the parent's first event to its deletion, with permits and all API groups enabled."""
+    tenant = stage.tenant(plan=stage.mark)
+    target = config_map("hello", namespace=stage.namespace("a", tenant))
+    running = stage.manager(permits=True)
+    entered: set[str] = set()
+
+    def note(frame: FrameType, event: str, _arg: Any) -> None:
+        if event == "call":
+            entered.add(frame.f_globals.get("__name__", ""))
+
+    async def trace(controller: Controller) -> None:
+        await controller.idle()
+        sys.setprofile(note)
+
+    running.call(trace)
+    parent = stage.global_resource("hello", group(config_map("hello")), tenantSelector={"matchLabels": {"plan": stage.mark}})
+    stage.ready(parent)
+    stage.there(target)
+    stage.delete(parent)
+    stage.gone(parent)
+    running.stop()
+    assert {
+        "manager.controller.handlers",
+        "policy.plan.decide",
+        "manager.reconcile.executor",
+        "manager.reconcile.status",
+    } <= entered
+    assert [name for name in entered if {"permits", "stakater"} & set(name.split("."))] == []
