@@ -1,4 +1,4 @@
-"""What every kind is lowered to: one Intent, which the planner understands. Data only."""
+"""The Intent: the common form into which every kind of parent is converted for the planner."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
@@ -9,7 +9,7 @@ from apis.selector import Selector
 
 
 class Family(StrEnum):
-    """The families of APIs that are front ends of one manager; the value is the word of `--family`."""
+    """The API groups that the controller can serve. The value is the argument of `--family`."""
 
     NATIVE = "native"
     V1 = "stakater-v1"
@@ -18,7 +18,7 @@ class Family(StrEnum):
 
 
 class Creation(StrEnum):
-    """May a target be there already? `Owner`: absent or ours. `Merge`: adopt what is there."""
+    """Whether a target may exist already. `Owner` requires that it is absent or managed, and `Merge` adopts it."""
 
     OWNER = "Owner"
     MERGE = "Merge"
@@ -32,7 +32,7 @@ class Deletion(StrEnum):
 
 
 class ScopeKind(StrEnum):
-    """Over what a parent iterates: the unit that its groups are rendered for."""
+    """The units for which a parent's groups are rendered."""
 
     NAMESPACE = "Namespace"  # each namespace of each selected tenant
     TENANT = "Tenant"  # once per selected tenant
@@ -42,7 +42,7 @@ class ScopeKind(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Policy:
-    """How the targets of one group are written and taken back (seed 003, "Resource policy")."""
+    """How the targets of one group are applied and pruned."""
 
     creation: Creation = Creation.OWNER
     protect: bool = True
@@ -52,15 +52,15 @@ class Policy:
 
     @property
     def kept(self) -> "Policy":
-        """The policy as memory keeps it: without its condition."""
+        """The policy as the inventory stores it: without the condition."""
         return self if self.condition is None else replace(self, condition=None)
 
 
 @dataclass(frozen=True, slots=True)
 class Query:
-    """Existing objects to read: one by name, or many by selector. Strings are templates over `tenant`, `namespace` and `parent`.
+    """Selects existing objects by name or by labels. Its strings are templates over `tenant`, `namespace` and `parent`.
 
-    `namespace` empty means the namespace that is iterated over (for a TenantResource's copies: its own).
+    An empty `namespace` means the unit's namespace. For the copies of a TenantResource, it means the parent's namespace.
     """
 
     index: str
@@ -74,7 +74,7 @@ class Query:
 
 @dataclass(frozen=True, slots=True)
 class KeyRef:
-    """One key of a Secret or a ConfigMap; `namespace` empty means that of who names it."""
+    """One key of a Secret or ConfigMap. An empty `namespace` means that of the referring object."""
 
     kind: str
     name: str
@@ -84,7 +84,7 @@ class KeyRef:
 
 @dataclass(frozen=True, slots=True)
 class ObjectRef:
-    """Something in one object (`name`), or in the list of all (without a name): `json_path` starts with a dot, without braces."""
+    """A value in one object, or in the list of all objects if `name` is empty. `json_path` starts with a dot."""
 
     api_version: str
     kind: str
@@ -95,7 +95,7 @@ class ObjectRef:
 
 @dataclass(frozen=True, slots=True)
 class ParameterValue:
-    """What an instance gives for one parameter of its template: a value, or where it is read and what stands in for a failure."""
+    """An instance's value for one parameter: a literal, or a source and a default for when reading it fails."""
 
     name: str
     value: str | None = None
@@ -105,44 +105,32 @@ class ParameterValue:
 
 @dataclass(frozen=True, slots=True)
 class Instance:
-    """A Template to be rendered, and what is given for its parameters.
-
-    `sync`: rendered again whenever template or sources change; without it each unit keeps what it was first given. Of v2 the
-    Template decides that. `elsewhere`: a manifest may name another namespace than the unit's.
-    """
+    """A Template to render, and the values of its parameters."""
 
     template: Ref
     parameters: tuple[ParameterValue, ...] = ()
-    sync: bool = False
-    elsewhere: bool = False
+    sync: bool = False  # render again when the Template or a source changes; in v2, the Template decides this
+    elsewhere: bool = False  # a manifest may name a namespace other than the unit's
 
 
 @dataclass(frozen=True, slots=True)
 class WriteOptions:
-    """How one target is written where that is not plain server-side apply (design, "Words that the front ends need").
+    """How a target is written if plain server-side apply is not enough. Template Operator's APIs use these options."""
 
-    `retain`: a field that is no longer rendered stays, and null removes it. `take`: what is adopted counts as created, and is
-    removed with the rest. `owner`: the controller owner reference of what we
-    create, `yields`: the (apiVersion, kind, name) of a controller that gives way to it. `ignore`: dot paths that keep their live
-    value after the first apply. `repair` False: drift is left alone, only absence or another payload is written. `salt`: what
-    counts as another payload although the manifest is the same. `secret`: what it holds may come from a Secret, so that the
-    server's words about it are not repeated.
-    """
-
-    retain: bool = False
-    take: bool = False
-    owner: Manifest | None = None
-    yields: tuple[str, str, str] | None = None
-    ignore: tuple[str, ...] = ()
-    repair: bool = True
-    salt: str = ""
-    secret: bool = False
-    keep: tuple[str, ...] = field(default=(), compare=False)
+    retain: bool = False  # keep a field that is no longer rendered; null removes it
+    take: bool = False  # treat an adopted object as created, so that pruning deletes it
+    owner: Manifest | None = None  # the controller owner reference for created objects
+    yields: tuple[str, str, str] | None = None  # apiVersion, kind and name of a controller that `owner` may replace
+    ignore: tuple[str, ...] = ()  # dot paths that keep their live value after the first apply
+    repair: bool = True  # if False, drift is ignored; only a missing object or a new payload is written
+    salt: str = ""  # a change of it causes an apply, even if the manifest is unchanged
+    secret: bool = False  # the content may come from a Secret, so the API server's messages are redacted
+    keep: tuple[str, ...] = field(default=(), compare=False)  # key prefixes and finalizers that `ignore` cannot change
 
 
 @dataclass(frozen=True, slots=True)
 class Group:
-    """One entry of `spec.resources`: sources that are rendered, and the policy for what comes out."""
+    """One entry of `spec.resources`: the sources to render, and the policy for the resulting targets."""
 
     name: str
     policy: Policy = field(default_factory=Policy)
@@ -153,20 +141,20 @@ class Group:
     copies: tuple[Query, ...] = ()
     labels: Mapping[str, str] = field(default_factory=dict)
     annotations: Mapping[str, str] = field(default_factory=dict)
-    rendered: tuple[Manifest, ...] = ()  # taken as they are: they were rendered, and reviewed, before
-    instance: Instance | None = None  # a Template instead of sources of its own
+    rendered: tuple[Manifest, ...] = ()  # manifests that were rendered and reviewed earlier
+    instance: Instance | None = None  # a Template instead of the sources above
 
     @property
     def reads_secrets(self) -> bool:
-        """May what it renders hold the content of a Secret? Then no answer about it is repeated word for word."""
+        """Whether its targets may contain data from a Secret. Error messages about them are then redacted."""
         return any((query.api_version, query.kind) == ("v1", "Secret") for query in (*self.context, *self.copies))
 
 
 @dataclass(frozen=True, slots=True)
 class Scope:
-    """Which units a parent has. `home` is the namespace of a TenantResource: its tenant is the tenant of that namespace.
+    """Selects the units of a parent. `home` is the namespace of a TenantResource, which determines its tenant.
 
-    `namespaces` narrows AllNamespaces to those that it matches, and there a `home` is the one unit, whatever it is called.
+    For AllNamespaces, `namespaces` narrows the selection, and a `home` is the only unit.
     """
 
     kind: ScopeKind
@@ -177,20 +165,20 @@ class Scope:
 
 @dataclass(frozen=True, slots=True)
 class Identity:
-    """A ServiceAccount to act as."""
+    """A ServiceAccount to impersonate."""
 
     namespace: str
     name: str
 
     @property
     def user(self) -> str:
-        """The user name that RBAC knows."""
+        """Its user name in RBAC."""
         return f"system:serviceaccount:{self.namespace}:{self.name}"
 
 
 @dataclass(frozen=True, slots=True)
 class Gate:
-    """When temporary access is given: `phase` is what the parent's status says, `until` its end (RFC 3339; "" for none)."""
+    """The state of temporary access: the phase in the status, and the end time in RFC 3339 ("" for none)."""
 
     phase: str
     until: str = ""
@@ -198,21 +186,18 @@ class Gate:
 
 @dataclass(frozen=True, slots=True)
 class Intent:
-    """What one parent wants. `identity` None means the configured default; `resync` is in seconds, 0 means never.
-
-    With a `gate` it wants it only while that is open (`policy.plan.gate`).
-    """
+    """What one parent wants to apply."""
 
     groups: tuple[Group, ...]
     scope: Scope
-    identity: Identity | None = None
+    identity: Identity | None = None  # None: the configured default
     depends_on: tuple[str, ...] = ()
-    resync: float = 600.0
+    resync: float = 600.0  # seconds; 0 disables the resync
     cordoned: bool = False
-    gate: Gate | None = None
+    gate: Gate | None = None  # targets are wanted only while the gate is open (`policy.plan.gate`)
     family: Family = Family.NATIVE
 
     @property
     def instance(self) -> Instance | None:
-        """The Template that it is an instance of; None for what has sources of its own."""
+        """The Template that it instantiates, or None if it has its own sources."""
         return next((group.instance for group in self.groups if group.instance is not None), None)

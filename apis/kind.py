@@ -1,4 +1,4 @@
-"""Kind, Parent and the registry: a kind is one file in a folder of this package, found by its folder."""
+"""Kind, Parent, and the registry of kinds. A module in a sub-package of `apis` registers a kind by defining `KIND`."""
 
 import importlib
 import pkgutil
@@ -16,13 +16,13 @@ from apis.meta import FINALIZER, GROUP, Manifest, Model, Ref
 from apis.problems import Invalid
 from apis.reasons import Reason
 
-# What every object has and no model of ours describes; `status` is ours alone and must not make a spec invalid.
+# The fields that are not validated. Only the controller writes `status`, and it must not make a spec invalid.
 _NOT_SPECIFIED = frozenset({"apiVersion", "kind", "metadata", "status"})
 
 
 @dataclass(frozen=True, slots=True)
 class Column:
-    """One column of `kubectl get`. `path` is a JSONPath into the object; a priority above 0 shows only with `-o wide`."""
+    """One column of `kubectl get`. `path` is a JSONPath; a priority above 0 is shown only with `-o wide`."""
 
     name: str
     path: str
@@ -40,14 +40,7 @@ def condition_column(name: str, field: str, type_: str = "Ready") -> Column:
 
 @dataclass(frozen=True, slots=True)
 class Kind:
-    """A kind of ours: what the API server is told about it, and how an object of it becomes an Intent.
-
-    `model` describes the top-level fields except apiVersion, kind and metadata. `lower` turns the parsed model and the object
-    into an Intent; a kind without it is no parent. Parents of one `kin` are kin (design, section 4). A `gated` kind gives
-    temporary access: what its objects want depends on their status. A kind runs when its `family` does. `finalizer` stands on its
-    objects before the first write; `field_manager` is the first part of the name by which its objects hold targets. `template`
-    reads which Template an object names, whatever else of its spec is wrong; kinds with sources of their own have none.
-    """
+    """A kind that Copyhold serves: its CRD, and how its objects are converted to an Intent."""
 
     group: str
     version: str
@@ -55,15 +48,15 @@ class Kind:
     plural: str
     singular: str
     namespaced: bool
-    model: type[Model]
+    model: type[Model]  # the top-level fields except apiVersion, kind and metadata
     short_names: tuple[str, ...] = ()
-    kin: str = ""
+    kin: str = ""  # parents with the same value may share a target that one of them created
     family: Family = Family.NATIVE
-    finalizer: str = FINALIZER
-    field_manager: str = GROUP
-    lower: Callable[[Any, Manifest], Intent] | None = None
-    template: Callable[[Manifest], Ref | None] | None = None
-    gated: bool = False
+    finalizer: str = FINALIZER  # added to a parent before its first write
+    field_manager: str = GROUP  # the prefix of its parents' field managers
+    lower: Callable[[Any, Manifest], Intent] | None = None  # converts the model and the object; None: not a parent
+    template: Callable[[Manifest], Ref | None] | None = None  # reads the Template reference of an object
+    gated: bool = False  # grants temporary access: the intent depends on the status
     columns: tuple[Column, ...] = (AGE,)
     status: bool = True
     prune_budget: bool = True  # whether the delete budget limits its removals
@@ -83,12 +76,12 @@ class Kind:
         return f"{self.kind}.{self.group}"
 
     def title(self, manifest: Manifest) -> str:
-        """How messages call an object of this kind: `GlobalTenantResource baseline`, `TenantResource solar-dev/quota`."""
+        """The name of an object in messages: `GlobalTenantResource baseline`, `TenantResource solar-dev/quota`."""
         ref = Ref.of(manifest)
         return f"{self.kind} {ref.namespace}/{ref.name}" if self.namespaced and ref.namespace else f"{self.kind} {ref.name}"
 
     def parse(self, manifest: Manifest) -> Any:
-        """The object as the kind's model. Raises Invalid, which names every wrong field and what to do about it."""
+        """Parse an object into the kind's model. Raises Invalid, which names every wrong field and its remedy."""
         fields = {key: value for key, value in manifest.items() if key not in _NOT_SPECIFIED}
         try:
             return self.model.model_validate(fields)
@@ -98,7 +91,7 @@ class Kind:
 
 @dataclass(frozen=True, slots=True)
 class Parent:
-    """An object of a kind that can be lowered, as it was read."""
+    """An object that manages targets, as it was read from the API server."""
 
     kind: Kind
     object: Manifest
@@ -109,7 +102,7 @@ class Parent:
 
     @property
     def ref(self) -> Ref:
-        """Which object this is, in the version in which the kind is stored."""
+        """A reference to this object, in the storage version of its kind."""
         return Ref(self.kind.group, self.kind.version, self.kind.kind, self.namespace, self.name)
 
     @property
@@ -134,7 +127,7 @@ class Parent:
 
     @property
     def resource_version(self) -> str:
-        """`metadata.resourceVersion`: an opaque word of the server."""
+        """`metadata.resourceVersion`."""
         return self._metadata.get("resourceVersion") or ""
 
     @property
@@ -154,7 +147,7 @@ class Parent:
 
     @property
     def deleting(self) -> bool:
-        """True from the moment that somebody asked for its deletion."""
+        """Whether `metadata.deletionTimestamp` is set."""
         return bool(self._metadata.get("deletionTimestamp"))
 
     @property
@@ -164,32 +157,32 @@ class Parent:
 
     @property
     def cordoned(self) -> bool:
-        """Is it to be left alone? Also where the rest of its spec is invalid."""
+        """Whether `spec.cordoned` is set, even if the rest of the spec is invalid."""
         spec = self.object.get("spec")
         return isinstance(spec, dict) and spec.get("cordoned") is True
 
     @property
     def template(self) -> Ref | None:
-        """The Template that it names, as far as that can be read; also while its spec is invalid."""
+        """The Template that it refers to, even if the rest of the spec is invalid."""
         return self.kind.template(self.object) if self.kind.template is not None else None
 
     @property
     def manager(self) -> str:
-        """Who holds what this parent applies: its field manager, unless its kind shares one (`policy.ssa.ownership`)."""
+        """The name under which it owns targets: its field manager, unless its kind shares one (`policy.ssa.ownership`)."""
         return f"{self.kind.field_manager}/{self.kind.kind.lower()}/{self.uid}"
 
     def __str__(self) -> str:
         return self.kind.title(self.object)
 
     def intent(self) -> Intent:
-        """What this parent wants. Raises Invalid (the author must act); pure, so the same object gives the same intent."""
+        """What the parent wants to apply. Raises Invalid if its spec is wrong."""
         if self.kind.lower is None:
             raise Invalid(Reason.INVALID, f"{self}: objects of this kind apply nothing, only TenantResources and their like do")
         return self.kind.lower(self.kind.parse(self.object), self.object)
 
 
 def _modules() -> Iterator[Any]:
-    """Every module one folder below this package. What it does not declare (`KIND`) is a part that kinds share."""
+    """Every module in a sub-package of `apis`."""
     for folder in pkgutil.iter_modules(apis.__path__, "apis."):
         if folder.ispkg:
             package = importlib.import_module(folder.name)
@@ -198,10 +191,10 @@ def _modules() -> Iterator[Any]:
 
 
 NATIVE = frozenset({Family.NATIVE})
-"""The family that always runs."""
+"""The API group that is always enabled."""
 
 EVERY = frozenset(Family)
-"""All families."""
+"""All API groups."""
 
 
 @cache
@@ -212,15 +205,15 @@ def _registered() -> tuple[Kind, ...]:
 
 @cache
 def kinds(families: frozenset[Family] = NATIVE) -> tuple[Kind, ...]:
-    """The kinds of these families, ordered by group and plural. A module adds one by declaring `KIND`."""
+    """The kinds of these API groups, ordered by group and plural."""
     return tuple(kind for kind in _registered() if kind.family in families)
 
 
 def parents(families: frozenset[Family] = NATIVE) -> tuple[Kind, ...]:
-    """The kinds of these families whose objects are lowered to an Intent."""
+    """The kinds of these API groups whose objects are parents."""
     return tuple(kind for kind in kinds(families) if kind.lower is not None)
 
 
 def find(group: str, kind: str) -> Kind | None:
-    """The kind with this group and name, of any family, or None when it is not ours."""
+    """The kind with this group and name, or None if Copyhold does not serve it."""
     return next((ours for ours in _registered() if (ours.group, ours.kind) == (group, kind)), None)

@@ -1,4 +1,4 @@
-"""Where a command runs: on the cluster of a kubeconfig, or on an embedded one that is made for it."""
+"""Connects a command to the cluster of a kubeconfig, or starts an embedded cluster for it."""
 
 import ssl
 from collections.abc import AsyncIterator

@@ -1,4 +1,4 @@
-"""The manager as a part of a command: one replica in this process, without Leases, that tells the command what it does."""
+"""Runs one controller without Leases inside a command, for `copyhold up` and `copyhold test`."""
 
 import asyncio
 from collections.abc import AsyncIterator, Callable

@@ -1,4 +1,4 @@
-"""Who hears what the controller does: the log, Events and metrics."""
+"""Connects the controller and the API client to the log, Events and metrics."""
 
 import contextlib
 import time

@@ -1,4 +1,4 @@
-"""The Leases of one replica, and what the controller hears of them."""
+"""Connects the Leases of one replica to its controller."""
 
 import asyncio
 from collections.abc import AsyncIterator, Callable

@@ -1,4 +1,4 @@
-"""Permits in one process: admission that is served to the API server, and the keys that it shares with the manager beside it."""
+"""Serves the admission webhook for an in-process controller, with which it shares the signing keys."""
 
 import asyncio
 from collections.abc import AsyncIterator, Callable

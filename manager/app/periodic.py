@@ -1,4 +1,4 @@
-"""What the manager does now and then, whatever happens: it clears up after parents that are gone, and reads its keys again."""
+"""The periodic tasks: garbage collection for deleted parents, and renewal of the signing keys."""
 
 import asyncio
 

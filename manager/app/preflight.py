@@ -1,10 +1,6 @@
-"""What nobody can do without who acts for parents, asked of the server before the manager begins.
+"""Checks at start-up that the controller may impersonate the extra `copyhold.dev/parent`, which every request for a parent has.
 
-Every request for a parent carries the extra `copyhold.dev/parent`. The right to send it is cluster-wide: a RoleBinding with it is
-accepted and gives it nowhere. Without it every pass would fail, each by itself.
-
-Caveat: which accounts the manager may impersonate is not asked. That may be limited to some, by a RoleBinding too; a parent of
-another says so itself.
+Only a ClusterRoleBinding grants that permission. Which ServiceAccounts it may impersonate is reported by each parent instead.
 """
 
 import structlog

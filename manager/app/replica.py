@@ -1,4 +1,4 @@
-"""The running manager, put together: credentials, client, controller, Leases, health, Events; and its graceful end."""
+"""Assembles and runs one replica: credentials, API client, controller, Leases, webhook, probes and Events."""
 
 import asyncio
 import contextlib

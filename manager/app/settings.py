@@ -1,4 +1,4 @@
-"""How one replica runs: what its flags and its environment say."""
+"""The settings of one replica, from its flags and environment."""
 
 import socket
 from dataclasses import dataclass, field, replace

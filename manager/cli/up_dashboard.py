@@ -1,11 +1,4 @@
-"""What `copyhold up` shows: parents with their targets, verbs and reasons, who waits for what, and the last events.
-
-    Watcher   is told what the manager does; keeps the last news of each target, and a line for each thing that happened
-    rows()    the manager's picture of the parents as plain values
-    board()   those values as something that rich can draw, cut to the height of the terminal
-
-Nothing here reads a cluster or decides anything. Messages are shown as one line that a terminal does not obey.
-"""
+"""The dashboard of `copyhold up`: parents, their targets and recent activity. Control characters in messages are removed."""
 
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence

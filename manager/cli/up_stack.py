@@ -1,4 +1,4 @@
-"""What runs on the cluster of `copyhold up`: our kinds and policies, the manager, the folders that are loaded, and the view."""
+"""Runs the stack of `copyhold up`: installs the CRDs and policies, starts the controller, loads folders, shows the view."""
 
 import asyncio
 import contextlib

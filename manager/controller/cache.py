@@ -1,4 +1,4 @@
-"""What the watches have shown of tenants, namespaces and parents: the memory-side picture that passes are decided on."""
+"""The cache of parents, Tenants, templates and namespaces. Watch events update it, and reconciles read it."""
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
@@ -14,28 +14,25 @@ from policy.tenancy import Tenancy, tenancy
 
 @dataclass(slots=True)
 class Cache:
-    """Tenants, templates and parents whole, namespaces as metadata. Updated by watch events, read synchronously.
-
-    `library` has the Templates that instances name, `strangers` the UIDs of parents whose family another process serves.
-    """
+    """The watched objects. Namespaces are cached as metadata only."""
 
     parents: dict[str, Parent] = field(default_factory=dict)  # by UID
     tenants: dict[str, Manifest] = field(default_factory=dict)  # by name
     templates: dict[str, Manifest] = field(default_factory=dict)  # permit templates, by UID
-    library: dict[Key, Manifest] = field(default_factory=dict)
-    strangers: set[str] = field(default_factory=set)
+    library: dict[Key, Manifest] = field(default_factory=dict)  # Template Operator's Templates
+    strangers: set[str] = field(default_factory=set)  # the UIDs of parents of disabled API groups
     namespaces: dict[str, Manifest] = field(default_factory=dict)  # by name
     _intents: dict[str, tuple[int | str, Intent | None]] = field(default_factory=dict)
     _selectors: dict[str, tuple[int, Selector]] = field(default_factory=dict)
     _tenancy: Tenancy | None = None
 
     def changed(self) -> None:
-        """Tenants or namespaces are not what they were."""
+        """Invalidate the tenancy, after a change of Tenants or namespaces."""
         self._tenancy = None
 
     @property
     def tenancy(self) -> Tenancy:
-        """Who owns what now; judged once per change."""
+        """Which Tenant owns which namespace. It is computed once after each change."""
         if self._tenancy is None:
             judged = [(tenant, self._selector(tenant)) for tenant in self.tenants.values()]
             clear = [(tenant, selector) for tenant, selector in judged if selector is not None]
@@ -51,12 +48,12 @@ class Cache:
             try:
                 known = (generation, selector_of(tenant))
             except Invalid:
-                return None  # its own status says why; nothing is removed meanwhile
+                return None  # the Tenant's status reports the error; nothing is pruned until it is fixed
             self._selectors[uid] = known
         return known[1]
 
     def intent(self, parent: Parent) -> Intent | None:
-        """The intent of a parent, parsed once per generation (of a gated one: per version); None while its spec is invalid."""
+        """The intent of a parent, or None if its spec is invalid. It is cached by generation; for a permit, by version."""
         version = parent.resource_version if parent.kind.gated else parent.generation
         known = self._intents.get(parent.uid)
         if known is None or known[0] != version:
@@ -68,41 +65,41 @@ class Cache:
         return known[1]
 
     def template(self, ref: Ref) -> Manifest | None:
-        """The Template that an instance names, as last seen; None when there is none."""
+        """The cached Template, or None."""
         return self.library.get(ref.key)
 
     def users(self, key: Key) -> Iterator[Parent]:
-        """The instances that name a Template, those that are being deleted too."""
+        """The instances that refer to a Template, including terminating ones."""
         for parent in self.parents.values():
             if key in self.named(parent):
                 yield parent
 
     def named(self, parent: Parent) -> frozenset[Key]:
-        """The Templates that a parent names, also while its spec is invalid; none if it has sources of its own."""
+        """The Templates that a parent refers to, even if the rest of its spec is invalid."""
         return frozenset() if parent.template is None else frozenset((parent.template.key,))
 
     def exists(self, uid: str) -> bool:
-        """Is there a parent with this UID, of any family?"""
+        """Whether a parent with this UID exists, in any API group."""
         return uid in self.parents or uid in self.strangers
 
     @property
     def living(self) -> frozenset[str]:
-        """The UIDs of all parents that have been seen and are there, of any family."""
+        """The UIDs of all existing parents, in any API group."""
         return frozenset(self.parents) | self.strangers
 
     def forget(self, uid: str) -> None:
-        """A parent is gone."""
+        """Remove a deleted parent."""
         self.parents.pop(uid, None)
         self._intents.pop(uid, None)
 
     def siblings(self, parent: Parent) -> Iterator[Parent]:
-        """The parents of the same kind and namespace, itself included."""
+        """The parents of the same kind and namespace, including this one."""
         for other in self.parents.values():
             if other.kind == parent.kind and other.namespace == parent.namespace:
                 yield other
 
     def dependencies(self, parent: Parent) -> tuple[Mapping[str, tuple[str, ...]], Mapping[str, bool]]:
-        """What the siblings depend on, and which of them are Ready in their present generation."""
+        """What the siblings depend on, and which of them are Ready."""
         graph: dict[str, tuple[str, ...]] = {}
         ready: dict[str, bool] = {}
         for other in self.siblings(parent):
@@ -113,7 +110,7 @@ class Cache:
 
 
 def is_ready(parent: Parent) -> bool:
-    """Ready, and said so of the present generation."""
+    """Whether the parent is Ready in its current generation."""
     if parent.deleting or parent.status.get("observedGeneration") != parent.generation:
         return False
     return any(
@@ -122,11 +119,11 @@ def is_ready(parent: Parent) -> bool:
 
 
 _SIGNED = ("transitions", "phase", "request", "active", "grants", "roles")
-"""What of a permit's status its trail proves. Ours change with a step alone: whatever else changes one has to be looked at."""
+"""The status fields of a permit that its audit trail signs. Any change of them must be verified."""
 
 
 def visible_change(before: Parent | None, after: Parent) -> bool:
-    """Did anything change that a pass would look at? Our own status writes and finalizers do not count, but asked transitions."""
+    """Whether a change requires a reconcile. Changes of finalizers and of the status do not, except for a permit's transition."""
     if before is None:
         return True
     if after.kind.gated and any(before.status.get(field) != after.status.get(field) for field in _SIGNED):

@@ -1,4 +1,4 @@
-"""Clears up after parents that do not exist any more: their shards, and their marks on targets, which bind nobody."""
+"""Garbage collection for deleted parents: deletes their TargetRecords, and removes their labels from targets."""
 
 from collections.abc import Callable, Collection, Iterator
 
@@ -17,15 +17,13 @@ from policy.ssa.ownership import applied_by, orphan_patch
 log = structlog.get_logger("copyhold")
 
 MAX_DEAD_PARENTS = 100
-"""Dead parents whose marks are taken off one object in one sweep."""
+"""How many deleted parents one sweep removes from one object."""
 
 
 async def sweep(cluster: Cluster, index: TargetIndex, living: Collection[str]) -> int:
-    """Drop TargetRecords of parents that are gone, and release their marks; answers how many objects were cleared.
+    """Clean up after deleted parents, and return the number of changed objects. Restoring a backup leaves such objects.
 
-    `living` are the UIDs of the parents that the watches have shown. Who is not among them may be new: before anything is
-    taken for dead, all parents are listed afresh. A parent that was deleted in the ordinary way leaves nothing; a backup that
-    was restored brings marks of UIDs that nobody has.
+    A parent that is not in `living` may just be new, so all parents are listed again before one counts as deleted.
     """
     cleared = await sweep_shards(cluster, living)
     suspects = list(_marked_by_others(index, living))
@@ -45,33 +43,33 @@ def _marked_by_others(index: TargetIndex, living: Collection[str]) -> Iterator[K
 
 
 async def _listed(cluster: Cluster) -> frozenset[str]:
-    """The UIDs of all parents, read now. Raises the problems of the cluster: then nobody is taken for dead."""
+    """List the UIDs of all parents. Raises the cluster's problems, so that a failed list deletes nothing."""
     found: set[str] = set()
     for kind in parents(EVERY):
         try:
             resource = await cluster.resource(kind.api_version, kind.kind)
         except Blocked as problem:
             if problem.reason == Reason.KIND_UNKNOWN and kind.family is not Family.NATIVE:
-                continue  # a family whose definitions are not installed has no objects
+                continue  # an API group without CRDs has no objects
             raise
         found |= {item["metadata"]["uid"] for item in (await cluster.list(resource, metadata=True)).items}
     return frozenset(found)
 
 
 async def _release(cluster: Cluster, key: Key, exists: Callable[[str], bool]) -> bool:
-    """Take the marks and entries of dead parents off one object, as the account that acted for them."""
+    """Remove the labels and managedFields of deleted parents from one object, and log a failure."""
     try:
         resource = await cluster.any_version(key.group, key.kind)
         return await release(cluster, resource, key, exists)
     except Stale:
-        return False  # it changed under our hands: the next sweep sees it again
+        return False  # it changed concurrently: the next sweep retries
     except Problem as problem:
         log.warning("dead marks not released", target=str(key), reason=str(problem.reason), message=str(problem))
         return False
 
 
 async def release(cluster: Cluster, resource: Resource, key: Key, exists: Callable[[str], bool]) -> bool:
-    """The patches for every dead parent that holds the object. Raises the problems of the cluster."""
+    """Patch the object once for each deleted parent, as that parent's ServiceAccount. Raises the cluster's problems."""
     done = False
     for _ in range(MAX_DEAD_PARENTS):
         found = await cluster.get(resource, key.namespace, key.name, metadata=True)

@@ -1,4 +1,4 @@
-"""What the watches of our own kinds show: it goes into the state, and wakes whom it concerns."""
+"""Handles the watch events of Copyhold's own kinds: updates the cache, and triggers the affected reconciles."""
 
 from collections.abc import Callable
 from functools import partial
@@ -13,7 +13,7 @@ from manager.kube.interfaces import Event, Resource
 
 
 class EventHandlers:
-    """Takes events in. `tenant_moved` is told the name of a Tenant that may have other namespaces now."""
+    """The event handlers. `tenant_moved` receives the name of a Tenant whose namespaces may have changed."""
 
     def __init__(self, cache: Cache, triggers: Triggers, tenant_moved: Callable[[str], None]) -> None:
         self._cache = cache
@@ -21,7 +21,7 @@ class EventHandlers:
         self._tenant_moved = tenant_moved
 
     def handler(self, kind: Kind) -> Callable[[Event], None]:
-        """Who takes in the events of a kind whose family runs here."""
+        """The handler for a kind of an enabled API group."""
         if kind.lower is not None:
             return partial(self._parent, kind)
         if kind.family is not Family.NATIVE:
@@ -29,7 +29,7 @@ class EventHandlers:
         return self._tenant if kind == TENANT else self._template
 
     def stranger(self, event: Event) -> None:
-        """A parent of a family that does not run here."""
+        """The handler for parents of a disabled API group."""
         uid = event.object["metadata"]["uid"]
         if event.type == "DELETED":
             self._cache.strangers.discard(uid)
@@ -40,7 +40,7 @@ class EventHandlers:
         parent = Parent(kind, event.object)
         before = self._cache.parents.get(parent.uid)
         if event.type == "DELETED":
-            # As it was last seen: what is told of a deletion after a gap has no spec.
+            # Prefer the cached version: a deletion that is detected after a relist has no spec.
             self._triggers.parent_gone(before or parent)
             self._cache.forget(parent.uid)
         else:
@@ -48,7 +48,7 @@ class EventHandlers:
             self._triggers.parent(before, parent)
 
     def _library(self, event: Event) -> None:
-        """A Template that instances name."""
+        """The handler for Template Operator's Templates."""
         key = Ref.of(event.object).key
         before = self._cache.library.pop(key, None)
         if event.type != "DELETED":
@@ -58,7 +58,7 @@ class EventHandlers:
         )
 
     def _template(self, event: Event) -> None:
-        """A permit template."""
+        """The handler for permit templates."""
         uid = event.object["metadata"]["uid"]
         before = self._cache.templates.get(uid)
         if event.type == "DELETED":
@@ -78,27 +78,27 @@ class EventHandlers:
         if event.type == "DELETED" or before is None or relevant_fields(before) != relevant_fields(event.object):
             self._tenant_moved(name)
         elif before.get("status") != event.object.get("status"):
-            # Its status may have been compared with one that was not the latest: the watch was behind.
+            # The status loop may have compared with an outdated status.
             self._triggers.tenant_changed(name)
 
 
 def resource_of(kind: Kind) -> Resource:
-    """How the server is asked for a kind of ours."""
+    """The resource of one of Copyhold's kinds."""
     return Resource(kind.group, kind.version, kind.kind, kind.plural, kind.namespaced)
 
 
 def relevant_fields(manifest: Manifest) -> tuple[object, ...]:
-    """What of a tenant or a namespace concerns others: labels, annotations, spec, deletion."""
+    """The fields of a Tenant or namespace whose change can affect parents."""
     metadata = manifest["metadata"]
     return metadata.get("labels"), metadata.get("annotations"), manifest.get("spec"), metadata.get("deletionTimestamp")
 
 
 def _permit_template_fields(template: Manifest) -> tuple[object, ...]:
-    """What of a template concerns permits: what it says, and whether it was found right."""
+    """The fields of a permit template whose change can affect permits."""
     return *relevant_fields(template), template.get("status")
 
 
 def _template_version(template: Manifest) -> tuple[object, ...]:
-    """What of a Template concerns its instances: what it says, and whether it is there to stay."""
+    """The fields of a Template whose change can affect its instances."""
     metadata = template["metadata"]
     return metadata["uid"], metadata.get("generation"), "deletionTimestamp" in metadata

@@ -1,14 +1,14 @@
-"""Which watches run, and what their events are told to. Shared: one stream serves all parents that need it.
+"""Starts and stops the watches, and routes their events. All parents share them.
 
-| watch | content | wakes |
+| Watch | Content | Triggers |
 | --- | --- | --- |
-| our kinds | whole | the parent, its dependents; of a Template: the instances that name it |
-| parents of families that do not run here | metadata | nobody: it is known who exists |
-| namespaces | metadata | the units that they are or were |
-| targets, one per kind, label copyhold.dev/managed | metadata | the unit of the record that differs |
-| sources, one per query | metadata | who read it |
-| foreign objects that somebody waits for, a bounded number | metadata | who waits |
-| CustomResourceDefinitions, our admission policies | metadata | who waits for a kind; the keeper of the policies |
+| Copyhold's kinds | whole objects | the parent and its dependents; for a Template, its instances |
+| parents of API groups that are not enabled | metadata | nothing; it only shows which parents exist |
+| namespaces | metadata | the units of these namespaces |
+| targets with the label copyhold.dev/managed, by kind | metadata | the unit of a target that differs from its record |
+| sources, by query | metadata | the units that read them |
+| a limited number of unmanaged objects | metadata | the unit that waits for the object |
+| CRDs; Copyhold's admission policies | metadata | the parents that wait for a kind; the repair of the policies |
 """
 
 import asyncio
@@ -36,10 +36,10 @@ from manager.reconcile.sources import Source
 log = structlog.get_logger("copyhold")
 
 SYNC_TIMEOUT = 10.0
-"""Seconds that a pass waits for the first complete list of a kind before it goes on without."""
+"""Seconds that a reconcile waits for the first list of a kind before it continues without the list."""
 
 BATCH_DELAY = 0.005
-"""Seconds within which changes of namespaces and tenants are judged together."""
+"""Seconds for which changes of namespaces and Tenants are collected into one batch."""
 
 NOT_STARTED = "everything: watching has not begun"
 
@@ -57,7 +57,7 @@ BINDINGS = Resource(
 
 @dataclass(slots=True)
 class Informer:
-    """One running watch. `synced` is set after the first complete list, or when it is known that there will be none."""
+    """One running watch. `synced` is set after the first list, or when that list is refused."""
 
     task: "asyncio.Task[None]"
     again: asyncio.Event
@@ -67,7 +67,7 @@ class Informer:
 
 
 class Informers:
-    """Starts and ends watches, and routes their events."""
+    """The running watches of one controller."""
 
     def __init__(
         self,
@@ -100,10 +100,8 @@ class Informers:
         self._keeping: asyncio.Task[None] | None = None
         self._unkept = False
 
-    # Life.
-
     async def start(self) -> None:
-        """Watch our kinds and namespaces; returns when all of them have been seen."""
+        """Watch Copyhold's kinds and namespaces, and wait until they are listed."""
         served = [self._own(kind) for kind in kinds(self._families) if kind.status]
         others = [self._other(kind) for kind in parents(EVERY - self._families)]
         streams = [*served, *others, self._follow("namespaces", NAMESPACES, self._namespace, metadata=True)]
@@ -126,22 +124,22 @@ class Informers:
 
     @property
     def open(self) -> int:
-        """How many watches run."""
+        """The number of running watches."""
         return len(self._streams)
 
     def refused(self, resource: Resource) -> bool:
-        """True when the manager may not watch this kind: its targets are only compared at the resync."""
+        """Whether the controller may not watch this kind. Its targets are then compared only at the resync."""
         stream = self._streams.get(("target", resource.group, resource.kind))
         return stream is not None and stream.refused
 
     def hurry(self) -> None:
-        """The server answers again: whoever pauses after failures tries now."""
+        """The API server responds again: end the back-off of all failed watches."""
         for stream in self._streams.values():
             if stream.down:
                 stream.again.set()
 
     def missing(self) -> list[str]:
-        """What has not been seen yet; before anything is watched, everything."""
+        """The watches that have not completed their first list."""
         if not self._streams:
             return [NOT_STARTED]
         return [str(name) for name, stream in self._streams.items() if isinstance(name, str) and not stream.synced.is_set()]
@@ -209,13 +207,13 @@ class Informers:
         if stream is not None:
             stream.task.cancel()
 
-    # Our kinds.
+    # Copyhold's kinds.
 
     def _own(self, kind: Kind) -> Informer:
         return self._follow(kind.crd_name, resource_of(kind), self._handlers.handler(kind))
 
     def _other(self, kind: Kind) -> Informer:
-        """Kinds of families that run elsewhere, if they run at all: who there is, so that nobody is taken for dead."""
+        """Watch the parents of a disabled API group, so that their targets are not taken for orphans."""
         return self._follow(kind.crd_name, resource_of(kind), self._handlers.stranger, metadata=True, optional=True)
 
     def _tenant(self, name: str) -> None:
@@ -241,7 +239,7 @@ class Informers:
             self._settling = asyncio.get_running_loop().call_later(BATCH_DELAY, self._flush)
 
     def _flush(self) -> None:
-        """Changes of namespaces and tenants, judged together: 500 deleted namespaces are one judgement, not 500."""
+        """Process a batch of namespace and Tenant changes, so that 500 deletions compute the tenancy only once."""
         self._settling = None
         namespaces, self._namespaces = self._namespaces, set()
         tenants, self._tenants = self._tenants, set()
@@ -251,7 +249,7 @@ class Informers:
     # Targets.
 
     async def targets(self, resources: Iterable[Resource]) -> None:
-        """Watch these kinds of targets and wait until each has been seen once."""
+        """Watch these kinds of targets, and wait until each is listed."""
         streams = self.begin(resources)
         try:
             async with asyncio.timeout(SYNC_TIMEOUT):
@@ -260,7 +258,7 @@ class Informers:
             log.warning("targets not seen in time", kinds=sorted({resource.plural for resource in resources}))
 
     def begin(self, resources: Iterable[Resource]) -> list[Informer]:
-        """Watch these kinds of targets from now on."""
+        """Start watching these kinds of targets."""
         return [self._target(resource) for resource in resources]
 
     def _target(self, resource: Resource) -> Informer:
@@ -297,7 +295,7 @@ class Informers:
         )
 
     def _listed(self, group: str, kind: str, listing: Listing) -> None:
-        """What only the answers to our own writes told of, and a later list does not have, went while nobody watched."""
+        """Remove the index entries that this list lacks: those objects were deleted while no watch was running."""
         self._index.mark_listed(group, kind, listing.resource_version)
         there = {(namespace_of(item), item["metadata"]["name"]) for item in listing.items}
         for key in list(self._index.keys(group, kind)):
@@ -309,7 +307,7 @@ class Informers:
     # Sources.
 
     def sources(self, uid: str, sources: Mapping[Source, frozenset[str]]) -> None:
-        """A parent reads these now; what is read is watched, up to the bound, and beyond that compared at the resync."""
+        """Set the sources of a parent. Sources beyond the watch limit are read again only at the resync."""
         for unread in self._triggers.read_by(uid, sources.items()):
             self._end(("source", unread))
         for source in sources:
@@ -344,10 +342,10 @@ class Informers:
     def _count(self, word: str) -> int:
         return sum(1 for name in self._streams if isinstance(name, tuple) and name[0] == word)
 
-    # What somebody waits for.
+    # Unmanaged objects.
 
     def wait_for(self, uid: str, waits: set[Wait], *, keep: bool) -> None:
-        """A parent waits for these foreign objects; `keep` adds to what it waited for before."""
+        """Set the unmanaged objects that a parent waits for. With `keep`, the waits of other units remain."""
         before = self._waits.get(uid, set())
         units = {wait.unit for wait in waits}
         now = waits | ({wait for wait in before if wait.unit not in units} if keep else set())
@@ -381,7 +379,7 @@ class Informers:
         )
 
     def forget(self, uid: str) -> None:
-        """A parent is gone, or not ours any more."""
+        """Stop the watches of a parent that was deleted, or that moved to another replica."""
         self.sources(uid, {})
         self.wait_for(uid, set(), keep=False)
         self._waits.pop(uid, None)
@@ -401,7 +399,7 @@ class Informers:
             self._keeping = asyncio.create_task(self._keep(), name="keep policies")
 
     async def _keep(self) -> None:
-        """Repair the policies; what changed meanwhile is looked at once more."""
+        """Repair the admission policies, and repeat if they changed in the meantime."""
         while self._unkept and self._keep_policies is not None:
             self._unkept = False
             try:

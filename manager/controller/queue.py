@@ -1,8 +1,4 @@
-"""One queue slot per parent: what is to be looked at, when, and never twice at the same time.
-
-Work is keyed (parent, unit). While a parent is being worked on, what arrives for it is kept, and single units can be taken out at
-once by the pass that runs (`urgent`).
-"""
+"""The work queue. It merges all pending work of a key into one entry, which names either single units or the whole key."""
 
 import asyncio
 from collections import defaultdict, deque
@@ -17,7 +13,7 @@ K = TypeVar("K", bound=Hashable)
 
 @dataclass(slots=True)
 class Work:
-    """What is to be done for one key: everything, or some units."""
+    """The pending work of one key: everything, or some units."""
 
     whole: bool = False
     units: set[str] = field(default_factory=set)
@@ -28,14 +24,14 @@ class Work:
 
 @dataclass(frozen=True, slots=True)
 class _Appointment:
-    """When a key is to be looked at again, by the loop's clock."""
+    """A delayed requeue. `due` is in the time of the event loop."""
 
     due: float
-    handle: asyncio.Handle  # uvloop's, of what is due at once, is no TimerHandle and does not know when
+    handle: asyncio.Handle  # for a zero delay, uvloop returns a Handle without `when()`
 
 
 class _Line(Generic[K]):
-    """Keys that wait for a taker."""
+    """Keys that wait for a worker."""
 
     def __init__(self) -> None:
         self.keys: deque[K] = deque()
@@ -43,9 +39,9 @@ class _Line(Generic[K]):
 
 
 class Queue(Generic[K]):
-    """Guarantees: a key has one taker at a time, first come first served; work that arrives meanwhile is not lost.
+    """A FIFO queue in which only one worker has a key at a time. Work that arrives for that key is kept for later.
 
-    Each key stands in the `line` that it has at the moment. Lines have takers of their own: none waits for another one's keys.
+    `line` assigns each key to a line. Each line has its own workers, so that no line waits for another.
     """
 
     def __init__(self, line: Callable[[K], Hashable] = lambda _key: "") -> None:
@@ -63,7 +59,7 @@ class Queue(Generic[K]):
         return len(self._work)
 
     def add(self, key: K, units: Iterable[str] | None = None) -> None:
-        """Something of `key` is to be looked at: these units, or (None) everything."""
+        """Queue these units of a key, or everything if None."""
         work = self._work.setdefault(key, Work())
         if units is None:
             work.whole = True
@@ -77,7 +73,7 @@ class Queue(Generic[K]):
             self._line_up(key)
 
     def _line_up(self, key: K) -> None:
-        """Whoever waits already keeps its place, unless its line is another one by now."""
+        """A waiting key keeps its position, unless its line has changed."""
         line = self._lines[self._line(key)]
         if key in line.keys:
             return
@@ -91,7 +87,7 @@ class Queue(Generic[K]):
                 line.keys.remove(key)
 
     def later(self, key: K, unit: str | None, seconds: float) -> None:
-        """The same after a while; an earlier appointment for the same unit stands."""
+        """Queue a unit after a delay. An earlier requeue of the same unit wins."""
         loop = asyncio.get_running_loop()
         former = self._timers.get((key, unit))
         due = loop.time() + seconds
@@ -102,7 +98,7 @@ class Queue(Generic[K]):
         self._timers[key, unit] = _Appointment(due, loop.call_at(due, self._due, key, unit))
 
     def follow(self, key: K, unit: str | None = None) -> None:
-        """Something that `key` reads has changed: as `add`, but for what changes without an end only once in a while."""
+        """Like `add`, but rate-limited, for a source that may change without end."""
         owed = self._work.get(key)
         if owed is not None and (owed.whole or unit in owed.units):
             return
@@ -118,7 +114,7 @@ class Queue(Generic[K]):
         self.add(key, None if unit is None else (unit,))
 
     def forget(self, key: K) -> None:
-        """Drop all appointments and work of a key."""
+        """Drop the pending and delayed work of a key."""
         for timer in [timer for timer in self._timers if timer[0] == key]:
             self._timers.pop(timer).handle.cancel()
         for mark in [mark for mark in self._marks if mark[0] == key]:
@@ -128,7 +124,7 @@ class Queue(Generic[K]):
         self._rest()
 
     async def take(self, line: Hashable = "") -> tuple[K, Work]:
-        """Wait for the next key of a line; it is the taker's until `done`."""
+        """Wait for the next key of a line. The caller must call `done` with it."""
         waiting = self._lines[line]
         while not waiting.keys:
             waiting.wake.clear()
@@ -138,7 +134,7 @@ class Queue(Generic[K]):
         return key, self._work.pop(key, Work())
 
     def urgent(self, key: K, free: Callable[[str], bool] = lambda _unit: True) -> frozenset[str]:
-        """Take the single units that have arrived for a key while its pass runs; those that are not `free` stay."""
+        """Dequeue the `free` units that arrived for a key during its running reconcile."""
         work = self._work.get(key)
         if work is None or work.whole:
             return frozenset()
@@ -149,7 +145,7 @@ class Queue(Generic[K]):
         return taken
 
     def done(self, key: K) -> None:
-        """The taker is through; what arrived meanwhile is ready now."""
+        """Release a key, and queue the work that arrived for it in the meantime."""
         self._running.discard(key)
         for waiter in self._waiting:
             if not waiter.done():
@@ -164,18 +160,18 @@ class Queue(Generic[K]):
             self._still.set()
 
     async def ended(self, concerns: Callable[[K], bool]) -> None:
-        """Wait until no taker has a key that this concerns."""
+        """Wait until no worker has a matching key."""
         while any(concerns(key) for key in self._running):
             waiter = asyncio.get_running_loop().create_future()
             self._waiting.append(waiter)
             await waiter
 
     async def still(self) -> None:
-        """Wait until nothing is ready and nothing runs. Appointments may stand."""
+        """Wait until nothing is queued or running. Delayed requeues may remain."""
         await self._still.wait()
 
     def stop(self) -> None:
-        """Cancel all appointments."""
+        """Cancel all delayed requeues."""
         for timer in self._timers.values():
             timer.handle.cancel()
         self._timers.clear()

@@ -1,4 +1,4 @@
-"""Tenants report which namespaces they have. Their own small loop: a Tenant applies nothing."""
+"""Reports in the status of each Tenant which namespaces it owns."""
 
 from apis.copyhold.tenant import KIND
 from apis.copyhold.tenant import namespaces as selector_of
@@ -24,7 +24,7 @@ class TenantStatusLoop(StatusLoop[str]):
 
 
 def tenant_status(tenant: Manifest, tenancy: Tenancy, now: str) -> Manifest:
-    """The status of a Tenant: its namespaces, and whether an older Tenant has some that it selects too. Pure."""
+    """The status of a Tenant: its namespaces, and whether an older Tenant owns some of those that it selects."""
     name = tenant["metadata"]["name"]
     members = list(tenancy.members(name))
     claimed = tenancy.claimed.get(name, ())

@@ -1,4 +1,4 @@
-"""Which event concerns whom: a change touches only what it concerns. Reads state, adds to the queue, writes nothing."""
+"""Maps each watch event to the parents and units that it affects, and queues them."""
 
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field, replace
@@ -16,12 +16,12 @@ from policy.ssa.ownership import Live
 from policy.tenancy import Tenancy, covers, labels_of
 
 ANY_CHANGE_MATTERS = frozenset({Reason.FIELD_TAKEN, Reason.TERMINATING, Reason.CONDITION_NOT_MET, Reason.CONDITION_FAILED})
-"""Reasons of targets for which any change of the object may matter, not only that of what we own."""
+"""For a target with one of these reasons, any change matters, and not only a change of the owned fields."""
 
 
 @dataclass(slots=True)
 class Triggers:
-    """Turns what the watches show into work: (parent UID, unit)."""
+    """Turns watch events into work items of a parent UID and its units."""
 
     cache: Cache
     index: TargetIndex
@@ -31,8 +31,8 @@ class Triggers:
     tenant_changed: Callable[[str], None] = lambda _name: None
     template_changed: Callable[[str], None] = lambda _uid: None
     spaces_changed: Callable[[], None] = lambda: None
-    library_changed: Callable[[Key], None] = lambda _key: None  # a Template, or who names it
-    young: Callable[[str], float] = lambda _uid: 0.0  # seconds for which a write of the replica before us may still land
+    library_changed: Callable[[Key], None] = lambda _key: None  # a Template changed, or its set of instances
+    young: Callable[[str], float] = lambda _uid: 0.0  # seconds for which a write of the previous replica may still arrive
     sources: dict[Source, dict[str, frozenset[str]]] = field(default_factory=dict)
 
     def resync(self) -> None:
@@ -47,7 +47,7 @@ class Triggers:
             self.library_changed(key)
 
     def parent(self, before: Parent | None, after: Parent) -> None:
-        """A parent was made or changed."""
+        """A parent was created or changed."""
         if visible_change(before, after):
             self.queue.add(after.uid)
         if before is None or is_ready(before) != is_ready(after):
@@ -57,7 +57,7 @@ class Triggers:
             self._referenced(named | self.cache.named(after))
 
     def parent_gone(self, parent: Parent) -> None:
-        """A parent is gone: those that depend on it, those that wait for what it held, and what it named, look again."""
+        """A parent was deleted: queue it, its dependents and its Template."""
         self.queue.add(parent.uid)
         self._dependents(parent)
         self._referenced(self.cache.named(parent))
@@ -67,7 +67,7 @@ class Triggers:
             self.library_changed(key)
 
     def library(self, key: Key, *, changed: bool) -> None:
-        """A Template was made, or is gone, or says something else (`changed`): the instances that name it look again."""
+        """A Template had an event. If it was created, deleted or `changed`, queue its instances too."""
         self.library_changed(key)
         if changed:
             for parent in self.cache.users(key):
@@ -80,7 +80,7 @@ class Triggers:
                 self.queue.add(other.uid)
 
     def template(self, manifest: Manifest) -> None:
-        """A permit template was made, changed or deleted: it is judged again, and permits that wait for it look again."""
+        """A permit template was created, changed or deleted: queue it and its permits."""
         self.template_changed(manifest["metadata"]["uid"])
         kind, name = manifest["kind"], manifest["metadata"]["name"]
         for parent in self.cache.parents.values():
@@ -91,7 +91,7 @@ class Triggers:
     # Tenants and namespaces.
 
     def places(self, namespaces: set[str], tenants: set[str], before: Tenancy) -> None:
-        """Namespaces and tenants changed, from `before` to the present tenancy."""
+        """These namespaces and Tenants changed. `before` is the previous tenancy."""
         now = self.cache.tenancy
         moved = {name for name in before.owner.keys() | now.owner.keys() if before.owner.get(name) != now.owner.get(name)}
         changed = namespaces | moved
@@ -111,7 +111,7 @@ class Triggers:
             return False
         if intent.scope.home in namespaces:
             return True
-        if not tenants or intent.scope.kind == ScopeKind.NONE:  # what is rendered once sees no tenant
+        if not tenants or intent.scope.kind == ScopeKind.NONE:  # scope None has no tenant variable
             return False
         state = self.states.get(parent.uid)
         if state is not None and tenants & set(state.last_plan.tenants or ()):
@@ -131,7 +131,7 @@ class Triggers:
 
     @staticmethod
     def _units_in(state: ParentState, namespaces: set[str]) -> set[str]:
-        """The units that have targets in these namespaces, and the namespaces themselves where they are units."""
+        """The units that are these namespaces, or that have targets in them."""
         units = {
             record.unit for record in state.records.values() if record.ref.namespace in namespaces or record.unit in namespaces
         }
@@ -140,7 +140,7 @@ class Triggers:
     # Targets.
 
     def target(self, key: Key, before: Live | None, after: Live | None) -> None:
-        """A managed object changed, came or went (`after` None)."""
+        """A managed object was created, changed or deleted (`after` is None)."""
         holders = {hold.parent for live in (before, after) if live is not None for hold in live.holdings}
         for uid in holders:
             state = self.states.get(uid)
@@ -150,15 +150,15 @@ class Triggers:
                 moved = before is not None and after is not None and before.version != after.version
                 self.compare(state, key, after, changed=moved)
             elif after is None and before is not None:
-                state.in_flight.note_deleted(before.uid)  # the answer to our write is older than this
+                state.in_flight.note_deleted(before.uid)  # the pending response is older than this deletion
 
     def compare(self, state: ParentState, key: Key, live: Live | None, *, changed: bool = False) -> None:
-        """Look again at a target that is not as it is recorded. `changed`: somebody other than this replica wrote it just now."""
+        """Queue the unit of a target that differs from its record. `changed` means that another client has just written it."""
         record = state.records.get(key)
         if record is None or not record.uid:
             return
         if changed and live is not None and self.young(state.parent.uid):
-            # Perhaps the replica before us, whose write was under way: ours and the same fields, but other values.
+            # A late write of the previous replica would have the same fields with other values: force an apply.
             state.put(key, replace(record, payload=""))
             self.queue.add(state.parent.uid, (record.unit,))
             return
@@ -168,21 +168,21 @@ class Triggers:
             self.queue.add(state.parent.uid, (record.unit,))
 
     def kind_seen(self, group: str, kind: str) -> None:
-        """A complete list of a kind was taken in: whatever changed while nobody watched shows now."""
+        """A kind was listed: compare all its targets, which may have changed while no watch was running."""
         for state in self.states.values():
             for key in list(state.records):
                 if (key.group, key.kind) == (group, kind) and key not in state.in_flight:
                     self.compare(state, key, self.index.live(key))
 
     def kind_unseen(self, group: str, kind: str) -> None:
-        """A kind cannot be watched: who has targets of it looks at one of them again, and says so."""
+        """A kind cannot be watched: queue one unit of each affected parent, so that its status reports this."""
         for uid, state in self.states.items():
             unit = next((record.unit for key, record in state.records.items() if (key.group, key.kind) == (group, kind)), None)
             if unit is not None:
                 self.queue.add(uid, (unit,))
 
     def kinds_changed(self) -> None:
-        """CustomResourceDefinitions changed: whoever waits for a kind looks again."""
+        """CRDs changed: queue the parents that wait for a kind."""
         for uid, state in self.states.items():
             unserved = any(each.unserved for each in state.last_plan.instances.values())
             if unserved or any(each.problem.reason == Reason.KIND_UNKNOWN for each in state.last_plan.all_problems()):
@@ -191,7 +191,7 @@ class Triggers:
     # Sources.
 
     def source(self, source: Source, namespace: str) -> None:
-        """Something that was read changed, in this namespace ("" for cluster scope)."""
+        """A source changed in this namespace ("" for cluster scope)."""
         for uid, units in self.sources.get(source, {}).items():
             if "" in units:
                 self.queue.follow(uid)
@@ -199,12 +199,12 @@ class Triggers:
                 self.queue.follow(uid, namespace)
 
     def source_seen(self, source: Source) -> None:
-        """A source is watched from now on: what changed since it was read shows in one more look."""
+        """The watch of a source has started: queue its readers, because it may have changed since they read it."""
         for uid, units in self.sources.get(source, {}).items():
             self.queue.add(uid, None if "" in units else units)
 
     def read_by(self, uid: str, sources: Iterable[tuple[Source, frozenset[str]]]) -> set[Source]:
-        """What a parent reads now; answers the sources that nobody reads any more."""
+        """Set the sources of a parent. Returns the sources that no parent reads any more."""
         wanted = dict(sources)
         for source, units in wanted.items():
             self.sources.setdefault(source, {})[uid] = units

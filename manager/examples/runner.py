@@ -1,10 +1,7 @@
-"""Runs an example: puts its setup into a cluster beside a manager, takes the steps one by one, and clears up.
+"""Runs an example: creates its objects, runs its steps beside an in-process controller, and cleans up.
 
-Guarantees
-    Nothing is touched that was there before: if one object of the folder is, the example is not run (unless it shall be kept).
-    Only the example's own parents, Tenants and permit templates are reconciled, whatever else the cluster has, and admission is
-    asked about its namespaces alone.
-    Everything that was made is removed at the end, also after a failure, and what could not be removed is named.
+The example does not run if one of its objects exists already, unless `keep` is set. Only its own objects are reconciled, and
+admission covers only its namespaces. Cleanup also runs after a failure, and reports what it could not delete.
 """
 
 import asyncio

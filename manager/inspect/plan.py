@@ -1,4 +1,4 @@
-"""What would happen: the controller's own `propose` over a server, over files, or over a server with files on top; read-only."""
+"""Runs the controller's planner read-only: on a cluster, on files, or on a cluster with files laid over it."""
 
 import asyncio
 from collections.abc import Callable, Iterable, Mapping, Sequence

@@ -1,4 +1,4 @@
-"""Units and groups -> desired targets: inputs are read, templates rendered in the workers, documents placed."""
+"""Computes the desired targets: reads the sources, renders each group for each unit, and assigns namespaces."""
 
 import asyncio
 from collections.abc import Iterable, Mapping, Sequence
@@ -24,17 +24,17 @@ from policy.tenancy import Unit
 
 @dataclass(slots=True)
 class Rendering:
-    """What came out of the templates. `unknown` holds the units of which something could not be made out."""
+    """The rendered targets. `unknown` contains the units that had a problem."""
 
     desired: dict[Key, Desired] = field(default_factory=dict)
     problems: list[UnitProblem] = field(default_factory=list)
     unknown: set[str] = field(default_factory=set)
     noted: dict[Key, Record] = field(default_factory=dict)
-    instances: dict[str, RenderedInstance] = field(default_factory=dict)  # what instances of Templates came to, by unit
-    failed: dict[str, Problem] = field(default_factory=dict)  # the units of which nothing could be made out
+    instances: dict[str, RenderedInstance] = field(default_factory=dict)  # by unit
+    failed: dict[str, Problem] = field(default_factory=dict)  # the units that could not be rendered at all
 
     def fail(self, unit: str, problem: Problem, source: str = "", ref: Ref | None = None) -> None:
-        """Note a problem: what this unit should have is not known."""
+        """Record a problem. The desired targets of this unit are then not fully known."""
         self.problems.append(UnitProblem(unit, problem, source, ref))
         self.unknown.add(unit)
 
@@ -48,7 +48,7 @@ async def render(
     records: Mapping[Key, Record],
     now: datetime,
 ) -> Rendering:
-    """Read the inputs of each unit and group, render them, and put what comes out where it belongs."""
+    """Render all groups for these units."""
     result = Rendering()
     pairs = [
         (unit, group, index) for unit in units for index, group in enumerate(intent.groups) if _applies(group, unit, plan_ctx)
@@ -84,7 +84,7 @@ async def render(
 
 
 def _take_in(result: Rendering, unit: Unit, made: RenderedInstance, title: str) -> None:
-    """What an instance came to: sources that failed leave the unit unknown, and what could be rendered is applied."""
+    """Record a rendered instance. If some sources failed, the rest is applied and nothing is pruned."""
     result.instances[unit.key] = made
     for problem in made.problems:
         result.fail(unit.key, problem, title)
@@ -93,7 +93,7 @@ def _take_in(result: Rendering, unit: Unit, made: RenderedInstance, title: str) 
 async def _answers(
     plan_ctx: PlanContext, inputs: Inputs, intent: Intent, pairs: Sequence[tuple[Unit, Group, int]], now: datetime
 ) -> list[RenderedInstance | list[Document] | Problem]:
-    """What each group comes to, for its unit."""
+    """The documents of each pair of unit and group, or its problem."""
     instances = [(unit, group) for unit, group, _ in pairs if group.instance is not None]
     source = plan_ctx.instances
     if instances and source is None:
@@ -111,7 +111,7 @@ async def _answers(
 
 
 def _as_they_are(group: Group) -> list[Document]:
-    """What was rendered before is not looked at as a template again."""
+    """Manifests that were rendered earlier. They are never evaluated as templates again."""
     return [Document(manifest, f"targets[{number}]") for number, manifest in enumerate(group.rendered)]
 
 
@@ -173,7 +173,7 @@ async def _served(
 def _fault(
     result: Rendering, ref: Ref, unit: str, tenant: str, source: str, problem: Problem, records: Mapping[Key, Record]
 ) -> None:
-    """A document is at fault: the unit is not known, and the target is shown with its problem, kept as it is."""
+    """Record a faulty manifest. Its target is left unchanged, and the status shows the problem."""
     result.fail(unit, problem, source, ref)
     known = _recorded(ref, unit, records)
     base = known or Record(ref, "", cluster_scoped=not ref.namespace, unit=unit, tenant=tenant)

@@ -1,4 +1,4 @@
-"""The only module that writes to targets: one action per verb, one outcome per decision, in the order of the plan."""
+"""Executes a plan. This is the only module that writes to targets: it has one action for each verb."""
 
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
@@ -21,12 +21,12 @@ from policy.ssa.ownership import Live, entry_of, extract, field_manager, observe
 from policy.ssa.payload import identity_only, is_mark, marks, marks_only
 
 MAX_CONCURRENT_WRITES = 24
-"""How many requests for targets are under way at once: more does not make a kube-apiserver faster."""
+"""Concurrent requests for targets. More do not make a kube-apiserver faster."""
 
 
 @dataclass(frozen=True, slots=True)
 class Outcome:
-    """What became of one decision. `record` None: forgotten. `live` is what the server answered, None when nothing is there."""
+    """The result of one decision. No `record` means that it is dropped; `live` is the object in the response, if any."""
 
     decision: Decision
     record: Record | None
@@ -36,37 +36,32 @@ class Outcome:
 
     @property
     def stale(self) -> bool:
-        """True when the world moved: read and decide again."""
+        """Whether the target changed concurrently, and must be read and planned again."""
         return isinstance(self.problem, Stale) and not isinstance(self.problem, Conflict)
 
 
 Between = Callable[[], Awaitable[None]]
-"""Awaited before each write: lets other work on the same parent in."""
+"""Awaited before each write, so that other units of the same parent can be reconciled in between."""
 
 
 @dataclass(frozen=True, slots=True)
 class ExecuteOptions:
-    """What carrying out needs beside the plan: the cluster, the time, who still exists, and whether we may still write.
-
-    From `until` on nothing is applied any more. With `whole`, targets that stand on others (rights, of a permit) are not applied
-    when one of those failed.
-    """
+    """What the executor needs besides the plan."""
 
     cluster: Cluster
     now: Callable[[], datetime]
-    exists: Callable[[str], bool] = lambda _uid: True
-    holds: Callable[[], bool] = lambda: True
+    exists: Callable[[str], bool] = lambda _uid: True  # whether a parent exists
+    holds: Callable[[], bool] = lambda: True  # whether this replica still has the Lease
     between: Between | None = None
-    until: datetime | None = None
-    whole: bool = False
+    until: datetime | None = None  # nothing is applied from this time on
+    whole: bool = False  # after a failure, skip the later ranks (for a permit: the permissions)
     width: int = MAX_CONCURRENT_WRITES
 
 
 async def execute(options: ExecuteOptions, plan: Plan) -> AsyncIterator[Outcome]:
-    """Carry out a plan, rank by rank, and yield each outcome as it arrives.
+    """Execute a plan rank by rank, and yield each outcome as it arrives.
 
-    Guarantees: each target gets at most one attempt; a failure stops no other target, but with `hand.whole` those of later ranks;
-    a decision without a write sends nothing.
+    Each target gets at most one attempt. A failure stops no other target, unless `options.whole` is set.
     """
     failed = False
     for step in steps(plan.decisions, temporary=plan.owner.temporary):
@@ -81,7 +76,7 @@ async def execute(options: ExecuteOptions, plan: Plan) -> AsyncIterator[Outcome]
 
 
 async def _side_by_side(options: ExecuteOptions, owner: Owner, decisions: Sequence[Decision]) -> AsyncIterator[Outcome]:
-    """A few long-lived workers that share one iterator: no task per target."""
+    """Execute decisions concurrently. A few workers share one iterator, which avoids a task for each target."""
     if not decisions:
         return
     done: asyncio.Queue[Outcome | BaseException] = asyncio.Queue()
@@ -107,12 +102,12 @@ async def _work(
             if options.between is not None:
                 await options.between()
             done.put_nowait(await execute_one(options, owner, decision))
-    except Exception as error:  # a defect of ours: the pass fails loudly, in the task that waits for it
+    except Exception as error:  # a bug: raise it in the task that awaits the outcomes
         done.put_nowait(error)
 
 
 async def execute_one(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
-    """One decision, with the recorded account as the second try when the present one may not take back."""
+    """Execute one decision. If pruning is forbidden, retry with the ServiceAccount that is recorded for the target."""
     try:
         return await _act(options, owner, decision)
     except Forbidden as problem:
@@ -128,7 +123,7 @@ async def execute_one(options: ExecuteOptions, owner: Owner, decision: Decision)
 
 
 async def _act(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
-    """The action of the verb. Taking back goes by any served version of the kind: the recorded one may be gone by now."""
+    """Run the action of the verb. Pruning falls back to any served version of the kind, if the recorded one was removed."""
     try:
         return await ACTIONS[decision.verb](options, owner, decision)
     except Gone as problem:
@@ -152,9 +147,9 @@ async def _act(options: ExecuteOptions, owner: Owner, decision: Decision) -> Out
 
 
 async def _renew_entries(options: ExecuteOptions, owner: Owner, decision: Decision) -> None:
-    """Have the managedFields entries of versions that are not served any more speak of the present one, whoever wrote them.
+    """Move all managedFields entries of removed API versions to the current version.
 
-    With one entry of such a version nobody can apply to a custom object. Dropping it would lose who holds what.
+    One such entry blocks every apply to a custom resource, and dropping it would lose the ownership of its fields.
     """
     resource, key, actor = resource_for(decision), decision.key, actor_for(owner)
     found = await read_metadata(options.cluster, resource, key, actor)
@@ -191,13 +186,13 @@ def _failed(owner: Owner, decision: Decision, problem: Problem) -> Outcome:
 
 
 def _proof(owner: Owner) -> str:
-    """What shows that the manager acts, where it is not said by the account that it acts as."""
+    """The parent's UID, which identifies the controller to admission when it impersonates no ServiceAccount."""
     return owner.parent if owner.itself else ""
 
 
 async def _apply(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
     desired, live = decision.item.desired, decision.item.live
-    assert desired is not None  # noqa: S101 - the table applies only what is desired
+    assert desired is not None  # noqa: S101 - only desired targets are applied
     if options.until is not None and options.now() >= options.until:
         raise Blocked(Reason.WAITING, f"{decision.key}: its time is over, so that it is not applied any more")
     writing = await prepare(options.cluster, owner, decision)
@@ -209,7 +204,7 @@ async def _apply(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
             return await _join(options, owner, decision, problem)
         if live is not None:
             raise
-        # A create that finds other managers' fields found an object: whether it may be adopted comes before whose field it is.
+        # A conflict on create means that the object exists. Plan again, to decide first whether it may be adopted.
         raise Stale(f"{decision.key} is there already") from problem
     if applied.created and not options.holds():
         return await _undo(options, owner, decision, observe(applied.object))
@@ -217,10 +212,10 @@ async def _apply(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
 
 
 async def _join(options: ExecuteOptions, owner: Owner, decision: Decision, problem: Conflict) -> Outcome:
-    """Kin holds our fields with other values: our marks go on the object all the same, so that it outlives who leaves first."""
+    """A kin parent owns the fields with other values. Apply only Copyhold's labels, so that the object outlives that parent."""
     desired, live = decision.item.desired, decision.item.live
     assert desired is not None  # noqa: S101 - see _apply
-    assert live is not None  # noqa: S101 - what kin created is there
+    assert live is not None  # noqa: S101 - only an existing object is joined
     body = marks_only(desired, owner.parent, owner.account, created=decision.created, uid=live.uid)
     ref, actor = desired.ref, actor_for(owner)
     applied = await options.cluster.apply(
@@ -234,7 +229,7 @@ def _written(options: ExecuteOptions, owner: Owner, decision: Decision, live: Li
     desired = decision.item.desired
     mine = live.held_by(owner.manager)
     assert desired is not None  # noqa: S101 - see _apply
-    record = Record(  # whole, not by `replace`: this runs once per target
+    record = Record(  # faster than `replace`, and this runs for each target
         ref=desired.ref,
         resource=desired.resource,
         cluster_scoped=desired.cluster_scoped,
@@ -254,7 +249,7 @@ def _written(options: ExecuteOptions, owner: Owner, decision: Decision, live: Li
 
 
 async def _undo(options: ExecuteOptions, owner: Owner, decision: Decision, live: Live) -> Outcome:
-    """The answer came after our time: another replica decides now, so what we made goes unless somebody joined it."""
+    """The Lease expired during a create. Delete the new object, unless it has changed since."""
     problem = Unavailable("the lease ran out while the target was made", maybe_done=True)
     try:
         resource, ref = resource_for(decision), decision.key
@@ -268,7 +263,7 @@ async def _undo(options: ExecuteOptions, owner: Owner, decision: Decision, live:
 
 async def _remove(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
     live, key = decision.item.live, decision.key
-    assert live is not None  # noqa: S101 - the table removes only what is there
+    assert live is not None  # noqa: S101 - only existing objects are removed
     gone = not live.terminating and await options.cluster.delete(
         resource_for(decision),
         key.namespace,
@@ -288,8 +283,8 @@ async def _remove(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
 
 async def _release(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
     live, record = decision.item.live, decision.item.record
-    assert live is not None  # noqa: S101 - the table releases only what is there
-    assert record is not None  # noqa: S101 - and only what is recorded
+    assert live is not None  # noqa: S101 - only existing objects are released
+    assert record is not None  # noqa: S101 - and only recorded ones
     body = identity_only(record.ref, live.uid, live.version)
     try:
         applied = await options.cluster.apply(
@@ -302,7 +297,7 @@ async def _release(options: ExecuteOptions, owner: Owner, decision: Decision) ->
             proof=_proof(owner),
         )
     except Invalid:
-        # What would remain without our fields is refused: the content stays, our marks go.
+        # The object would be invalid without the released fields. Keep them, and remove only Copyhold's labels.
         return await _orphan(options, owner, decision)
     return Outcome(decision, None, live=observe(applied.object), wrote=True)
 
@@ -329,10 +324,10 @@ async def _skip(options: ExecuteOptions, owner: Owner, decision: Decision) -> Ou
 
 
 async def _remark(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
-    """The condition is false and the marks must follow the policy: what we own is applied again as it is, with other marks."""
+    """The condition is false, but the policy changed: apply the owned fields unchanged, with new labels and annotations."""
     desired, live, key = decision.item.desired, decision.item.live, decision.key
     assert desired is not None  # noqa: S101 - only a desired target has a condition
-    assert live is not None  # noqa: S101 - and only what is there bears marks
+    assert live is not None  # noqa: S101 - and only an existing object has labels
     resource, actor = resource_for(decision), actor_for(owner)
     found = await options.cluster.get(resource, key.namespace, key.name, actor=actor)
     if found is None or found["metadata"]["uid"] != live.uid:

@@ -1,8 +1,7 @@
-"""What the metadata watches have shown of the targets: who holds what, in about a hundred bytes an object.
+"""The index of managed objects, filled by metadata watches. It needs about a hundred bytes for each object.
 
-One line of text per object: "<uid> <resourceVersion> <t or -> <manager number><c or a><digest> ...". A number stands for a field
-manager, because every target of a parent names the same one. Before the holds stand "=<UID>" of a controller and "/<number>" of
-each finalizer; most objects have neither.
+Each object is one string: "<uid> <resourceVersion> <t or -> [=<controller UID>] [/<finalizer>...] <manager><c or a><digest>...".
+Field managers and finalizers are stored as numbers, because all targets of a parent have the same ones.
 """
 
 from collections.abc import Iterable, Iterator
@@ -15,7 +14,7 @@ _WORDS = {short: word for word, short in _MARKS.items()}
 
 
 class TargetIndex:
-    """Live metadata of managed objects by kind, namespace and name. Not synced means: nothing is known about the kind."""
+    """The live metadata of managed objects. An absent entry proves nothing while its kind is not synced."""
 
     def __init__(self) -> None:
         self._objects: dict[tuple[str, str], dict[str, dict[str, str]]] = {}
@@ -25,11 +24,11 @@ class TargetIndex:
         self._numbers: dict[str, int] = {}
 
     def synced(self, group: str, kind: str) -> bool:
-        """True once a complete list of the kind has been seen, and for as long as its watch runs."""
+        """Whether the kind has been listed completely, and its watch is still running."""
         return (group, kind) in self._synced
 
     def live(self, key: Key) -> Live | None:
-        """What is known of one object; None when it is not there or not managed."""
+        """The metadata of an object, or None if it is absent or unmanaged."""
         line = self._line(key)
         return None if line is None else self._unpack(line)
 
@@ -47,17 +46,17 @@ class TargetIndex:
         return self._objects.keys()
 
     def put(self, group: str, kind: str, manifest: Manifest) -> tuple[Live | None, Live]:
-        """Take in a newer state of an object; an older one changes nothing. Answers what was known before, and what is now."""
+        """Store an object unless a newer version is known. Returns the entries before and after."""
         metadata = manifest["metadata"]
         key = Key(group, kind, metadata.get("namespace", ""), metadata["name"])
         line = self._line(key)
         if line is not None and line.startswith(f"{metadata['uid']} {metadata['resourceVersion']} "):
-            known = self._unpack(line)  # the echo of our own write
+            known = self._unpack(line)  # the watch event of the controller's own write
             return known, known
         return self.note(key, observe(manifest))
 
     def note(self, key: Key, live: Live) -> tuple[Live | None, Live]:
-        """The same for what was observed already, as in the answer to a write."""
+        """Like `put`, for metadata that is already extracted."""
         before = self.live(key)
         if before is not None and older(live.version, before.version):
             return before, before
@@ -66,7 +65,7 @@ class TargetIndex:
         return before, live
 
     def remove(self, key: Key, uid: str = "") -> Live | None:
-        """The object is gone or not managed any more. With `uid`, only if it is that very object."""
+        """Remove the entry of a deleted or unmanaged object. With `uid`, remove it only if the UID matches."""
         space = self._objects.get((key.group, key.kind), {}).get(key.namespace)
         before = self.live(key)
         if space is None or before is None or (uid and before.uid != uid):
@@ -77,15 +76,15 @@ class TargetIndex:
         return before
 
     def mark_listed(self, group: str, kind: str, version: str) -> None:
-        """A complete list with this resourceVersion is taken in."""
+        """Record the resourceVersion of a complete list."""
         self._listed[group, kind] = version
 
     def gone_since(self, key: Key, live: Live) -> bool:
-        """True when the kind was listed after this state of an object, and the object is not known: no event will end it."""
+        """Whether a later list did not contain the object. No watch event will report that deletion."""
         return older(live.version, self._listed.get((key.group, key.kind), "")) and self._line(key) is None
 
     def mark_synced(self, group: str, kind: str, *, synced: bool = True) -> None:
-        """A complete list was taken in; or the watch was lost, and nothing may be concluded from absence."""
+        """Record that the kind is completely listed, or that its watch was lost."""
         if synced:
             self._synced.add((group, kind))
             self._objects.setdefault((group, kind), {})

@@ -1,11 +1,11 @@
-"""What a parent remembers of its targets, in its status and its TargetRecords, written so that no crash loses a target.
+"""Loads and saves the records of a parent's targets, in its status and in TargetRecords.
 
-The order of writes and what it guarantees is in `policy.inventory`. Problems that `Memory` raises, and who must act:
+`policy.inventory` defines the order of the writes, which ensures that a crash loses no target.
+`Inventory` raises the cluster's problems, and:
 
-    Blocked (Unresolved)  a shard is counted and absent, or damaged: an administrator
-    Stale                 somebody else wrote: load again and decide again
-    Gone                  the parent is not there any more
-    Forbidden, Unavailable and Invalid as the cluster raises them
+    Blocked (Unresolved)  a TargetRecord is missing or damaged; an administrator must act
+    Stale                 another client has written; load the inventory again
+    Gone                  the parent is deleted
 """
 
 from collections.abc import Collection
@@ -25,16 +25,15 @@ API_VERSION = f"{GROUP}/v1alpha1"
 KIND = "TargetRecord"
 RECORD_OF = f"{GROUP}/record-of"  # label on every shard: the UID of the parent
 
-STATUS_FIELDS = frozenset({"size", "records", "processedItems"})  # the fields of a status that memory writes
+STATUS_FIELDS = frozenset({"size", "records", "processedItems"})  # the status fields that the inventory writes
 
-ATTEMPTS = 5  # at a status whose resourceVersion moves although nobody changes the status
+ATTEMPTS = 5  # to write the status of a parent whose spec or metadata keeps changing
 
 
 class Inventory:
-    """The records of one parent, and everything that is needed to write them: what is stored, under which resourceVersions.
+    """The stored records of one parent. It writes only differences, and `records` changes only after a complete save.
 
-    Guarantees: nothing is written when nothing differs; `records` changes only after all of it is written.
-    Assumption: nobody else writes at the same time (the Lease). Whoever does is noticed by resourceVersion: Stale.
+    The Lease should exclude other writers. A concurrent write is detected by resourceVersion, and raises Stale.
     """
 
     def __init__(self, cluster: Cluster, parent: Parent, record: Resource, resource: Resource, *, inline: bool) -> None:
@@ -46,17 +45,16 @@ class Inventory:
         self._inline = inline
         self._stored = StoredInventory()
         self._shards: dict[str, Manifest] = {}  # each stored shard's metadata
-        self._wanted = parent.status  # what we last read or asked for: the base of the next patch
-        self._known = [parent.status]  # what the server may hold if nobody else wrote
+        self._wanted = parent.status  # the status last read or sent: the base of the next patch
+        self._known = [parent.status]  # the possible stored statuses if no other client wrote
         self._version = parent.resource_version
         self._object = parent.object  # the parent as it was at that resourceVersion
-        self._proof = parent.uid if parent.kind.gated else ""  # admission guards the status of what gives access
+        self._proof = parent.uid if parent.kind.gated else ""  # admission protects the status of a permit
 
     def after(self, parent: Parent) -> Parent:
-        """The parent as the server last answered, with the status that we know.
+        """The parent from the latest response, with the saved status.
 
-        The answer, not what we had before: somebody may have deleted the parent just before our status was written, and the
-        watch tells nothing new of that resourceVersion any more.
+        The response may be the only sign of a deletion just before the save: the watch's event has the same resourceVersion.
         """
         latest = parent.object if older(self._version, parent.resource_version) else self._object
         metadata = {**latest["metadata"], "resourceVersion": self._version}
@@ -64,10 +62,7 @@ class Inventory:
 
     @classmethod
     async def load(cls, cluster: Cluster, parent: Parent) -> "Inventory":
-        """The memory of `parent`. Beside the native family no status shows records: all of them are in shards.
-
-        Raises Blocked (Unresolved) when a part of it is missing, and Gone when the parent is not there any more.
-        """
+        """Load the inventory. Only native kinds list records in their status; the others always use TargetRecords."""
         record = await cluster.resource(API_VERSION, KIND)
         resource = await cluster.resource(parent.kind.api_version, parent.kind.kind)
         while True:
@@ -78,26 +73,20 @@ class Inventory:
             except Blocked as problem:
                 if problem.reason is not Reason.UNRESOLVED:
                     raise
-                # The parent may come from a watch that lags behind a change of layout: judge only its latest state.
+                # The cached parent may predate a change of the shard layout: try again with the latest version.
                 fresh = await _living(cluster, resource, parent)
                 if fresh.resource_version == parent.resource_version:
                     raise
                 parent = fresh
 
     def see(self, parent: Parent) -> None:
-        """Take over the resourceVersion of a newer state of the parent (its spec, its finalizer) whose status is what we wrote.
-
-        It spares a refused write; a status of somebody else's is left to be refused.
-        """
+        """Adopt the resourceVersion of a newer parent whose status is unchanged. That avoids a conflict on the next save."""
         newer = parent.resource_version
         if older(self._version, newer) and parent.status == self._known[0]:
             self._version, self._object = newer, parent.object
 
     async def write(self, records: dict[Key, Record], status: Manifest) -> bool:
-        """Remember `records` and publish `status` (without the fields of memory); False when both were so already.
-
-        Raises Stale when somebody else wrote a shard or the status: load again.
-        """
+        """Save the records, and the status without the inventory's fields. Returns False if nothing changed."""
         plan = plan_write(self._parent.uid, self._stored, records, inline=self._inline)
         wanted = _without_nulls(status | plan.status)
         for shard in plan.puts:
@@ -110,10 +99,7 @@ class Inventory:
         return bool(plan.puts or told or plan.drops)
 
     async def forget(self) -> None:
-        """Drop the shards, after the last target is gone. A parent that has none costs no request.
-
-        The status stops counting them first: what is counted and absent is a loss, and a crash in between would look like one.
-        """
+        """Delete the TargetRecords after the last target. The status is written first, so that a crash is not seen as a loss."""
         if self._stored.layout.shards:
             await self.write({}, without_inventory(self._wanted))
 
@@ -129,7 +115,7 @@ class Inventory:
             live = await self._cluster.get(self._record, "", name)
             if live is None:
                 raise unreadable(f"TargetRecord {name} is counted in the status of {self._parent} and is not there")
-            # Its digest may differ from the counted one: it was put, and then the status was not written. It is right.
+            # A digest that differs from the status means a crash between the two writes. The shard is the newer one.
             found = decode(_shard(live))
             self._shards[name] = live["metadata"]
             parts[name] = StoredShard(found, live["digest"])
@@ -142,8 +128,7 @@ class Inventory:
         metadata = self._shards.get(shard.name)
         answer = await (self._replace(shard, metadata) if metadata else self._create(shard))
         self._shards[shard.name] = answer["metadata"]
-        # Known at once: should a later write fail, the next plan starts from what is stored. In a new layout that
-        # is nothing, until the status names it.
+        # If a later write fails, the next save starts from this shard. A new layout counts only once the status names it.
         if plan.stored.layout == self._stored.layout:
             parts = dict(self._stored.parts) | {shard.name: plan.stored.parts[shard.name]}
             self._stored = changed(self._stored, parts=parts)
@@ -154,7 +139,7 @@ class Inventory:
         except Gone:
             raise
         except Stale:
-            # A crash left it behind, or the answer to our own create was lost: nobody counts it yet.
+            # A crash left it behind, or the response to the create was lost. The status does not count it yet.
             live = await self._cluster.get(self._record, "", shard.name)
             if live is None:
                 raise
@@ -166,13 +151,13 @@ class Inventory:
         try:
             return await self._cluster.replace(self._record, self._manifest(shard, metadata))
         except Gone:
-            return await self._create(shard)  # somebody removed it, and we know what it held
+            return await self._create(shard)  # another client deleted it: restore it
         except Stale:
             live = await self._cluster.get(self._record, "", shard.name)
             if live is None:
                 raise
             if live.get("digest") == shard.digest:
-                return live  # the answer to our own replace was lost
+                return live  # the response to an earlier replace was lost
             known = self._stored.parts.get(shard.name)
             if known is not None and live.get("digest") == known.digest:  # only its metadata changed
                 return await self._cluster.replace(self._record, self._manifest(shard, live["metadata"]))
@@ -201,7 +186,7 @@ class Inventory:
         }
 
     async def _drop_others(self) -> None:
-        """Drop every shard of this parent that is not stored now: those of the layout before, and what a crash left behind."""
+        """Delete this parent's unused TargetRecords: those of the previous layout, and those that a crash left behind."""
         listing = await self._cluster.list(self._record, labels=f"{RECORD_OF}={self._parent.uid}", metadata=True)
         for item in listing.items:
             if item["metadata"]["name"] not in self._stored.parts:
@@ -214,7 +199,7 @@ class Inventory:
         for attempt in range(ATTEMPTS):
             patch = merge_patch(self._wanted, wanted)
             if not patch:
-                return attempt > 0  # an earlier answer was lost, and the status is what we asked for
+                return attempt > 0  # an earlier attempt succeeded, but its response was lost
             body = {"metadata": {"resourceVersion": self._version}, "status": patch}
             self._known.append(wanted)
             try:
@@ -231,7 +216,7 @@ class Inventory:
         raise Stale(f"{self._parent} changes faster than its status can be written")
 
     async def _look_again(self) -> None:
-        """Take over the parent's resourceVersion, if its status is still ours."""
+        """Read the parent's resourceVersion again. Raises Stale if another client has changed the status."""
         live = await _living(self._cluster, self._resource, self._parent)
         if live.status not in self._known:
             raise Stale(f"the status of {self._parent} was written by somebody else")
@@ -240,7 +225,7 @@ class Inventory:
     def _accept(self, answer: Manifest, wanted: Manifest) -> None:
         self._version, self._object = answer["metadata"]["resourceVersion"], answer
         self._wanted = wanted
-        # The server may have pruned or defaulted; compare later states with its form, and our wishes with ours.
+        # The API server may prune or default fields, so later versions are compared with its response.
         self._known = [answer.get("status", wanted)]
 
 
@@ -250,7 +235,7 @@ def without_inventory(status: Manifest) -> Manifest:
 
 
 def merge_patch(before: Manifest, after: Manifest) -> Manifest:
-    """The JSON merge patch (RFC 7386) that makes `after` (no nulls in its maps) of `before`; empty when they are equal."""
+    """The JSON merge patch (RFC 7386) from `before` to `after`, which must contain no nulls. Empty if they are equal."""
     patch: dict[str, Any] = {name: None for name in before if name not in after}
     for name, value in after.items():
         old = before.get(name)
@@ -263,14 +248,14 @@ def merge_patch(before: Manifest, after: Manifest) -> Manifest:
 
 
 def _without_nulls(value: Manifest) -> Manifest:
-    # A null in a merge patch removes, so that a status with nulls would differ from itself for ever.
+    # A null in a merge patch removes the field, so a status with nulls would never equal the stored one.
     return {
         name: _without_nulls(inner) if isinstance(inner, dict) else inner for name, inner in value.items() if inner is not None
     }
 
 
 async def _living(cluster: Cluster, resource: Resource, parent: Parent) -> Parent:
-    """The parent as it is now. Raises Gone when it is not there, or is another object of the same name."""
+    """Read the parent. Raises Gone if it was deleted or replaced."""
     live = await cluster.get(resource, parent.namespace, parent.name)
     if live is None or live["metadata"]["uid"] != parent.uid:
         raise Gone(f"{parent} is not there any more")
@@ -285,7 +270,7 @@ def _shard(live: Manifest) -> Shard:
 
 
 async def _drop(cluster: Cluster, record: Resource, metadata: Manifest) -> None:
-    """Delete one shard: our finalizer off, then the object. Raises Stale when somebody else changed it meanwhile."""
+    """Remove the finalizer of a TargetRecord, and delete it. Raises Stale if it changed concurrently."""
     name = metadata["name"]
     try:
         version = metadata["resourceVersion"]
@@ -296,14 +281,13 @@ async def _drop(cluster: Cluster, record: Resource, metadata: Manifest) -> None:
         if not metadata.get("deletionTimestamp"):
             await cluster.delete(record, "", name, uid=metadata["uid"], resource_version=version)
     except Gone:
-        return  # that is what was wanted
+        return  # already deleted
 
 
 async def sweep(cluster: Cluster, living: Collection[str]) -> int:
-    """Drop the shards of parents that are gone, and say how many. `living` are the UIDs of the parents that are known to exist.
+    """Delete the TargetRecords of deleted parents, and return their number.
 
-    A parent that is not in `living` is read afresh before anything is dropped; where its kind is not served, or it cannot be
-    read, its shards stay: the problem is raised after the others were swept.
+    A parent whose UID is not in `living` is read first. If that fails, its TargetRecords stay and the problem is raised last.
     """
     record = await cluster.resource(API_VERSION, KIND)
     listing = await cluster.list(record, labels=RECORD_OF, metadata=True)
@@ -338,7 +322,7 @@ async def _sweep_one(cluster: Cluster, record: Resource, name: str) -> bool:
 
 
 async def _exists(cluster: Cluster, kind: Kind, parent: Manifest) -> bool:
-    """Is the parent that a shard names still there? Definitions that were removed took the objects of their family along."""
+    """Whether the parent of a TargetRecord exists. Removing Template Operator's CRDs also deleted their objects."""
     try:
         resource = await cluster.resource(kind.api_version, kind.kind)
     except Blocked as problem:

@@ -1,4 +1,4 @@
-"""What is there: live targets from the watches where they tell, from a read where they do not."""
+"""Provides the live state of targets: from the index if possible, and otherwise from the API server."""
 
 import asyncio
 from collections.abc import Awaitable, Callable
@@ -16,14 +16,14 @@ from policy.ssa.payload import Desired
 from policy.tenancy import Tenancy, terminating
 
 CreatedBy = Callable[[str, Key], Awaitable[bool]]
-"""Does the parent with this UID record that it created this target? (Kin.)"""
+"""Whether the parent with this UID has recorded that it created this target."""
 
 
 @dataclass(frozen=True, slots=True)
 class LiveReader:
-    """How targets are looked at in one pass.
+    """Reads live targets for one reconcile.
 
-    `optimistic`: what neither memory nor the watch knows is taken for absent; the create-only apply finds out if it is not.
+    With `optimistic`, a target without a record or an index entry counts as absent. The create fails if that is wrong.
     """
 
     reader: ClusterReader
@@ -32,22 +32,22 @@ class LiveReader:
     index: TargetIndex
     exists: Callable[[str], bool]
     created_by: CreatedBy
-    kin: frozenset[str]  # the houses (`Holding.house`) whose parents are kin
+    kin: frozenset[str]  # the field manager prefixes (`Holding.house`) of kin parents
     optimistic: bool = True
-    _absent: "dict[str, asyncio.Task[bool]]" = field(default_factory=dict, init=False)  # of namespaces that no watch shows
+    _absent: "dict[str, asyncio.Task[bool]]" = field(default_factory=dict, init=False)  # for uncached namespaces
 
     def cached(self, resource: Resource, key: Key, record: Record | None, *, fresh: bool = False) -> tuple[bool, Live | None]:
-        """What can be told without asking the server: (told, live)."""
+        """Whether the live state is known without a request, and that state."""
         if not resource.plural:
             return True, None
-        # Of a kind that nobody watches, the index holds nothing but our own last answer.
+        # For a kind without a watch, the index contains only the last response, which may be outdated.
         shown = not fresh and self.index.synced(key.group, key.kind) and self._knows_place(key)
         known = self.index.live(key) if shown else None
         told = not fresh and (known is not None or (self.optimistic and record is None))
         return told, known
 
     async def live(self, resource: Resource, key: Key, record: Record | None, *, fresh: bool = False) -> Live | None:
-        """The live target as far as deciding needs it. Raises the problems of reading; absence is only what a server said."""
+        """The metadata of the live target, or None if it is absent. Raises the problems of reading."""
         told, known = self.cached(resource, key, record, fresh=fresh)
         if told:
             return known
@@ -55,7 +55,7 @@ class LiveReader:
         return None if found is None else observe(found)
 
     async def body(self, resource: Resource, key: Key) -> Manifest | None:
-        """The whole live target, read as the parent's account. A refused read is a problem, never absence."""
+        """The whole live target, read as the parent's ServiceAccount. A forbidden read raises; it never counts as absence."""
         gone = await self._place_is_gone(key)
         return None if gone else await self.reader.get(resource, key.namespace, key.name, actor=self.actor)
 
@@ -68,7 +68,7 @@ class LiveReader:
         return await self._elsewhere(resource, key)
 
     async def _elsewhere(self, resource: Resource, key: Key) -> Manifest | None:
-        """The version is not served (any more): any other one will do; a kind that is gone takes its objects with it."""
+        """Read through another version, because this one is not served. If the kind was removed, so were its objects."""
         try:
             served = await self.reader.any_version(key.group, key.kind)
         except Blocked as problem:
@@ -83,9 +83,9 @@ class LiveReader:
         return not key.namespace or key.namespace in self.tenancy.namespaces
 
     async def _place_is_gone(self, key: Key) -> bool:
-        """A 403 can hide a 404 (the account's RoleBinding dies with the namespace), so that the namespace itself is asked for.
+        """Whether the target's namespace is deleted. A 403 would hide that, because the RoleBinding is deleted with it.
 
-        That our watch does not show it is no proof: it may be so new that the watch will show it only in a moment.
+        A namespace that is missing from the cache may just be new, so it is read from the API server.
         """
         if self._knows_place(key):
             return False
@@ -98,15 +98,15 @@ class LiveReader:
         return await read_metadata(self.reader, NAMESPACES, place, self.actor) is None
 
     def place_is_going(self, key: Key) -> bool:
-        """True while the target's namespace is terminating: nothing is written or deleted there."""
+        """Whether the target's namespace is terminating. Nothing is written or deleted there."""
         return bool(key.namespace) and terminating(self.tenancy.namespaces.get(key.namespace))
 
     def held(self, live: Live | None, manager: str) -> tuple[Holding, ...]:
-        """The proven holds of other parents that exist."""
+        """The other existing parents that own this object, according to its managedFields."""
         return () if live is None else tuple(hold for hold in live.others(manager) if self.exists(hold.parent))
 
     async def is_kin(self, desired: Desired, held: tuple[Holding, ...]) -> bool:
-        """Did a living parent of our family create this object? Its proven mark and its own record must both say so."""
+        """Whether an existing kin parent created this object. Both its label and its record must say so."""
         for hold in held:
             if hold.house in self.kin and hold.mark == "created" and await self.created_by(hold.parent, desired.key):
                 return True
@@ -114,7 +114,7 @@ class LiveReader:
 
 
 async def read_metadata(reader: ClusterReader, resource: Resource, key: Key, actor: Actor | None) -> Manifest | None:
-    """As the manager, who may read the metadata of what it watches; as the account for a kind that it may not."""
+    """Read metadata as the controller, and as the ServiceAccount if the controller is not allowed to."""
     try:
         return await reader.get(resource, key.namespace, key.name, metadata=True)
     except Forbidden:
@@ -122,12 +122,12 @@ async def read_metadata(reader: ClusterReader, resource: Resource, key: Key, act
 
 
 def resource_of(source: Desired | Record) -> Resource:
-    """Where a target lives, without discovery."""
+    """The resource of a target, without discovery."""
     ref: Ref = source.ref
     return Resource(ref.group, ref.version, ref.kind, source.resource, not source.cluster_scoped)
 
 
 def reading(problem: Problem, what: str) -> Problem:
-    """The same problem, saying what was being read."""
+    """Prefix the message of a problem with what was being read."""
     problem.message = f"{what}: {problem.message}"
     return problem

@@ -1,7 +1,4 @@
-"""The reading half of the path: parent, memory and world -> a plan. Nothing here writes.
-
-lower -> select units -> read inputs -> render -> place -> look at what is live -> decide
-"""
+"""Plans a parent without writing anything: select units, read sources, render, read the live targets, and decide."""
 
 import asyncio
 from collections.abc import Mapping, Sequence
@@ -30,26 +27,26 @@ from policy.ssa.payload import Desired
 from policy.tenancy import Selection, Unit, select, terminating
 
 CONDITION_PERIOD = 60.0
-"""Seconds after which a condition that uses `now` is looked at again."""
+"""Seconds after which a condition that uses `now` is evaluated again."""
 
 
 @dataclass(frozen=True, slots=True)
 class Proposal:
-    """A plan, and what making it showed."""
+    """A plan, and what the planner found while making it."""
 
     plan: Plan
     identity: Identity | None = None
     selection: Selection = field(default_factory=lambda: Selection({}))
     problems: tuple[UnitProblem, ...] = ()
-    noted: Mapping[Key, Record] = field(default_factory=dict)  # targets whose document is at fault: kept, and shown so
+    noted: Mapping[Key, Record] = field(default_factory=dict)  # targets with a faulty manifest; they are kept
     sources: Mapping[Source, frozenset[str]] = field(default_factory=dict)
-    kinds: frozenset[Resource] = frozenset()  # what is written: to be watched
+    kinds: frozenset[Resource] = frozenset()  # the resources to watch
     requeue_after: float | None = None  # seconds
     prune_message: str = ""
-    narrow: bool = False  # a part of the parent was looked at, and turned out to concern others: look at all of it
-    instances: Mapping[str, RenderedInstance] = field(default_factory=dict)  # what instances of Templates came to, by unit
-    failed: Mapping[str, Problem] = field(default_factory=dict)  # the units of which a whole stage failed
-    frozen: frozenset[str] = frozenset()  # units that keep what they have: neither rendered nor decided
+    narrow: bool = False  # the planned units affect others, so a full reconcile is needed
+    instances: Mapping[str, RenderedInstance] = field(default_factory=dict)  # by unit
+    failed: Mapping[str, Problem] = field(default_factory=dict)  # the units that could not be rendered at all
+    frozen: frozenset[str] = frozenset()  # the units that are neither rendered nor planned
 
     @property
     def wanted(self) -> frozenset[Key]:
@@ -60,10 +57,9 @@ class Proposal:
 async def propose(
     plan_ctx: PlanContext, parent: Parent, records: Mapping[Key, Record], request: PlanRequest, intent: Intent | None = None
 ) -> Proposal:
-    """What would be done for a parent, read-only. `plan` and the controller both call this.
+    """Plan a parent. The controller and `copyhold plan` both call this. `intent` replaces the parent's own.
 
-    `intent` stands in for what the parent's object says, where that object does not show all of it. Raises Invalid (spec),
-    Blocked (account, tenant), Unavailable. Problems of single sources or targets are in the proposal.
+    Raises Invalid (spec), Blocked (ServiceAccount, tenant) and Unavailable. Problems of sources and targets are in the result.
     """
     intent = intent or parent.intent()
     if not isinstance(gate(intent.gate, request.now), Open):
@@ -114,7 +110,7 @@ def frozen_units(plan_ctx: PlanContext, parent: Parent, intent: Intent) -> froze
 
 
 def _as_shared(desired: Mapping[Key, Desired], records: Mapping[Key, Record], frozen: frozenset[str]) -> dict[Key, Desired]:
-    """What a unit renders and one that is frozen has as well belongs to both, although only one of them says so now."""
+    """Label a target as shared if a frozen unit has it too, although that unit is not rendered now."""
     if not frozen:
         return dict(desired)
     both = {key for key in desired if (record := records.get(key)) is not None and record.unit in frozen | {SHARED}}
@@ -122,14 +118,14 @@ def _as_shared(desired: Mapping[Key, Desired], records: Mapping[Key, Record], fr
 
 
 async def check_templates(plan_ctx: PlanContext, parent: Parent, intent: Intent) -> None:
-    """Raise Invalid, naming every wrong template and condition of a spec. Once per generation is enough."""
+    """Raise Invalid with the errors in the spec's templates and conditions. Once for each generation is enough."""
     problems = await plan_ctx.renderer.check(intent.groups)
     if problems:
         raise Invalid(problems[0].reason, f"{parent}: " + "; ".join(str(problem) for problem in problems[:10]))
 
 
 async def propose_nothing(plan_ctx: PlanContext, parent: Parent, records: Mapping[Key, Record], request: PlanRequest) -> Proposal:
-    """The plan that takes everything back. It needs only memory: no template, no context, no condition, no discovery."""
+    """The plan that prunes every target. It needs only the inventory: no template, source, condition or discovery."""
     identity = _last_account(parent, records, plan_ctx.accounts)
     owner = owner_of(parent, identity)
     live_reader = _live_reader(plan_ctx, parent, Actor(identity or Identity("", ""), parent.uid))
@@ -140,7 +136,7 @@ async def propose_nothing(plan_ctx: PlanContext, parent: Parent, records: Mappin
 
 
 def _last_account(parent: Parent, records: Mapping[Key, Record], accounts: Accounts) -> Identity | None:
-    """Who takes down: the account of the spec if that can still be made out, else the one that acted last."""
+    """The ServiceAccount for pruning: the one in the spec if that is valid, and otherwise a recorded one."""
     try:
         return account(parent.intent(), parent.namespace, accounts)
     except Problem:
@@ -154,7 +150,7 @@ def _wanted(selection: Selection, units: frozenset[str] | None, frozen: frozense
 
 
 def _concerns_others(rendering: Rendering, records: Mapping[Key, Record], units: frozenset[str]) -> bool:
-    """Does this part of the parent render what another unit, or several, have on record?"""
+    """Whether these units render a target that is shared, or recorded for another unit."""
     if SHARED in units:
         return True
     known = (records.get(key) for key in rendering.desired)
@@ -178,9 +174,6 @@ def _looks_at_the_clock(intent: Intent) -> bool:
     return any(group.policy.condition and uses_now(group.policy.condition) for group in intent.groups)
 
 
-# Looking: desired targets and memory -> items to decide on.
-
-
 async def _items(
     plan_ctx: PlanContext,
     parent: Parent,
@@ -202,7 +195,7 @@ async def _items(
 
 
 def _is_known(record: Record, rendering: Rendering, intent: Intent, plan_ctx: PlanContext) -> bool:
-    """Is it known that nothing renders this target any more? Not while its unit, or who has which namespaces, is not known."""
+    """Whether the target is certainly no longer rendered. That is unknown after an error in its unit or in a Tenant."""
     if plan_ctx.tenancy.unclear and intent.scope.kind in (ScopeKind.NAMESPACE, ScopeKind.TENANT):
         return False
     return not rendering.unknown if record.unit == SHARED else record.unit not in rendering.unknown
@@ -212,7 +205,7 @@ def _looked_at(record: Record, request: PlanRequest, plan_ctx: PlanContext) -> b
     if request.only is not None and record.key not in request.only:
         return False
     if request.frozen and record.unit in request.frozen | {SHARED}:
-        # It stays as it is, unless nothing but our finalizer keeps its namespace from going.
+        # A frozen target is left unchanged, unless its finalizer blocks the deletion of its namespace.
         return terminating(plan_ctx.tenancy.namespaces.get(record.key.namespace))
     return request.units is None or record.unit in request.units
 
@@ -232,7 +225,7 @@ async def _staying(
     records: Mapping[Key, Record],
     request: PlanRequest,
 ) -> list[Item]:
-    """One item per desired target; conditions are evaluated in one batch, on bodies read as the account."""
+    """One item for each desired target. Conditions are evaluated in one batch, on objects read as the ServiceAccount."""
     conditional = [target for target in desired if target.policy.condition]
     bodies = dict(zip((target.key for target in conditional), await _bodies(live_reader, conditional), strict=True))
     asked = [(target.policy.condition or "", bodies[target.key]) for target in conditional]
@@ -244,7 +237,7 @@ async def _staying(
         conditions[target.key] = body if isinstance(body, Problem) else next(verdicts)
     at_once: dict[Key, Item] = {}
     for target in desired:
-        item = None if target.key in bodies else _glanced(live_reader, parent, target, records.get(target.key), request)
+        item = None if target.key in bodies else _cached_item(live_reader, parent, target, records.get(target.key), request)
         if item is not None:
             at_once[target.key] = item
     asked_for = [target for target in desired if target.key not in at_once]
@@ -257,10 +250,10 @@ async def _staying(
     return [*at_once.values(), *read]
 
 
-def _glanced(
+def _cached_item(
     live_reader: LiveReader, parent: Parent, target: Desired, record: Record | None, request: PlanRequest
 ) -> Item | None:
-    """The item of a target that memory and watches tell enough of: most of them, most of the time, without a task for each."""
+    """The item of a target that needs no request. This is the common case, and avoids a task for each target."""
     told, live = live_reader.cached(resource_of(target), target.key, record, fresh=target.key in request.fresh)
     if not told or (live is not None and live.held_by(parent.manager) is None):
         return None
@@ -305,7 +298,7 @@ async def _item(
 
 
 async def _leaving(live_reader: LiveReader, parent: Parent, record: Record, *, known: bool, request: PlanRequest) -> Item:
-    """An item for a target that is recorded and not rendered."""
+    """The item of a target that is recorded but no longer rendered."""
     live: Live | None = None
     unit_problem: Problem | None = None
     if known or parent.kind.target_finalizer:  # if another client deleted the target, its finalizer must be removed

@@ -1,4 +1,4 @@
-"""After a total loss of memory: the parent's label is listed once over all served kinds, and proof decides what is ours."""
+"""Rebuilds a lost inventory from the labels and managedFields of live objects."""
 
 from collections.abc import Iterable
 
@@ -12,10 +12,9 @@ from policy.ssa.ownership import observe
 
 
 async def recover(cluster: Cluster, parent: Parent, kinds: Iterable[Resource] | None = None) -> dict[Key, Record]:
-    """The targets that provably belong to a parent whose records are lost, among all served kinds or among `kinds`.
+    """Find the targets of a parent among `kinds`, or among all served kinds that the controller may list.
 
-    Read as the manager, metadata only. A kind that it may not list is left out. What is found is taken back by `Remove` if it
-    was created and released if it was adopted: more is not known of it until the next apply.
+    The policy is unknown until the next apply. Until then, pruning deletes a created target and releases an adopted one.
     """
     records: dict[Key, Record] = {}
     for resource in await cluster.served() if kinds is None else kinds:

@@ -1,4 +1,4 @@
-"""What rendering an instance of a Template came to: the documents, and what its status tells of how they were made."""
+"""The result of rendering an instance of a Template: its documents, and the details that its status reports."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -11,7 +11,7 @@ from manager.render.documents import Document
 
 @dataclass(frozen=True, slots=True)
 class ResolvedParameter:
-    """One parameter as resolved; `source` is its `valueFrom` as written. Its value is shown only where that is asked for."""
+    """The value of a parameter, and its `valueFrom`. The status shows the value only if the Template asks for that."""
 
     name: str
     value: Any
@@ -20,7 +20,7 @@ class ResolvedParameter:
 
 @dataclass(frozen=True, slots=True)
 class MappedObject:
-    """A Secret or ConfigMap that is copied, and what kept it from being read."""
+    """A Secret or ConfigMap that is copied, and the problem of reading it, if any."""
 
     kind: str
     name: str
@@ -29,16 +29,12 @@ class MappedObject:
 
 @dataclass(frozen=True, slots=True)
 class RenderedInstance:
-    """One unit's share. `problems` are those of single sources: what could be rendered is applied, and nothing is removed.
-
-    `space` is the UID of the namespace that it was rendered for. `unserved`: a kind that it should have read is not served, and
-    something stands in for it until it is.
-    """
+    """An instance, rendered for one unit."""
 
     template: Manifest
     documents: Sequence[Document] = ()
     parameters: Sequence[ResolvedParameter] = ()
     mapped: Sequence[MappedObject] = ()
-    problems: Sequence[Problem] = ()
-    space: str = ""
-    unserved: bool = False
+    problems: Sequence[Problem] = ()  # of single sources: the documents are applied, but nothing is pruned
+    space: str = ""  # the UID of the namespace
+    unserved: bool = False  # a source's kind is not served, and a default was used instead

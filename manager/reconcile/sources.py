@@ -1,4 +1,4 @@
-"""Reads what templates and copies need: every body as the parent's account, each source once per pass."""
+"""Reads the objects that templates and copies need, as the parent's ServiceAccount and once for each reconcile."""
 
 import asyncio
 from collections.abc import Callable, Sequence
@@ -17,7 +17,7 @@ from policy.tenancy import Tenancy, Unit, check_reference
 
 @dataclass(frozen=True, slots=True)
 class Source:
-    """Something that was read, so that it can be watched. `namespace` "" means all of them."""
+    """An object or a list that was read, and can be watched. An empty `namespace` means all namespaces."""
 
     resource: Resource
     namespace: str
@@ -27,7 +27,7 @@ class Source:
 
 @dataclass(slots=True)
 class Inputs:
-    """The reader of one pass. `sources` collects what was read, and for which units ("" in the set: for all)."""
+    """The source reader of one reconcile. `sources` collects what was read, and for which units ("" means all)."""
 
     reader: ClusterReader
     renderer: Renderer
@@ -37,11 +37,11 @@ class Inputs:
     actor: Actor
     note: Callable[[str], None] = lambda _text: None
     sources: dict[Source, set[str]] = field(default_factory=dict)
-    unserved: bool = False  # a kind that was asked for is not served (yet): there is nothing to watch
+    unserved: bool = False  # a queried kind is not served yet, so it cannot be watched
     _reads: dict[Source, "asyncio.Task[list[Manifest]]"] = field(default_factory=dict)
 
     async def jobs(self, pairs: Sequence[tuple[Unit, Group, int]]) -> list[Job | Problem]:
-        """What is to be rendered for each unit and group; a Problem where a source could not be read."""
+        """The render job for each unit and group, or a Problem if one of its sources could not be read."""
         shared = _Shared(visible(self.parent.object))
         return await asyncio.gather(*(self._job(unit, group, index, shared) for unit, group, index in pairs))
 
@@ -70,12 +70,12 @@ class Inputs:
         copies: list[Copy] = []
         for at, query in enumerate(queries):
             found = await self._read(unit, query, self.parent.namespace, f"{place}[{at}]", copied=True)
-            # Never a copy of itself.
+            # An object is never copied onto itself.
             copies += [Copy(manifest=item, query=at) for item in found if item["metadata"].get("namespace") != unit.namespace]
         return copies
 
     async def _resolved(self, queries: Sequence[Query], variables: Manifest, place: str) -> list[Query]:
-        """The queries with their templated strings filled in."""
+        """Render the templated strings of the queries."""
         if not any(_templated(query) for query in queries):
             return list(queries)
         answers = await self.renderer.queries([(query, variables) for query in queries])
@@ -97,7 +97,7 @@ class Inputs:
         if query.name and resource.namespaced and not namespace:
             raise Invalid(Reason.INVALID, f"spec.{place}: namespace is missing: without one, select by labels")
         source = Source(resource, namespace, query.name, str(query.selector) if query.selector else "")
-        # One watch over all namespaces serves a query that follows the unit; its events name the namespace.
+        # Queries in each unit's own namespace share one cluster-wide watch.
         follows = resource.namespaced and not query.namespace and namespace == unit.namespace and bool(unit.namespace)
         watched = replace(source, namespace="") if follows else source
         items = await self.read(source, unit.key if follows else "", watched)
@@ -109,7 +109,7 @@ class Inputs:
         return items
 
     async def resource(self, api_version: str, kind: str) -> Resource:
-        """Where a kind is served. Raises the problems of discovery; that it is not served is noted."""
+        """Look up a kind, and set `unserved` if it is unknown. Raises the problems of discovery."""
         try:
             return await self.reader.resource(api_version, kind)
         except Blocked as problem:
@@ -117,7 +117,7 @@ class Inputs:
             raise
 
     async def read(self, source: Source, unit: str = "", watched: Source | None = None) -> list[Manifest]:
-        """What a source holds, read once per pass as the parent's account; it (or `watched`) is noted for a unit, "" for all."""
+        """Read a source, and record it (or `watched`) as a source of the unit. The unit "" means all units."""
         self.sources.setdefault(watched or source, set()).add(unit)
         if source not in self._reads:
             self._reads[source] = asyncio.ensure_future(self._fetch(source))
@@ -133,7 +133,7 @@ class Inputs:
 
 @dataclass(slots=True)
 class _Shared:
-    """Objects that many units have in common, made once."""
+    """The template variables that many units share, built once."""
 
     parent: Manifest
     tenants: dict[str, Manifest] = field(default_factory=dict)

@@ -1,4 +1,4 @@
-"""One apply, and what goes before it: the body is read where the manner of a target needs it, and the way is cleared."""
+"""Sends one server-side apply, including the read and the JSON patch that its `WriteOptions` may require first."""
 
 from dataclasses import replace
 
@@ -14,7 +14,7 @@ from policy.ssa.ownership import field_manager, without_finalizer
 
 
 def actor_for(owner: Owner) -> Actor | None:
-    """Who acts: the account, or the manager itself."""
+    """The ServiceAccount to impersonate, or None if the controller acts itself."""
     if owner.itself:
         return None
     namespace, _, name = owner.account.partition("/")
@@ -22,16 +22,16 @@ def actor_for(owner: Owner) -> Actor | None:
 
 
 def resource_for(decision: Decision) -> Resource:
-    """Where the target lives, from what is desired or, when nothing is, from memory alone."""
+    """The resource of a target, from its manifest or else from its record."""
     source = decision.item.desired or decision.item.record
     assert source is not None  # noqa: S101 - an item is desired, recorded or both
     return resource_of(source)
 
 
 async def prepare(cluster: Cluster, owner: Owner, decision: Decision) -> PreparedApply:
-    """What is sent for a Create, Adopt or Apply; the object is read, as the account, only where its manner needs that.
+    """Build the request for a Create, Adopt or Apply. The object is read only if the write options require it.
 
-    Raises Blocked (ControllerTaken), Stale when the object is not the one that was decided on, and the problems of reading.
+    Raises Blocked (ControllerTaken), Stale if the object was replaced since planning, and the problems of reading.
     """
     if not looks(decision):
         return PreparedApply(decision, to_apply(decision, owner, pinned=True))
@@ -43,7 +43,7 @@ async def prepare(cluster: Cluster, owner: Owner, decision: Decision) -> Prepare
 
 
 async def send(cluster: Cluster, owner: Owner, writing: PreparedApply) -> Applied:
-    """Clear the way, then apply. Raises what `Cluster.apply` raises."""
+    """Send the preparatory patch, if any, and then the apply. Raises the problems of `Cluster.apply`."""
     body, key = writing.body, writing.decision.key
     if writing.before:
         resource, actor = resource_for(writing.decision), actor_for(owner)
@@ -54,13 +54,13 @@ async def send(cluster: Cluster, owner: Owner, writing: PreparedApply) -> Applie
 
 
 async def dry_run(cluster: Cluster, owner: Owner, decision: Decision) -> None:
-    """The same apply as a dry run, without what goes before it. Raises what it would raise."""
+    """Send the apply as a server-side dry run, without the preparatory patch."""
     await _apply(cluster, owner, await prepare(cluster, owner, decision), dry_run=True)
 
 
 async def _apply(cluster: Cluster, owner: Owner, writing: PreparedApply, *, dry_run: bool) -> Applied:
     desired = writing.decision.item.desired
-    assert desired is not None  # noqa: S101 - the table applies only what is desired
+    assert desired is not None  # noqa: S101 - only desired targets are applied
     return await cluster.apply(
         resource_for(writing.decision),
         desired.ref.namespace,
@@ -75,7 +75,7 @@ async def _apply(cluster: Cluster, owner: Owner, writing: PreparedApply, *, dry_
 
 
 async def let_loose(cluster: Cluster, owner: Owner, decision: Decision) -> bool:
-    """Take our finalizer off what is going away; True when nothing is left that holds it."""
+    """Remove Copyhold's finalizer from a terminating target. Returns whether the target is now deleted."""
     resource, key, actor = resource_for(decision), decision.key, actor_for(owner)
     found = await read_metadata(cluster, resource, key, actor)
     if found is None or decision.item.live is None or found["metadata"]["uid"] != decision.item.live.uid:

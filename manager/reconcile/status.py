@@ -1,7 +1,4 @@
-"""The only place that sets conditions: what a parent's status says after a pass. Pure; the write is memory's.
-
-kstatus reads it: Ready False with Stalled True is a failure that waits for an edit, Reconciling True is work in progress.
-"""
+"""Builds the status of a native parent. For kstatus, Stalled=True means that an edit is needed, and Reconciling=True progress."""
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -19,17 +16,17 @@ from policy.kube.conditions import condition as told_so
 from policy.plan.prune_budget import Pruned
 
 MAX_LISTED_FAILURES = 3
-"""How many single failures a message spells out."""
+"""How many failures a message lists."""
 
 
 @dataclass(frozen=True, slots=True)
 class StatusInput:
-    """All that the status of a parent is made from."""
+    """Everything that a parent's status is built from."""
 
     parent: Parent
     records: Mapping[Key, Record]
     now: str
-    hold: Problem | None = None  # what holds the whole parent
+    hold: Problem | None = None  # the problem that blocks the whole parent
     cordoned: bool = False
     working: bool = False
     problems: Sequence[UnitProblem] = ()
@@ -37,14 +34,14 @@ class StatusInput:
     tenants: tuple[str, ...] | None = None
     pruned: tuple[Pruned, ...] = ()
     warnings: tuple[tuple[Reason, str], ...] = ()
-    leaving: frozenset[Key] = field(default_factory=frozenset)  # what is recorded and no longer wanted
-    units: frozenset[str] | None = None  # what the scope selects; None: it was not made out yet
-    instances: Mapping[str, RenderedInstance] = field(default_factory=dict)  # what instances of Templates last came to, by unit
-    spaces: Mapping[str, Manifest] = field(default_factory=dict)  # the namespaces that there are
+    leaving: frozenset[Key] = field(default_factory=frozenset)  # recorded, but no longer wanted
+    units: frozenset[str] | None = None  # the selected units; None until the scope has been evaluated
+    instances: Mapping[str, RenderedInstance] = field(default_factory=dict)  # by unit
+    spaces: Mapping[str, Manifest] = field(default_factory=dict)  # all namespaces
 
 
 def report(status_input: StatusInput) -> Manifest:
-    """The status, without the fields that memory writes."""
+    """The status, without the inventory's fields."""
     before = status_input.parent.status
     status: Manifest = {
         "observedGeneration": status_input.parent.generation,
@@ -62,7 +59,7 @@ def report(status_input: StatusInput) -> Manifest:
 
 
 def conditions(status_input: StatusInput, before: Iterable[Mapping[str, Any]]) -> list[Manifest]:
-    """Ready, Reconciling, Stalled and Cordoned, each with the time at which its status last changed."""
+    """Ready, Reconciling, Stalled, Cordoned, and the warnings."""
     known = {condition["type"]: condition for condition in before}
     ready, reason, message = _ready(status_input)
     stalled = _stalled(status_input)
@@ -84,7 +81,7 @@ def conditions(status_input: StatusInput, before: Iterable[Mapping[str, Any]]) -
 def condition(
     status_input: StatusInput, before: Mapping[str, Any] | None, type_: str, status: str, reason: Reason, message: str
 ) -> Manifest:
-    """One condition of this moment."""
+    """One condition. Its transition time is kept from `before` if its status is unchanged."""
     return told_so(before, type_, status, reason, message, generation=status_input.parent.generation, now=status_input.now)
 
 
@@ -106,7 +103,7 @@ def _ready(status_input: StatusInput) -> tuple[str, Reason, str]:
 
 
 def _fails_still(status_input: StatusInput) -> bool:
-    """Was a failure told of this generation, and is a target not mended? Then to try again is no transition of Ready."""
+    """Whether this generation has failed and a target still fails. Ready then stays False during the retry."""
     status = status_input.parent.status
     told = any((one["type"], one.get("reason")) == ("Ready", Reason.FAILED) for one in status.get("conditions") or ())
     unmended = (not record.ok and record.reason != Reason.PROGRESSING for record in status_input.records.values())
@@ -114,7 +111,7 @@ def _fails_still(status_input: StatusInput) -> bool:
 
 
 def _kept(status_input: StatusInput) -> tuple[str, Reason, str]:
-    """A cordoned parent says what it said before."""
+    """A cordoned parent keeps its Ready condition."""
     for condition in status_input.parent.status.get("conditions") or ():
         if condition["type"] == "Ready" and condition["status"] in ("True", "False"):
             return condition["status"], Reason(condition["reason"]), condition["message"]
@@ -137,18 +134,18 @@ def _failures(status_input: StatusInput) -> list[str]:
 
 
 def line(record: Record) -> str:
-    """How a message speaks of one target that failed."""
+    """The text for one failed target."""
     return f"{record.ref}: {record.reason}: {record.message}" if record.message else f"{record.ref}: {record.reason}"
 
 
 def summarize(head: str, lines: Sequence[str]) -> str:
-    """A count, and the first few of what was counted."""
+    """A heading, followed by the first few lines."""
     rest = f" (and {len(lines) - MAX_LISTED_FAILURES} more)" if len(lines) > MAX_LISTED_FAILURES else ""
     return f"{head}: {'; '.join(lines[:MAX_LISTED_FAILURES])}{rest}"
 
 
 def _stalled(status_input: StatusInput) -> tuple[Reason, str] | None:
-    """Only the author can go on: the first mistake, by name."""
+    """The first problem that only an edit can fix."""
     if isinstance(status_input.hold, Invalid):
         return status_input.hold.reason, str(status_input.hold)
     for unit_problem in status_input.problems:

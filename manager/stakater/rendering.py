@@ -1,4 +1,4 @@
-"""Instances of Templates: what each unit's share comes to, by the family that the instance is of."""
+"""Connects the planner to the renderers of Template Operator's API groups."""
 
 from collections.abc import Mapping, Sequence
 from datetime import datetime

@@ -1,13 +1,11 @@
-"""What is sent to a live object where that is not the manifest alone: its manner (`apis.intent.WriteOptions`) over what is there.
+"""Builds the apply for a target whose `WriteOptions` depend on the live object. The apply is pinned to that object's version.
 
-| manner | what is sent |
+| Option | What is sent |
 | --- | --- |
-| `retain` | what our entry owns, merge-patched by the manifest (RFC 7386): a dropped line stays, null removes |
-| `ignore` | at these paths what our entry still owns: what somebody else has set since is theirs, but for identity and marks |
-| `owner` | with the owner reference, if we created the object; if another controller owns it, nothing |
-| `yields` | before that, the controller named here becomes a plain owner |
-
-Pure. All of it holds for the object as it was read: uid and resourceVersion go along.
+| `retain` | the owned fields, merge-patched with the manifest (RFC 7386): a dropped field stays, and null removes it |
+| `ignore` | at these paths, only the fields that are still owned, so that another client's changes stay |
+| `owner` | the owner reference, if Copyhold created the object; nothing if the object has another controller |
+| `yields` | first a patch that turns the named controller into a plain owner |
 """
 
 from dataclasses import dataclass, replace
@@ -26,10 +24,7 @@ from policy.ssa.payload import SERVER_SET, Desired, is_mark, payload
 
 @dataclass(frozen=True, slots=True)
 class PreparedApply:
-    """One write: `before` is a JSON patch that clears the way (empty: none), `body` the apply after it.
-
-    `decision` is the one that was asked for, with what looking at the object showed: does it count as created?
-    """
+    """An apply (`body`) and the JSON patch to send `before` it, if any. `decision.created` reflects the live object."""
 
     decision: Decision
     body: Manifest
@@ -37,7 +32,7 @@ class PreparedApply:
 
 
 def looks(decision: Decision) -> bool:
-    """Must the object be read to know what to send?"""
+    """Whether the live object must be read to build the apply."""
     desired = decision.item.desired
     if desired is None or decision.item.live is None:
         return False
@@ -46,9 +41,9 @@ def looks(decision: Decision) -> bool:
 
 
 def prepare_apply(decision: Decision, owner: Owner, found: Manifest) -> PreparedApply:
-    """What is sent for an Adopt or Apply to the object as it was found. Raises Blocked (ControllerTaken)."""
+    """Build an Adopt or Apply for this live object. Raises Blocked (ControllerTaken)."""
     desired = decision.item.desired
-    assert desired is not None  # noqa: S101 - the table applies only what is desired
+    assert desired is not None  # noqa: S101 - only desired targets are applied
     created, before = _owned(decision, desired, found)
     fields = entry_of(found, owner.manager) or {}
     manifest = desired.manifest
@@ -84,7 +79,7 @@ def restore_identity(manifest: Manifest, wanted: Manifest, keep: tuple[str, ...]
 
 
 def _owned(decision: Decision, desired: Desired, found: Manifest) -> tuple[bool, list[Manifest]]:
-    """Does it count as created, and what makes room for our owner reference?"""
+    """Whether the object counts as created, and the patch that allows the new controller reference."""
     write_options, controller = desired.write_options, controller_of(found)
     if write_options.owner is None or controller is None:
         return decision.created, []
@@ -106,19 +101,16 @@ def _yields(write_options: WriteOptions, controller: Manifest) -> bool:
     return (controller.get("apiVersion"), controller.get("kind"), controller.get("name")) == write_options.yields
 
 
-# What stays of what was.
-
-
 def retain_fields(owned: Any, manifest: Any, nulls: tuple[tuple[str, ...], ...]) -> Any:
-    """RFC 7386: maps are merged, everything else is replaced, and null removes. The nulls of the manifest are given apart.
+    """Merge the manifest into the owned fields as in RFC 7386. `nulls` are the paths of the manifest's nulls.
 
-    A null takes away what was there, and nothing that the manifest gives in another spelling: `data: null` beside `stringData`.
+    A null removes only owned fields. `data: null` therefore does not remove what `stringData` provides.
     """
     return _merged(without(owned, nulls), manifest)
 
 
 def without(value: Any, paths: tuple[tuple[str, ...], ...]) -> Any:
-    """The same without what stands at these places."""
+    """A copy of the value without these paths."""
     for path in paths:
         value = _removed(value, path)
     return value
@@ -139,7 +131,7 @@ def _removed(value: Any, path: tuple[str, ...]) -> Any:
 
 
 def _ours(owned: Manifest, desired: Desired) -> Manifest:
-    """What our entry owns, without what is put on anew: identity, marks, the owner reference."""
+    """The owned fields without those that each apply adds again: identity, Copyhold's keys and the owner reference."""
     metadata = {key: value for key, value in (owned.get("metadata") or {}).items() if key not in SERVER_SET}
     for place in ("labels", "annotations"):
         if place in metadata:
@@ -151,7 +143,7 @@ def _ours(owned: Manifest, desired: Desired) -> Manifest:
 
 
 def _removals(found: Manifest, holder: str, nulls: tuple[tuple[str, ...], ...]) -> list[Manifest]:
-    """What a null takes away from others: what only we own goes by not being sent. A server makes an empty map of nothing."""
+    """The patch for nulls on fields that other field managers own. Omitting a field removes it only for its sole owner."""
     there = [path for null in nulls for path in _spared(_at(found, null), null)]
     entries = found["metadata"].get("managedFields") or ()
     ours, sent = entry_of(found, holder) or {}, field_manager(holder)
@@ -161,7 +153,7 @@ def _removals(found: Manifest, holder: str, nulls: tuple[tuple[str, ...], ...]) 
 
 
 def _spared(value: Any, path: tuple[str, ...]) -> list[tuple[str, ...]]:
-    """What a null takes away where it finds this value. Marks stay: they say who holds the object."""
+    """The paths that a null removes from this value. Copyhold's labels and annotations are never removed."""
     if value in (None, {}):
         return []
     if path[0] == "metadata" and isinstance(value, dict) and any(map(is_mark, value)):
@@ -170,7 +162,7 @@ def _spared(value: Any, path: tuple[str, ...]) -> list[tuple[str, ...]]:
 
 
 def _owns(fields: Manifest, path: tuple[str, ...]) -> bool:
-    """Does a field set own this place, something below it, or the whole of which it is a part?"""
+    """Whether a field set owns this path, a path below it, or an atomic value that contains it."""
     for key in path:
         inner = fields.get(f"f:{key}")
         if inner is None:

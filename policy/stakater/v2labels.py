@@ -1,4 +1,4 @@
-"""What a target of v2 is given in its manifest: whose it is, and the finalizer that holds it for a clean removal. Pure."""
+"""The labels, annotation and finalizer that tie a v2 target to its instance, and its write options."""
 
 from hashlib import sha256
 

@@ -1,4 +1,4 @@
-"""Giving what was approved: all targets or none; and keeping them as they were reviewed while the permit is active."""
+"""Applies all approved targets of a permit or none, and repairs them while the permit is active."""
 
 from dataclasses import dataclass, replace
 from datetime import datetime

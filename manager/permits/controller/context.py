@@ -1,4 +1,4 @@
-"""What conducting permits needs beside what every parent needs: the keys, the manager's namespace, and whom to tell."""
+"""The state that all permits of a replica share: signing keys, the controller's namespace, and observers."""
 
 from collections.abc import Callable
 from dataclasses import dataclass, field

@@ -1,7 +1,6 @@
-"""What is told about a permit: each transition is an Event and a line of the log, and both name the head of the trail.
+"""Builds the Event and the log line for a permit's transition.
 
-Whoever keeps them can prove that a tail was cut off (`copyhold permit verify --head`): the hash that they name is in it no more.
-Pure; manager.events writes.
+Both contain the head of the audit trail, so that `copyhold permit verify --head` can later detect a truncated trail.
 """
 
 import re

@@ -1,4 +1,4 @@
-"""A permit that was asked for becomes one that can be reviewed, or says why not; and the retry of one that failed."""
+"""Builds the snapshot of a new permit for its review, and retries a failed permit."""
 
 from dataclasses import dataclass
 from datetime import datetime

@@ -1,12 +1,10 @@
-"""One pass over a permit: whatever is due for it is done, step by step, until it waits for somebody or for a time.
+"""Reconciles a permit: performs the steps that are due, until the permit waits for a user or for a time.
 
-    doubt       what is signed and what is there differ: nothing is applied, and what was given is taken back
-    due         what to do now (policy.permits.due), by the API server's clock
-    do          prepare, activate, keep, take back (the files beside this one)
-    write       the step with its signature, status and records in one write; then it is told
+Each step verifies the audit trail, asks `policy.permits.schedule` for the action by the API server's clock, performs it, and
+saves the signed transition with the status and the records. A permit that fails verification is revoked.
 
-Guarantees: each step is written once, since the write is refused when somebody else has written meanwhile. Targets are recorded
-before they are made. At and after `until` nothing is applied, and taking back needs neither template nor context nor the trail.
+A transition is written once, because a concurrent write causes a conflict. Nothing is applied at or after `until`.
+Revoking needs no template, source or audit trail.
 """
 
 from collections.abc import Awaitable, Callable

@@ -1,10 +1,10 @@
-"""Taking back what a permit gave, whatever stands against it. It needs the permit's own record and nothing else.
+"""Revokes the targets of a permit, using only its inventory.
 
-| Obstacle | Then |
+| Obstacle | Response |
 | --- | --- |
-| the account may not, or is gone | the manager does it itself, for what is provably the permit's (RemovedByManager) |
-| somebody's finalizer keeps a role or a binding | it is emptied: it gives nothing while it stays |
-| a server that does not answer | it is tried again, and the permit is overdue meanwhile |
+| the ServiceAccount is deleted or lacks permissions | the controller removes what the permit provably owns (RemovedByManager) |
+| a finalizer blocks the deletion of a role or binding | the role or binding is emptied, so that it grants nothing |
+| the API server does not respond | the removal is retried, and the permit is overdue until then |
 """
 
 from dataclasses import replace

@@ -1,4 +1,4 @@
-"""Permit templates report whether, and where, permits can be made from them. Their own small loop: they apply nothing."""
+"""Reports in the status of each permit template whether it is valid, and in which namespaces it can be used."""
 
 from collections.abc import Callable, Mapping
 from datetime import datetime

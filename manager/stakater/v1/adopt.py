@@ -1,7 +1,6 @@
-"""What the original has made in namespaces that have left an instance of many since: put on record, so that it is taken back.
+"""Records the objects that Stakater's Template Operator left in namespaces that are no longer selected, so that they are pruned.
 
-The original keeps no record that we could read, and what it has frozen we never write. But what it made names the instance as its
-controller, and its entries in `status.deployedNamespaces` say where that is.
+That operator keeps no inventory. Its objects are found by their controller reference, in `status.deployedNamespaces`.
 """
 
 import asyncio

@@ -1,4 +1,4 @@
-"""What a pass over an instance of version 1, or of the legacy group, does in its own way."""
+"""The reconciler hooks for v1 and legacy instances."""
 
 from manager.reconcile.hooks import Hooks
 from manager.stakater.v1.adopt import adopt

@@ -1,4 +1,4 @@
-"""`resources.helm`: a chart, rendered for each namespace as `helm template` does."""
+"""Renders the chart in `resources.helm` for each namespace, as `helm template` does."""
 
 import asyncio
 from collections.abc import Sequence

@@ -1,7 +1,4 @@
-"""Instances of v1 and its legacy group: their Template, rendered for each namespace, from all of its sources.
-
-choose the Template -> complete the parameters -> manifests, Go template, chart, copies -> how each document is written
-"""
+"""Renders a v1 or legacy instance for each namespace, from its Template's manifests, Go template, chart and copies."""
 
 import asyncio
 from collections.abc import Iterable, Sequence

@@ -1,13 +1,7 @@
-"""What the status of an instance of version 1, or of the legacy group, says after a pass: the words of its documents. Pure.
+"""Builds the status of v1 and legacy instances.
 
-| kind | says |
-| --- | --- |
-| TemplateInstance | `status`, `reason`, `message`, hash and text of what was rendered, mapped objects, `observedAt` |
-| ClusterTemplateInstance, TemplateGroupInstance | one entry per namespace, mapped objects, hashes, `namespaceCount`, conditions |
-
-What was not rendered in this pass keeps what was said of it: frozen namespaces, and those that a partial pass left alone.
-`observedAt` is when something was last applied, so that a pass without a write changes nothing. The condition `Ready` tells no
-duration for the same reason.
+A namespace that was not rendered, because it is frozen or was not part of a partial reconcile, keeps its entry. `observedAt` is
+the time of the last apply, and Ready contains no duration, so that a reconcile without changes writes nothing.
 """
 
 from collections.abc import Iterable, Mapping, Sequence

@@ -1,8 +1,7 @@
-"""Templates of version 1 and of the legacy group: their finalizer, which stays while instances name them. They apply nothing.
+"""Keeps the finalizer on a v1 or legacy Template while instances refer to it.
 
-A Template owns the cluster-scoped objects that TemplateInstances have made: these go with it. Admission refuses to delete one
-that is in use; where it was asked past admission, the finalizer keeps the Template, and all that it owns, until the last instance
-is gone or names another one. Meanwhile it renders as before.
+A Template owns the cluster-scoped objects of its TemplateInstances. If admission was bypassed to delete a Template that is in
+use, the finalizer keeps it and these objects until its last instance is deleted or changed. Until then it still renders.
 """
 
 from collections.abc import Sequence

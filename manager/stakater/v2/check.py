@@ -1,4 +1,4 @@
-"""What a look at a v2 Template finds, before any instance uses it: it is read, and rendered where its literals are enough."""
+"""Validates a v2 Template without an instance. It is also rendered if its literal values are sufficient."""
 
 import re
 from datetime import datetime

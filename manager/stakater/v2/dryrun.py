@@ -1,4 +1,4 @@
-"""Rehearses what a pass would write: nothing of a new rendering is applied unless the server would take all of it."""
+"""Sends the writes of a v2 instance as a server-side dry run, so that it applies either all objects or none."""
 
 import asyncio
 from collections.abc import Collection, Iterator

@@ -1,4 +1,4 @@
-"""Looks back at the objects of a v2 instance: what its outputs read from them, and what bears its label when memory is lost."""
+"""Reads the outputs of a v2 instance from its objects, and finds its objects by label if the inventory is lost."""
 
 import asyncio
 from collections.abc import Iterable, Mapping

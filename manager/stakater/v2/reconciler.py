@@ -1,15 +1,11 @@
-"""One pass over a v2 TemplateInstance: the pipeline of its documents, over the planner and the executor of every parent.
+"""Reconciles a v2 TemplateInstance, which applies all of its objects or none.
 
-    finalizer   before anything else
-    propose     Template, target namespace, parameters, documents, decisions (reads only); frozen: nothing of that
-    rehearse    a server-side dry run of every write; one refusal, and nothing is touched
-    apply       every object, after it and its kind were written down
-    dispose     only when all of them are applied: what is not rendered any more
-    read back   outputs
-    report      conditions up to the first stage that failed, in one write, and only when something differs
+1. Add the finalizer, then plan. A frozen instance is not rendered again.
+2. Send every write as a server-side dry run. If one is refused, nothing is changed.
+3. Record and apply every object. Only if all succeed, prune the objects that are no longer rendered.
+4. Read the outputs, and write the conditions up to the first stage that failed.
 
-Guarantees: while anything of a new rendering fails, what the one before made stays, and stays recorded. Taking down needs memory,
-or labels, and nothing else.
+While a new rendering fails, the previous objects stay. Finalizing needs only the inventory, or else the objects' labels.
 """
 
 from collections.abc import Callable, Collection, Iterable, Mapping

@@ -1,4 +1,4 @@
-"""Instances of v2: which Template, whether their namespace may use it, what its parameters are, what it comes to."""
+"""Renders a v2 instance: finds its Template, checks that its namespace may use it, and resolves the parameters."""
 
 import asyncio
 from collections.abc import Iterator, Mapping, Sequence

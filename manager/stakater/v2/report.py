@@ -1,4 +1,4 @@
-"""The status of a v2 TemplateInstance, as its documents have it, without what memory writes. The write is the pass's."""
+"""Builds the status of a v2 TemplateInstance."""
 
 from collections.abc import Iterable, Sequence
 from typing import Any

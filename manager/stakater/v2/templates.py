@@ -1,11 +1,6 @@
-"""The Templates of v2: each is judged, says whether it can be rendered, and stays while an instance names it. It applies nothing.
+"""Validates v2 Templates, reports their status, and keeps their finalizer while instances refer to them.
 
-    finalizer   before anything names it
-    judge       once per generation; again while a repository does not answer
-    report      phase and conditions, when they differ
-    deletion    held while any instance names it, however that stands; the finalizer goes with the last of them
-
-Nobody polls: who names a Template wakes it when it comes, changes or goes.
+A Template is validated once for each generation, and again while its chart repository does not respond.
 """
 
 from dataclasses import dataclass

@@ -4,14 +4,11 @@ import sys
 from types import FrameType
 from typing import Any
 
-from apis.kind import EVERY, Kind
 from manager.controller.controller import Controller
 from tests.support.stage import Stage, config_map, group
 
 
-def test_the_path_of_a_native_target_enters_neither_permits_nor_template_operator(
-    stage: Stage
-) -> None:
+def test_the_path_of_a_native_target_enters_neither_permits_nor_template_operator(stage: Stage) -> None:
     """Trace the controller's thread from the parent's first event to its deletion, with permits and all API groups enabled."""
     tenant = stage.tenant(plan=stage.mark)
     target = config_map("hello", namespace=stage.namespace("a", tenant))
