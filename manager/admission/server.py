@@ -4,7 +4,7 @@ If a handler fails or times out, the response is 200 with `allowed: false` and a
 a request. Request content is never logged. Nor is the text of an unexpected exception, which may quote it. Clients are not
 authenticated, because a response concerns only its own request and changes nothing in the controller.
 
-Limits: BODY_BOUND, LONGEST_HEADERS, CONNECTIONS, MAX_CONCURRENT_REVIEWS, ANSWER_SECONDS per review (including its wait),
+Limits: BODY_BOUND, 128 headers of 8 KiB, CONNECTIONS, MAX_CONCURRENT_REVIEWS, ANSWER_SECONDS per review (with its wait),
 READ_SECONDS to receive a request, and IDLE_SECONDS between two requests on a connection.
 
 Source: https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/
@@ -12,17 +12,17 @@ Source: https://kubernetes.io/docs/reference/access-authn-authz/extensible-admis
 
 import asyncio
 import ssl
-from collections import deque
 from collections.abc import Awaitable, Callable, Mapping
 from http import HTTPStatus
-from typing import Protocol, cast
+from typing import Protocol
 
 import orjson
 import structlog
 
 from apis.meta import Manifest
 from apis.problems import Problem, Unavailable
-from manager.transport.server import PROCEED, REFUSAL, Answer, Received, Receiver, plain
+from manager.transport.listener import Connection, Listener
+from manager.transport.server import Answer, Received, plain
 
 log = structlog.get_logger("copyhold")
 
@@ -56,41 +56,22 @@ class CertificateSource(Protocol):
         ...
 
 
-class Server:
+class Server(Listener):
     """Answers reviews by handlers, each known by its path (`/permits`)."""
 
     def __init__(
         self, handlers: Mapping[str, Handler], certificates: CertificateSource, *, answer_seconds: float = ANSWER_SECONDS
     ) -> None:
+        super().__init__(connections=CONNECTIONS, read=READ_SECONDS, idle=IDLE_SECONDS, body=BODY_BOUND, pipelined=EARLY)
         self._handlers = handlers
         self._certificates = certificates
         self._answer_seconds = answer_seconds
         self._slots = asyncio.Semaphore(MAX_CONCURRENT_REVIEWS)
-        self._listener: asyncio.Server | None = None
-        self.connections: set[Connection] = set()
 
     async def start(self, host: str, port: int) -> int:
         """Listen, and return the port (which is chosen by the system when 0 was asked for). Raises OSError when it is taken."""
-        loop = asyncio.get_running_loop()
-        context = self._certificates.front()
-        self._listener = await loop.create_server(
-            lambda: Connection(self), host, port, ssl=context, ssl_handshake_timeout=READ_SECONDS, ssl_shutdown_timeout=1.0
-        )
-        bound: int = self._listener.sockets[0].getsockname()[1]
-        return bound
-
-    async def stop(self, grace: float = 2.0) -> None:
-        """Listen no longer, let what is being decided be answered for `grace` seconds, then cut what is left."""
-        if self._listener is None:
-            return
-        self._listener.close()
-        busy = [connection.task for connection in self.connections if connection.task is not None]
-        if busy:
-            await asyncio.wait(busy, timeout=grace)
-        for connection in tuple(self.connections):
-            connection.abort()
-        await asyncio.gather(*busy, return_exceptions=True)
-        self._listener = None
+        tls = self._certificates.front()
+        return await self._listen(Connection, host, port, ssl=tls, ssl_handshake_timeout=READ_SECONDS, ssl_shutdown_timeout=1.0)
 
     async def answer(self, received: Received) -> Answer:
         """The answer to one request."""
@@ -128,77 +109,6 @@ class Server:
             remedy = "see the log of its manager, and please report it"
             said = f"Copyhold failed by a defect ({type(error).__name__}): {remedy}"
             return _failed(HTTPStatus.INTERNAL_SERVER_ERROR, "InternalError", said)
-
-
-class Connection(asyncio.Protocol):
-    """One client: its requests are answered one after the other."""
-
-    def __init__(self, server: Server) -> None:
-        self._server = server
-        self._receiver = Receiver(self._whole, lambda: self._transport.write(PROCEED), longest=BODY_BOUND)
-        self._waiting: deque[Received] = deque()
-        self._timer: asyncio.TimerHandle | None = None
-        self._reading = False
-        self.task: asyncio.Task[None] | None = None
-
-    # asyncio.Protocol
-
-    def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        """A client is there."""
-        self._transport = cast(asyncio.Transport, transport)  # uvloop's is one in all but its bases
-        if len(self._server.connections) >= CONNECTIONS:
-            self._transport.abort()
-            return
-        self._server.connections.add(self)
-        self._expect(READ_SECONDS)
-
-    def connection_lost(self, exc: Exception | None) -> None:  # noqa: ARG002 - the protocol's signature
-        """A client is gone: nobody waits for an answer any more."""
-        self._server.connections.discard(self)
-        self._expect(None)
-        if self.task is not None:
-            self.task.cancel()
-
-    def data_received(self, data: bytes) -> None:
-        """Read on."""
-        if not self._reading and self.task is None:
-            self._reading = True
-            self._expect(READ_SECONDS)
-        if not self._receiver.feed(data):
-            self._transport.write(REFUSAL)
-            self._transport.close()
-
-    # Parts.
-
-    def abort(self) -> None:
-        """Cut the connection now."""
-        self._transport.abort()
-
-    def _expect(self, seconds: float | None) -> None:
-        """Cut the connection when so long nothing has changed; None: it is our turn."""
-        if self._timer is not None:
-            self._timer.cancel()
-        loop = asyncio.get_running_loop()
-        self._timer = None if seconds is None else loop.call_later(seconds, self.abort)
-
-    def _whole(self, received: Received) -> None:
-        self._waiting.append(received)
-        self._expect(None)
-        if len(self._waiting) > EARLY:
-            self.abort()
-        elif self.task is None:
-            self.task = asyncio.get_running_loop().create_task(self._answered())
-
-    async def _answered(self) -> None:
-        while self._waiting and not self._transport.is_closing():
-            received = self._waiting.popleft()
-            answer = await self._server.answer(received)
-            self._transport.write(answer.wire(keep=received.keep, head=received.method == "HEAD"))
-            if not received.keep:
-                self._transport.close()
-        self.task = None
-        self._reading = False
-        self._expect(IDLE_SECONDS)
 
 
 def _request(body: bytes) -> Manifest | None:

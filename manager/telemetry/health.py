@@ -6,19 +6,25 @@ read the response. There is no authentication. Only the metrics name objects of 
 """
 
 import asyncio
+import re
 from collections.abc import Callable
-from contextlib import suppress
 from dataclasses import dataclass
 from http import HTTPStatus
 
-from manager.transport.server import Answer, plain
+from manager.transport.listener import Connection, Listener
+from manager.transport.server import Answer, Received, plain
 
 HEAD_BOUND = 8192
 READ_SECONDS = 5.0
 WRITE_SECONDS = 10.0
 LINGER_SECONDS = 1.0
 CONNECTIONS_BOUND = 64
-
+_REJECTIONS = {
+    HTTPStatus.BAD_REQUEST: "not a request of HTTP/1.1",
+    HTTPStatus.REQUEST_TIMEOUT: "no request came",
+    HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE: f"at most {HEAD_BOUND} bytes",
+    HTTPStatus.SERVICE_UNAVAILABLE: "too many connections",
+}
 
 Ready = Callable[[], list[str]]
 """What is missing until the manager can work, one short line each; empty when it is ready."""
@@ -32,74 +38,24 @@ class Exposition:
     content_type: str
 
 
-class Health:
+class Health(Listener):
     """The server. `ready` is asked on each probe and must be quick."""
 
     def __init__(self, ready: Ready, metrics: Exposition, *, read_seconds: float = READ_SECONDS) -> None:
+        super().__init__(connections=CONNECTIONS_BOUND, read=read_seconds, idle=WRITE_SECONDS)
         self._ready = ready
         self._metrics = metrics
-        self._read_seconds = read_seconds
-        self._server: asyncio.Server | None = None
-        self._busy: set[asyncio.Task[None]] = set()
 
     async def start(self, host: str, port: int) -> int:
         """Listen, and return the port (which is chosen by the system when 0 was asked for). Raises OSError when it is taken."""
-        self._server = await asyncio.start_server(self._connected, host, port, limit=HEAD_BOUND)
-        bound: int = self._server.sockets[0].getsockname()[1]
-        return bound
+        return await self._listen(_Probe, host, port)
 
-    async def stop(self, grace: float = 2.0) -> None:
-        """Listen no longer, let answers under way be taken for `grace` seconds, then cut what is left."""
-        if self._server is None:
-            return
-        self._server.close()
-        if self._busy:
-            await asyncio.wait(self._busy, timeout=grace)
-        for task in self._busy:
-            task.cancel()
-        await asyncio.gather(*self._busy, return_exceptions=True)
-        await self._server.wait_closed()
-        self._server = None
-
-    def _connected(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        task = asyncio.get_running_loop().create_task(self._serve(reader, writer))
-        self._busy.add(task)
-        task.add_done_callback(self._busy.discard)
-
-    async def _serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        try:
-            method, answer = await self._exchange(reader)
-            writer.write(answer.wire(head=method == "HEAD"))
-            async with asyncio.timeout(WRITE_SECONDS):
-                await writer.drain()
-            await _linger(reader, writer)
-        except (OSError, asyncio.IncompleteReadError, TimeoutError):
-            # The client went away: there is nobody to tell, and a port scan is not worth a line in the log.
-            pass
-        finally:
-            writer.close()
-            with suppress(OSError):
-                await writer.wait_closed()
-
-    async def _exchange(self, reader: asyncio.StreamReader) -> tuple[str, Answer]:
-        if len(self._busy) > CONNECTIONS_BOUND:
-            return "", plain(HTTPStatus.SERVICE_UNAVAILABLE, "too many connections")
-        try:
-            async with asyncio.timeout(self._read_seconds):
-                head = await reader.readuntil(b"\r\n\r\n")
-        except asyncio.LimitOverrunError:
-            return "", plain(HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE, f"at most {HEAD_BOUND} bytes")
-        except TimeoutError:
-            return "", plain(HTTPStatus.REQUEST_TIMEOUT, "no request came")
-        match head.split(b"\r\n", 1)[0].decode("latin-1").split(" "):
-            case [method, target, "HTTP/1.0" | "HTTP/1.1"]:
-                return method, await self._answer(method, target.partition("?")[0])
-        return "", plain(HTTPStatus.BAD_REQUEST, "not a request of HTTP/1.1")
-
-    async def _answer(self, method: str, path: str) -> Answer:
+    async def answer(self, received: Received) -> Answer:
+        """The response to a probe or a scrape."""
+        path = received.target.partition(b"?")[0].decode("latin-1")
         if path not in ("/healthz", "/readyz", "/metrics"):
             return plain(HTTPStatus.NOT_FOUND, "here are /healthz, /readyz and /metrics")
-        if method not in ("GET", "HEAD"):
+        if received.method not in ("GET", "HEAD"):
             return plain(HTTPStatus.METHOD_NOT_ALLOWED, "only GET and HEAD", allow="GET, HEAD")
         if path == "/metrics":
             # Ten thousand parents are a third of a second of text: not on the loop that renews the Leases.
@@ -110,10 +66,28 @@ class Health:
         return plain(HTTPStatus.OK, "ok")
 
 
-async def _linger(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-    """Take what the client still sends before closing: closing on unread bytes resets the connection and loses the answer."""
-    writer.write_eof()
-    with suppress(TimeoutError):
-        async with asyncio.timeout(LINGER_SECONDS):
-            while await reader.read(HEAD_BOUND):
-                pass
+class _Probe(Connection):
+    """A connection for one request. It checks the head, because aiohttp limits only single lines and accepts HTTP/2.0."""
+
+    persistent = False
+    malformed = plain(HTTPStatus.BAD_REQUEST, _REJECTIONS[HTTPStatus.BAD_REQUEST])
+    _head: bytes | None = b""
+
+    def data_received(self, data: bytes) -> None:
+        if self._head is not None:
+            head, end, _ = (self._head + data).partition(b"\r\n\r\n")
+            self._head = None if end else head
+            if len(head) > HEAD_BOUND:
+                self.reject(HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE)
+            elif end and not re.match(rb"\S+ \S+ HTTP/1\.[01](\r\n|$)", head):
+                self.reject(HTTPStatus.BAD_REQUEST)
+        super().data_received(data)
+
+    def reject(self, status: HTTPStatus = HTTPStatus.REQUEST_TIMEOUT) -> None:
+        # Discard further input for a moment: closing with unread bytes resets the connection and loses the response.
+        self._head = None
+        self.close()
+        self._after(LINGER_SECONDS, self.abort)
+        if self.transport is not None:
+            self.transport.write(plain(status, _REJECTIONS[status]).wire())
+            self.transport.write_eof()

@@ -1,4 +1,4 @@
-"""Parses HTTP/1.1 requests and formats responses for the health server, the admission server and the embedded cluster."""
+"""The request and response types of the HTTP servers, and the embedded cluster's HTTP/1.1 request parser."""
 
 from collections.abc import Callable
 from dataclasses import dataclass

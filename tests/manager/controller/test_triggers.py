@@ -1,5 +1,6 @@
 """Which event concerns whom: each row is a change of the world, and exactly the work that it makes."""
 
+from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from typing import Any, cast
 
@@ -77,10 +78,11 @@ class Scene:
     triggers: Triggers
     told: list[str]
 
-    def parent_state(self, of: Parent, *records: Record, **known: Any) -> ParentState:
+    def parent_state(self, of: Parent, *records: Record, in_flight: Iterable[Key] = (), **known: Any) -> ParentState:
         """What this replica knows of a parent that it has reconciled."""
         memory = Inventory(cast(Cluster, Objects()), of, RECORDS, PARENTS, inline=True)
         made = ParentState(of, memory, {one.key: one for one in records}, last_plan=LastPlan(**known))
+        made.in_flight.update(in_flight)
         self.triggers.states[of.uid] = made
         return made
 
