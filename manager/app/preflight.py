@@ -12,12 +12,7 @@ from manager.kube.interfaces import Cluster, Resource
 log = structlog.get_logger("copyhold")
 
 REVIEW = Resource("authorization.k8s.io", "v1", "SelfSubjectAccessReview", "selfsubjectaccessreviews", False)
-EXTRA: Manifest = {
-    "verb": "impersonate",
-    "group": "authentication.k8s.io",
-    "resource": "userextras",
-    "subresource": PARENT_EXTRA,
-}
+EXTRA: Manifest = {"verb": "impersonate", "group": "authentication.k8s.io", "resource": "userextras", "subresource": PARENT_EXTRA}
 
 
 async def check(cluster: Cluster) -> None:

@@ -173,10 +173,7 @@ def document(found: "Explanation") -> Manifest:
         value=found.value,
         owners=[
             _filled(
-                manager=one.holder.manager,
-                operation=one.holder.operation,
-                subresource=one.holder.subresource,
-                parent=one.parent,
+                manager=one.holder.manager, operation=one.holder.operation, subresource=one.holder.subresource, parent=one.parent
             )
             for one in found.owned
         ],

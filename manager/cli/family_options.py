@@ -60,9 +60,7 @@ chart_addresses_option = click.option(
     " several times.",
 )
 take_over_option = click.option(
-    "--take-over",
-    is_flag=True,
-    help="Serve these families although the original seems to run: both write the same objects.",
+    "--take-over", is_flag=True, help="Serve these families although the original seems to run: both write the same objects."
 )
 
 

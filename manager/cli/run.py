@@ -153,10 +153,7 @@ def run(
     from manager.telemetry.log import configure
 
     settings = Settings(
-        families=families,
-        kinds=resolve_kinds(wanted, families) if wanted else None,
-        leases=not single_replica,
-        **given,
+        families=families, kinds=resolve_kinds(wanted, families) if wanted else None, leases=not single_replica, **given
     )
     try:
         switched = switches(os.environ)

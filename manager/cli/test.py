@@ -26,11 +26,7 @@ def read_all(folders: Sequence[str]) -> list[Example]:
 
 
 async def run_examples(
-    examples: Sequence[Example],
-    output: str,
-    run_options: RunOptions,
-    kubeconfig: str | None,
-    context: str | None,
+    examples: Sequence[Example], output: str, run_options: RunOptions, kubeconfig: str | None, context: str | None
 ) -> int:
     """Run them one after the other and tell of them; answers the exit code."""
     printer = Printer(Console(stderr=output == "junit", highlight=False, soft_wrap=True))

@@ -130,10 +130,7 @@ def _title(group: Group, index: int) -> str:
 
 
 async def _placed(
-    plan_ctx: PlanContext,
-    documents: Sequence[tuple[Document, Place]],
-    result: Rendering,
-    records: Mapping[Key, Record],
+    plan_ctx: PlanContext, documents: Sequence[tuple[Document, Place]], result: Rendering, records: Mapping[Key, Record]
 ) -> list[Desired]:
     served = await _served(plan_ctx.reader, documents)
     targets: list[Desired] = []

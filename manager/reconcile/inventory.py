@@ -103,8 +103,6 @@ class Inventory:
         if self._stored.layout.shards:
             await self.write({}, without_inventory(self._wanted))
 
-    # Reading
-
     async def _read(self) -> None:
         index = index_of(self._parent.uid, self._parent.status)
         if not index.layout.shards:
@@ -121,8 +119,6 @@ class Inventory:
             parts[name] = StoredShard(found, live["digest"])
             self.records |= found
         self._stored = StoredInventory(index.layout, parts)
-
-    # Shards
 
     async def _put(self, shard: Shard, plan: WritePlan) -> None:
         metadata = self._shards.get(shard.name)
@@ -192,8 +188,6 @@ class Inventory:
             if item["metadata"]["name"] not in self._stored.parts:
                 await _drop(self._cluster, self._record, item["metadata"])
                 self._shards.pop(item["metadata"]["name"], None)
-
-    # The status
 
     async def _tell(self, wanted: Manifest) -> bool:
         for attempt in range(ATTEMPTS):

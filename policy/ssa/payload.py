@@ -12,17 +12,7 @@ from typing import Any
 import orjson
 
 from apis.intent import Policy, WriteOptions
-from apis.meta import (
-    ACCOUNT_PREFIX,
-    ACTIVE_UNTIL_PREFIX,
-    MANAGED,
-    PARENT_PREFIX,
-    PROTECTED,
-    TARGET_PREFIX,
-    Key,
-    Manifest,
-    Ref,
-)
+from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, MANAGED, PARENT_PREFIX, PROTECTED, TARGET_PREFIX, Key, Manifest, Ref
 
 # What only the server may set, or what says nothing when it is applied.
 SERVER_SET = frozenset(

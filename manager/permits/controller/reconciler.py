@@ -127,8 +127,6 @@ class _Reconcile:
             message = f"this holds the request up, and is tried again: {problem}"
             await self._write(with_ready(self.status, self.ctx.clock.now(), "False", Reason.UNAVAILABLE, message))
 
-    # What is signed and what is there.
-
     async def _doubt(self) -> str:
         """Why the permit is not to be believed; empty when everything is proved.
 
@@ -149,8 +147,6 @@ class _Reconcile:
         message = f"nothing is applied, since this cannot be proved: {doubt}; expire the permit, and make another one"
         await self._write(with_ready(self.status, self.ctx.clock.now(), "False", Reason.TRAIL_BROKEN, message))
         return False
-
-    # Beginning.
 
     async def _create(self, _: Due, now: datetime) -> bool:
         """The finalizer first: from here on there may be something to take back."""
@@ -179,14 +175,10 @@ class _Reconcile:
             self.state.retries.reset(WHOLE)
         return made.step is not None
 
-    # Waiting.
-
     async def _wait(self, found: Due, _: datetime) -> bool:
         await self._write(self.status)
         self._look_at(found.at)
         return False
-
-    # Giving.
 
     async def _activate(self, found: Due, now: datetime) -> bool:
         if not self.status.get("active"):
@@ -211,8 +203,6 @@ class _Reconcile:
         self.result.requeue_after(WHOLE, outcome.again)
         self._look_at(found.at)
         return outcome.step is not None
-
-    # Ending.
 
     async def _expire(self, found: Due, _: datetime) -> bool:
         """The access goes first: that it is over is written down afterwards."""
@@ -268,8 +258,6 @@ class _Reconcile:
         self.result.merge(await finish(self.ctx, self.state))
         permits.forget(parent.uid)
         return False
-
-    # Writing and telling.
 
     async def _remember(self) -> None:
         await self._write(self.status)

@@ -84,11 +84,7 @@ async def _cluster_scoped(reader: ClusterReader, rendered: Iterable[list[Documen
 
 
 def _made(
-    one: RenderRequest,
-    rendered: list[Document] | Problem,
-    mapped: Copies,
-    inputs: Inputs,
-    wide: frozenset[tuple[str, str]],
+    one: RenderRequest, rendered: list[Document] | Problem, mapped: Copies, inputs: Inputs, wide: frozenset[tuple[str, str]]
 ) -> RenderedInstance | Problem:
     if isinstance(rendered, Problem):
         return rendered

@@ -81,9 +81,6 @@ def _waits(conflicts: Collection[Decision]) -> Iterator[Wait]:
             yield Wait(resource_of(desired), desired.ref.namespace, desired.ref.name, desired.unit)
 
 
-# What this very rendering makes possible: kinds that it defines, and namespaces that it creates.
-
-
 def _kinds_to_come(plan: Plan) -> frozenset[tuple[str, str]]:
     definitions = [
         decision.item.desired.manifest["spec"]
@@ -105,9 +102,6 @@ def _spaces_to_come(plan: Plan) -> frozenset[str]:
         for decision in plan.decisions
         if (decision.key.group, decision.key.kind, decision.verb) == ("", "Namespace", Verb.CREATE)
     )
-
-
-# The dry run.
 
 
 async def _dry_run(ctx: ReconcileContext, plan: Plan) -> list[tuple[Key, Problem]]:

@@ -83,8 +83,6 @@ class _Reconcile:
         self.result = Result()
         self.tracked: list[str] = list(state.parent.status.get("trackedGVKs") or ())
 
-    # Keeping.
-
     async def keep(self) -> None:
         """Make it what its Template says, or say at which stage that failed."""
         if self.state.parent.kind.finalizer not in self.state.parent.finalizers:
@@ -181,8 +179,6 @@ class _Reconcile:
         record = self.state.records.get(key)
         return record is not None and record.ok and bool(record.uid) and record.reason != Reason.TERMINATING
 
-    # Ending.
-
     async def finalize(self) -> None:
         """The instance is being deleted: everything goes, from memory or by its labels; the finalizer goes last."""
         state = self.state
@@ -198,8 +194,6 @@ class _Reconcile:
             await (self._write(self._summary(disposal=disposal)) if disposal else self._remember())
             return
         self.result.merge(await finish(self.ctx, state))
-
-    # Telling.
 
     async def _fail(self, failure: StageFailure, problems: Collection[Problem], made: RenderedInstance | None = None) -> None:
         """Say so, and come back; what passes by itself is only spoken of when it stays."""
