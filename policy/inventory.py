@@ -413,7 +413,7 @@ class StoredShard:
 
 @dataclass(frozen=True, slots=True)
 class StoredInventory:
-    """Memory as it is stored: its layout, and each shard by name."""
+    """The stored inventory: its layout, and each shard by name."""
 
     layout: Layout = field(default_factory=Layout)
     parts: Mapping[str, StoredShard] = field(default_factory=dict)

@@ -134,7 +134,7 @@ class Inventories:
     async def of(self, parent: Parent) -> Mapping[Key, Record]:
         """What is recorded. Raises Blocked (Unresolved), Unavailable."""
         if parent.uid not in self._read:
-            # Loading only reads, which a World can do; writing is what Memory needs a Cluster for.
+            # Loading only reads, so a ClusterReader is enough.
             self._read[parent.uid] = (await Inventory.load(cast(Cluster, self._reader), parent)).records
         return self._read[parent.uid]
 

@@ -256,7 +256,7 @@ class _Reconcile:
 
     @property
     def _summary(self) -> Callable[..., Summary]:
-        """A Course of this moment; the keywords are its."""
+        """Builds a Summary for the current generation and time."""
         return partial(
             Summary, self.state.parent.generation, format_time(self.ctx.clock.now()), count=len(self.state.last_plan.wanted)
         )

@@ -49,7 +49,7 @@ class Bench:
 
 @asynccontextmanager
 async def bench(access: Access) -> AsyncIterator[Bench]:
-    """Surroundings over a server, as its administrator."""
+    """A PlanContext over a server, as its administrator."""
     client = Client(endpoint(access))
     cluster, renderer = ApiCluster(client), Shared()
 
