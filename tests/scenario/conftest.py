@@ -1,6 +1,8 @@
 """The stage on which the scenarios play: a real server, our kinds and policies, and a manager with its own account."""
 
 from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
 
 import pytest
 
@@ -18,6 +20,13 @@ from tests.support.stage import Stage
 def stage(api: Api, manager_access: Access, crds: tuple[Kind, ...], policies: tuple[Manifest, ...]) -> Iterator[Stage]:
     """A stage of the test's own."""
     yield from stages.stage(api, manager_access)
+
+
+@pytest.fixture
+def private_stage(server: Access, tmp_path: Path) -> Iterator[Stage]:
+    """A stage on a new server that no other test uses."""
+    with beside(server) as own, control_planes(own, tmp_path) as prepared:
+        yield from stages.stage(prepared.api, replace(own.access, tokens={"admin": prepared.manager}))
 
 
 @pytest.fixture(scope="session")

@@ -156,8 +156,9 @@ def test_case_115_when_a_namespace_joins_only_that_namespace_is_written(stage: S
 
 
 @pytest.mark.soak
-def test_case_116_an_idle_manager_of_2000_targets_sends_nothing(stage: Stage) -> None:
+def test_case_116_an_idle_manager_of_2000_targets_sends_nothing(private_stage: Stage) -> None:
     """Case 116: for 20 seconds no request at all, and the one appointment left is the resync in ten minutes."""
+    stage = private_stage  # on a shared server, another test's CRD makes the controller list the kinds that it could not find
     manager = stage.manager()
     parent = stage.global_resource("idle", group(template=_many(2000, stage.home), policy=OPEN), scope="None")
     stage.ready(parent, timeout=120)
