@@ -12,6 +12,7 @@ from manager.controller.cache import Cache
 from manager.controller.cache_sync import catch_up
 from manager.controller.controller import Controller, Extensions, Options
 from manager.controller.tenant_status import TenantStatusLoop
+from manager.controller.triggers import Listeners
 from manager.election.elector import Elector, NoElection
 from manager.kube.interfaces import Cluster
 from manager.permits.controller.context import Permits
@@ -49,7 +50,7 @@ class WiredController(Controller):
         reconcilers: dict[Kind, Reconciler] = {kind: ResourceReconciler() for kind in parents() if not kind.gated}
         reconcilers |= dict.fromkeys(parents(DROP_IN), InstanceReconciler())
         tasks: list[Callable[[], Coroutine[Any, Any, None]]] = [lambda: sweeping(cluster, self.index, cache, elector, permits)]
-        listeners: dict[str, Callable[..., None]] = {}
+        listeners = Listeners()
         if options.keeps:
             tenants = TenantStatusLoop(*common)
             enabled = options.families & DROP_IN

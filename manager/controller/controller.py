@@ -18,7 +18,7 @@ from manager.controller.cache import Cache
 from manager.controller.informers import Informers
 from manager.controller.queue import Queue, Work
 from manager.controller.scheduler import ReplicaScheduler, kinds_of
-from manager.controller.triggers import Triggers
+from manager.controller.triggers import Listeners, Triggers
 from manager.election.elector import Elector
 from manager.kube.interfaces import Cluster
 from manager.reconcile.apply import retry_delay
@@ -66,7 +66,7 @@ class Extensions:
     reconcilers: Mapping[Kind, Reconciler]
     tasks: Sequence[Callable[[], Coroutine[Any, Any, None]]] = ()  # run in the background until the controller stops
     instances: InstanceSource | None = None
-    listeners: Mapping[str, Callable[..., None]] = field(default_factory=dict)  # the `*_changed` arguments of `Triggers`
+    listeners: Listeners = field(default_factory=Listeners)
 
 
 class Controller:
@@ -91,7 +91,7 @@ class Controller:
         self.queue: Queue[str] = Queue(self._line)
         self.states: dict[str, ParentState] = {}
         reserved = frozenset({options.accounts.manager_namespace})
-        listeners: Mapping[str, Any] = extensions.listeners
+        listeners = extensions.listeners
         self.triggers = Triggers(cache, self.index, self.queue, self.states, reserved, young=elector.young, **listeners)
         limits = options.streams, options.waits
         self.informers = Informers(

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field, replace
+from typing import TypedDict
 
 from apis.intent import ScopeKind
 from apis.kind import Parent
@@ -17,6 +18,15 @@ from policy.tenancy import Tenancy, covers, labels_of
 
 ANY_CHANGE_MATTERS = frozenset({Reason.FIELD_TAKEN, Reason.TERMINATING, Reason.CONDITION_NOT_MET, Reason.CONDITION_FAILED})
 """For a target with one of these reasons, any change matters, and not only a change of the owned fields."""
+
+
+class Listeners(TypedDict, total=False):
+    """The callbacks of `Triggers` that the application sets."""
+
+    tenant_changed: Callable[[str], None]
+    template_changed: Callable[[str], None]
+    spaces_changed: Callable[[], None]
+    library_changed: Callable[[Key], None]
 
 
 @dataclass(slots=True)

@@ -6,6 +6,7 @@ aiohttp's access log, error log and error pages are not used, because they can q
 import asyncio
 import logging
 import re
+from abc import ABC, abstractmethod
 from collections.abc import Callable
 from http import HTTPStatus
 from typing import Any, cast
@@ -19,7 +20,7 @@ _SILENT = logging.Logger("aiohttp", logging.CRITICAL + 1)
 _NO_HOST = re.compile(rb"\A\S+ \S+ HTTP/1\.1\r\n(?=(?:(?!host:)[^\r\n]+\r\n)*\r\n)", re.IGNORECASE)
 
 
-class Listener:
+class Listener(ABC):
     """A server; a subclass implements `answer`. `read` limits the seconds for a request, `idle` the seconds after a response."""
 
     def __init__(self, *, connections: int, read: float, idle: float, body: int = 0, pipelined: int = 4) -> None:
@@ -28,9 +29,9 @@ class Listener:
         self.busy: set[asyncio.Task[Any]] = set()
         self._socket: asyncio.Server | None = None
 
+    @abstractmethod
     async def answer(self, received: Received) -> Answer:
         """The response to one request. A body that is too long arrives cut to `max_body` + 1 bytes."""
-        raise NotImplementedError
 
     async def _listen(self, connection: type["Connection"], host: str, port: int, **tls: Any) -> int:
         loop = asyncio.get_running_loop()
@@ -87,9 +88,7 @@ class Connection(web.RequestHandler):
             self._idle = False
             self._after(self._listener.read_seconds, self.reject)
         super().data_received(data)
-        if (
-            len(getattr(self, "_messages", ())) > self._listener.max_pipelined
-        ):  # aiohttp has no public count of the queued requests
+        if len(self._messages) > self._listener.max_pipelined:  # aiohttp has no public count of the queued requests
             self.abort()
 
     async def respond(self, request: web.BaseRequest) -> web.Response:
