@@ -27,8 +27,8 @@ from policy.election.leases import (
     ElectionState,
     Lease,
     LeaseAction,
+    LeasePhase,
     LeaseVerb,
-    TenurePhase,
     Terms,
     is_released,
     observe,
@@ -344,7 +344,7 @@ class LeaseElector:
             if (until := open_until(view, shard)) is not None
         }
         self.fence.grant(spans)
-        now = {shard: tenure.acquired for shard, tenure in view.tenures.items() if tenure.phase is not TenurePhase.DRAINED}
+        now = {shard: tenure.acquired for shard, tenure in view.tenures.items() if tenure.phase is not LeasePhase.DRAINED}
         before, self._told = self._told, now
         for shard, acquired in before.items():
             if now.get(shard) != acquired:

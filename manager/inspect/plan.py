@@ -22,7 +22,7 @@ from manager.kube.resources import NAMESPACES
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.inventory import Inventory
 from manager.reconcile.plan_context import PlanContext, PlanRequest
-from manager.reconcile.planner import Proposal, propose, propose_nothing
+from manager.reconcile.planner import Proposal, check_templates, propose, propose_nothing
 from manager.reconcile.reconciler import check_parent
 from manager.reconcile.state import pruned_of
 from manager.render.coercion import Schemas
@@ -138,8 +138,8 @@ class Inventories:
             self._read[parent.uid] = (await Inventory.load(cast(Cluster, self._reader), parent)).records
         return self._read[parent.uid]
 
-    async def say(self, uid: str, key: Key) -> bool:
-        """Does the parent with this UID record that it created this target?"""
+    async def created_by(self, uid: str, key: Key) -> bool:
+        """Whether the parent with this UID has recorded that it created this target."""
         parent = self._cache.parents.get(uid)
         record = (await self.of(parent)).get(key) if parent is not None else None
         return record is not None and (record.created or record.pending)
@@ -153,7 +153,7 @@ async def _report(planner: Planner, cache: Cache, inventory: Inventories, parent
         plan_ctx = plan_context(acting(planner, parent, records), cache, inventory, notes.append)
         if parent.deleting:
             nothing = _left(await propose_nothing(plan_ctx, parent, records, request), parent)
-            return await _sheet_of(planner, parent, PlanState.DELETING, nothing)
+            return await _build_report(planner, parent, PlanState.DELETING, nothing)
         if parent.cordoned:
             return PlanReport(parent, PlanState.CORDONED, notes=("cordoned: nothing is applied and nothing is taken back",))
         notes += unknown_template_fields(parent, cache)
@@ -164,7 +164,7 @@ async def _report(planner: Planner, cache: Cache, inventory: Inventories, parent
     if proposal.prune_message:
         notes.append(proposal.prune_message)
     notes += [f"{unit} keeps what it was given: the Template is not rendered again" for unit in sorted(proposal.frozen)]
-    return await _sheet_of(planner, parent, PlanState.PLANNED, proposal, notes)
+    return await _build_report(planner, parent, PlanState.PLANNED, proposal, notes)
 
 
 def acting(planner: Planner, parent: Parent, records: Mapping[Key, Record]) -> Planner:
@@ -183,7 +183,7 @@ def plan_context(planner: Planner, cache: Cache, inventory: Inventories, note: C
         accounts=planner.accounts,
         index=TargetIndex(),
         exists=cache.parents.__contains__,
-        created_by=inventory.say,
+        created_by=inventory.created_by,
         optimistic=False,
         note=note,
         instances=TemplateSource(cache.template, charts=planner.charts),
@@ -203,12 +203,14 @@ def _left(proposal: Proposal, parent: Parent) -> Proposal:
 
 async def _check(plan_ctx: PlanContext, cache: Cache, parent: Parent, notes: list[str]) -> None:
     """Run the reconciler's checks. A dependency that is not Ready is only a note: it may be Ready when the plan is applied."""
-    graph, ready = cache.dependencies(parent) if parent.intent().depends_on else ({}, {})
-    await check_parent(plan_ctx, parent, lambda _: (graph, dict.fromkeys(graph, True)))
+    intent = parent.intent()
+    graph, ready = cache.dependencies(parent) if intent.depends_on else ({}, {})
+    await check_templates(plan_ctx, parent, intent)
+    check_parent(plan_ctx, parent, intent, lambda _: (graph, dict.fromkeys(graph, True)))
     notes += [f"waits until {name} is Ready" for name in graph.get(parent.name, ()) if not ready[name]]
 
 
-async def _sheet_of(
+async def _build_report(
     planner: Planner, parent: Parent, standing: PlanState, proposal: Proposal, notes: Iterable[str] = ()
 ) -> PlanReport:
     slots = asyncio.Semaphore(MAX_CONCURRENT_PREVIEWS)

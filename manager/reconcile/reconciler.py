@@ -11,6 +11,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import partial
 
+from apis.intent import Intent
 from apis.kind import Parent
 from apis.meta import Key
 from apis.problems import Invalid, Problem
@@ -86,13 +87,8 @@ async def reconcile(
     return result
 
 
-async def check_parent(
-    plan_ctx: PlanContext, parent: Parent, dependencies: Callable[[Parent], Dependencies], *, templates: bool = True
-) -> None:
-    """Raise the first problem that blocks the whole parent: in its spec, its ServiceAccount or its dependencies."""
-    intent = parent.intent()
-    if templates:
-        await check_templates(plan_ctx, parent, intent)
+def check_parent(plan_ctx: PlanContext, parent: Parent, intent: Intent, dependencies: Callable[[Parent], Dependencies]) -> None:
+    """Raise the first problem of the parent's ServiceAccount or dependencies. It blocks the whole parent."""
     account(intent, parent.namespace, plan_ctx.accounts)
     if intent.depends_on:
         check_dependencies(parent.name, intent.depends_on, *dependencies(parent))
@@ -100,10 +96,11 @@ async def check_parent(
 
 async def _prepare(ctx: ReconcileContext, state: ParentState, hooks: Hooks) -> None:
     parent, plan_ctx = state.parent, ctx.scheduler.plan_context(state.parent)
+    intent = parent.intent()
     if state.last_plan.checked != parent.generation:  # once for each generation, even if a later check fails
-        await check_templates(plan_ctx, parent, parent.intent())
+        await check_templates(plan_ctx, parent, intent)
         state.last_plan = replace(state.last_plan, checked=parent.generation)
-    await check_parent(plan_ctx, parent, ctx.scheduler.dependencies, templates=False)
+    check_parent(plan_ctx, parent, intent, ctx.scheduler.dependencies)
     await hooks.adopt(ctx, state)
 
 

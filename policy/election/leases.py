@@ -69,7 +69,7 @@ class ObservedLease:
     stale: bool = False
 
 
-class TenurePhase(Enum):
+class LeasePhase(Enum):
     """Where a tenure is: `DRAINING` still renews, so that what was begun can end; `DRAINED` has closed the fence."""
 
     HOLDING = auto()
@@ -84,7 +84,7 @@ class LeaseTerm:
     acquired: float
     renewed: float  # start of the last request that was answered
     tried: float  # start of the last request
-    phase: TenurePhase = TenurePhase.HOLDING
+    phase: LeasePhase = LeasePhase.HOLDING
     drain_by: float = 0.0
     inherited: bool = False  # the holder before us did not give it back: its last write may still be under way
 
@@ -137,7 +137,7 @@ def member_name(identity: str) -> str:
 def open_until(view: ElectionState, shard: int) -> float | None:
     """When the fence of a shard closes, or None when it is not open: not ours, or already given up."""
     tenure = view.tenures.get(shard)
-    if tenure is None or tenure.phase is TenurePhase.DRAINED:
+    if tenure is None or tenure.phase is LeasePhase.DRAINED:
         return None
     return tenure.renewed + view.terms.fence
 
@@ -188,7 +188,7 @@ def on_response(view: ElectionState, action: LeaseAction, lease: Lease | None, a
     view = replace(view, seen=seen)
     if action.do is LeaseVerb.ACQUIRE:
         # Whoever is leaving by now has it only to release it.
-        phase = TenurePhase.DRAINED if view.stopping else TenurePhase.HOLDING
+        phase = LeasePhase.DRAINED if view.stopping else LeasePhase.HOLDING
         inherited = action.lease is not None and action.lease.holder != ""
         return _with(view, action.shard, LeaseTerm(acquired=now, renewed=asked, tried=asked, phase=phase, inherited=inherited))
     if action.do is LeaseVerb.RELEASE:
@@ -212,9 +212,9 @@ def on_failure(view: ElectionState, action: LeaseAction, *, stale: bool) -> Elec
 def on_drained(view: ElectionState, shard: int) -> ElectionState:
     """The view when the work of a shard that is being drained has ended."""
     tenure = view.tenures.get(shard)
-    if tenure is None or tenure.phase is not TenurePhase.DRAINING:
+    if tenure is None or tenure.phase is not LeasePhase.DRAINING:
         return view
-    return _with(view, shard, replace(tenure, phase=TenurePhase.DRAINED))
+    return _with(view, shard, replace(tenure, phase=LeasePhase.DRAINED))
 
 
 def stopping(view: ElectionState) -> ElectionState:
@@ -258,11 +258,11 @@ def _drain(view: ElectionState, living: list[str], now: float) -> tuple[Election
     """Tenures that another member should have begin to drain; those whose time to drain is over count as drained."""
     begun: list[LeaseAction] = []
     for shard, tenure in view.tenures.items():
-        if tenure.phase is TenurePhase.HOLDING and owner(shard, living, view.shards) != view.me:
-            view = _with(view, shard, replace(tenure, phase=TenurePhase.DRAINING, drain_by=now + view.terms.drain))
+        if tenure.phase is LeasePhase.HOLDING and owner(shard, living, view.shards) != view.me:
+            view = _with(view, shard, replace(tenure, phase=LeasePhase.DRAINING, drain_by=now + view.terms.drain))
             begun.append(LeaseAction(LeaseVerb.DRAIN, shard_name(shard), shard))
-        elif tenure.phase is TenurePhase.DRAINING and now >= tenure.drain_by:
-            view = _with(view, shard, replace(tenure, phase=TenurePhase.DRAINED))
+        elif tenure.phase is LeasePhase.DRAINING and now >= tenure.drain_by:
+            view = _with(view, shard, replace(tenure, phase=LeasePhase.DRAINED))
     return view, begun
 
 
@@ -290,7 +290,7 @@ def _shard(view: ElectionState, shard: int, living: list[str], now: float) -> Le
     if tenure is None:
         wanted = not view.stopping and owner(shard, living, view.shards) == view.me
         return LeaseAction(LeaseVerb.ACQUIRE, name, shard, lease) if wanted and _free(view, known, now) else None
-    if tenure.phase is TenurePhase.DRAINED:
+    if tenure.phase is LeasePhase.DRAINED:
         return LeaseAction(LeaseVerb.RELEASE, name, shard, lease)
     # Once tried and not answered, again after `retry`.
     due = tenure.renewed + view.terms.renew if tenure.tried == tenure.renewed else tenure.tried + view.terms.retry

@@ -13,10 +13,10 @@ from policy.election.leases import (
     ElectionState,
     Lease,
     LeaseAction,
+    LeasePhase,
     LeaseTerm,
     LeaseVerb,
     ObservedLease,
-    TenurePhase,
     Terms,
     is_released,
     member_name,
@@ -59,7 +59,7 @@ def decisions(seen: ElectionState, now: float, shard: int) -> list[LeaseVerb]:
     return [action.do for action in step(seen, now)[1] if action.shard == shard]
 
 
-def holding(seen: ElectionState, shard: int, *, renewed: float, phase: TenurePhase = TenurePhase.HOLDING) -> ElectionState:
+def holding(seen: ElectionState, shard: int, *, renewed: float, phase: LeasePhase = LeasePhase.HOLDING) -> ElectionState:
     """The same view with a tenure in it."""
     tenure = LeaseTerm(acquired=renewed, renewed=renewed, tried=renewed, phase=phase, drain_by=renewed + 5)
     return replace(seen, tenures={shard: tenure})
@@ -85,20 +85,20 @@ def test_when_a_shard_is_acquired(leases, shard, now, expected):
 @pytest.mark.parametrize(
     ("leases", "shard", "phase", "now", "expected"),
     [
-        pytest.param([], MINE, TenurePhase.HOLDING, 0.9, [], id="not yet due"),
-        pytest.param([], MINE, TenurePhase.HOLDING, 1.0, [LeaseVerb.RENEW], id="due"),
-        pytest.param([], MINE, TenurePhase.HOLDING, 3.0, [LeaseVerb.ACQUIRE], id="the fence has closed: a new tenure"),
-        pytest.param([member_lease(OTHER)], THEIRS, TenurePhase.HOLDING, 0.5, [LeaseVerb.DRAIN], id="another should have it"),
+        pytest.param([], MINE, LeasePhase.HOLDING, 0.9, [], id="not yet due"),
+        pytest.param([], MINE, LeasePhase.HOLDING, 1.0, [LeaseVerb.RENEW], id="due"),
+        pytest.param([], MINE, LeasePhase.HOLDING, 3.0, [LeaseVerb.ACQUIRE], id="the fence has closed: a new tenure"),
+        pytest.param([member_lease(OTHER)], THEIRS, LeasePhase.HOLDING, 0.5, [LeaseVerb.DRAIN], id="another should have it"),
         pytest.param(
             [member_lease(OTHER)],
             THEIRS,
-            TenurePhase.HOLDING,
+            LeasePhase.HOLDING,
             1.0,
             [LeaseVerb.DRAIN, LeaseVerb.RENEW],
             id="renewed while it drains",
         ),
-        pytest.param([member_lease(OTHER)], THEIRS, TenurePhase.DRAINING, 1.0, [LeaseVerb.RENEW], id="draining"),
-        pytest.param([member_lease(OTHER)], THEIRS, TenurePhase.DRAINED, 0.5, [LeaseVerb.RELEASE], id="drained"),
+        pytest.param([member_lease(OTHER)], THEIRS, LeasePhase.DRAINING, 1.0, [LeaseVerb.RENEW], id="draining"),
+        pytest.param([member_lease(OTHER)], THEIRS, LeasePhase.DRAINED, 0.5, [LeaseVerb.RELEASE], id="drained"),
     ],
 )
 def test_what_becomes_of_a_tenure(leases, shard, phase, now, expected):
@@ -117,7 +117,7 @@ def test_a_tenure_that_somebody_else_took_is_over():
 
 def test_draining_has_an_end():
     """Work that does not end in time is cut off by the fence, and the shard is released."""
-    seen = holding(view(shard_lease(THEIRS, ME), member_lease(OTHER)), THEIRS, renewed=4.5, phase=TenurePhase.DRAINING)
+    seen = holding(view(shard_lease(THEIRS, ME), member_lease(OTHER)), THEIRS, renewed=4.5, phase=LeasePhase.DRAINING)
     seen = replace(
         seen, tenures={THEIRS: replace(seen.tenures[THEIRS], drain_by=5.0)}, seen=view(member_lease(OTHER), at=4.5).seen
     )
