@@ -38,7 +38,7 @@ class FallbackWebhook:
     """The product's webhook in the place of our policies, as the manager's account, on a server that is ours alone."""
 
     admin: Api
-    office: PermitWebhook
+    webhook: PermitWebhook
 
     @classmethod
     def begin(cls, admin: Api, manager: Access) -> "FallbackWebhook":
@@ -50,7 +50,7 @@ class FallbackWebhook:
     @property
     def configuration(self) -> Manifest:
         """What the server is told."""
-        return standing(POLICIES, self.office.place, self.office.bundle)
+        return standing(POLICIES, self.webhook.place, self.webhook.bundle)
 
     def register(self) -> None:
         """Tell the server of it, whatever it knew."""
@@ -59,9 +59,9 @@ class FallbackWebhook:
     @contextmanager
     def silent(self) -> Iterator[None]:
         """Nobody answers within the block."""
-        self.office.stop()
+        self.webhook.stop()
         try:
             yield
         finally:
-            self.office.start()
+            self.webhook.start()
             self.register()

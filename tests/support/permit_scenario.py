@@ -198,7 +198,7 @@ class PermitScenario:
         live = self._live().expect(200).body
         made = [(each["type"], each["reason"]) for each in live["status"]["transitions"]]
         assert made == list(chapter.trail)
-        assert verify.check(live, self.permits.office.keyring.public) == []
+        assert verify.check(live, self.permits.webhook.keyring.public) == []
 
     def _live(self) -> Reply:
         return self.stage.api.get(ref(VERSION, KIND.kind, self.permit["metadata"]["name"], self.permits.home))

@@ -99,7 +99,7 @@ class PermitWebhook:
 
 
 @contextmanager
-def office(access: Access) -> Iterator[PermitWebhook]:
+def serve_webhook(access: Access) -> Iterator[PermitWebhook]:
     """An admission server that listens within the block."""
     made = PermitWebhook(access).start()
     try:
@@ -113,7 +113,7 @@ class Permits:
     """A stage with admission in force in its namespace `home`, two people, and an account that acts."""
 
     stage: Stage
-    office: PermitWebhook
+    webhook: PermitWebhook
     home: str
     account: str
     alice: str = ""
@@ -212,13 +212,13 @@ def config_map(name: str = "temporary", namespace: str = "", **policy: Any) -> M
 
 
 @contextmanager
-def permits(stage: Stage, desk: PermitWebhook) -> Iterator[Permits]:
+def permits(stage: Stage, webhook: PermitWebhook) -> Iterator[Permits]:
     """Admission in force for the namespace `home` of a stage, until the end of the block."""
-    made = ours(desk.place, desk.bundle, stage.name("permits"), stage.home)
+    made = ours(webhook.place, webhook.bundle, stage.name("permits"), stage.home)
     for manifest in made:
         stage.api.create(manifest).expect(201)
     try:
-        found = Permits(stage, desk, stage.home, stage.account.name)
+        found = Permits(stage, webhook, stage.home, stage.account.name)
         found.alice, found.bob = found.requester("alice"), found.reviewer("bob")
         eventually(partial(_in_force, found))
         judging(stage.api, stage.home)
@@ -235,4 +235,4 @@ def _in_force(found: Permits) -> Reply:
     return found.as_(found.alice).create(permit, dryRun="All").expect(422)
 
 
-__all__ = ["GLOBAL", "LOCAL", "PERMITS", "TEMPLATES", "PermitWebhook", "Permits", "config_map", "office", "permits"]
+__all__ = ["GLOBAL", "LOCAL", "PERMITS", "TEMPLATES", "PermitWebhook", "Permits", "config_map", "permits", "serve_webhook"]

@@ -78,7 +78,7 @@ class TemplateWebhookServer:
 
 
 @contextmanager
-def desk(stage: TemplateStage) -> Iterator[TemplateWebhookServer]:
+def template_webhook(stage: TemplateStage) -> Iterator[TemplateWebhookServer]:
     """Admission within the block; `stage` marks what it makes, so that it is asked about."""
     made = TemplateWebhookServer(stage.access, stage.account)
     # A server learns of configurations in the order of the writes: of all, when it has of the last.

@@ -29,7 +29,7 @@ KINDS = {
 }
 
 
-class Memory:
+class FakeCluster:
     """As much of a cluster as the policies need."""
 
     def __init__(self) -> None:
@@ -84,12 +84,12 @@ class Memory:
 
 
 @pytest.fixture
-def memory() -> Memory:
+def memory() -> FakeCluster:
     """A cluster without policies."""
-    return Memory()
+    return FakeCluster()
 
 
-async def _keep(memory: Memory) -> tuple[str, ...]:
+async def _keep(memory: FakeCluster) -> tuple[str, ...]:
     return await keep(cast(Cluster, memory), manager_namespace="copyhold-system")
 
 
@@ -97,13 +97,13 @@ def _titles() -> tuple[str, ...]:
     return tuple(f"{manifest['kind']}/{manifest['metadata']['name']}" for manifest in WANTED)
 
 
-async def test_all_policies_are_installed(memory: Memory) -> None:
+async def test_all_policies_are_installed(memory: FakeCluster) -> None:
     """Each policy comes before its binding, and the answer names what was written."""
     assert await _keep(memory) == _titles()
     assert [one["spec"] for one in memory.stored.values()] == [manifest["spec"] for manifest in WANTED]
 
 
-async def test_a_restart_over_unchanged_policies_writes_nothing(memory: Memory) -> None:
+async def test_a_restart_over_unchanged_policies_writes_nothing(memory: FakeCluster) -> None:
     """What is right is only read; what others put into labels and annotations does not matter."""
     await _keep(memory)
     for live in memory.stored.values():
@@ -138,7 +138,7 @@ def _unlabel(live: Manifest) -> None:
     live["metadata"].pop("labels")
 
 
-async def test_other_replicas_edits_meanwhile_are_stale(memory: Memory) -> None:
+async def test_other_replicas_edits_meanwhile_are_stale(memory: FakeCluster) -> None:
     """A repair is made under the resourceVersion that was read."""
     await _keep(memory)
     _weaken(memory.stored[POLICY, "copyhold-protection"])
@@ -155,7 +155,7 @@ async def test_other_replicas_edits_meanwhile_are_stale(memory: Memory) -> None:
 
 
 @pytest.mark.parametrize("edit", [_weaken, _narrow, _let_out, _ignore, _add_variable, _unlabel])
-async def test_an_edited_policy_is_put_right(memory: Memory, edit: Callable[[Manifest], None]) -> None:
+async def test_an_edited_policy_is_put_right(memory: FakeCluster, edit: Callable[[Manifest], None]) -> None:
     """Whatever was changed, removed or added, afterwards the live text is ours, and nothing else was written."""
     await _keep(memory)
     edit(memory.stored[POLICY, "copyhold-protection"])
@@ -164,21 +164,21 @@ async def test_an_edited_policy_is_put_right(memory: Memory, edit: Callable[[Man
     assert await _keep(memory) == ()
 
 
-async def test_a_binding_that_only_warns_is_put_right(memory: Memory) -> None:
+async def test_a_binding_that_only_warns_is_put_right(memory: FakeCluster) -> None:
     """The binding is kept like the policy."""
     await _keep(memory)
     memory.stored[BINDING, "copyhold-records"]["spec"]["validationActions"] = ["Warn"]
     assert await _keep(memory) == (f"{BINDING}/copyhold-records",)
 
 
-async def test_other_flags_are_another_text(memory: Memory) -> None:
+async def test_other_flags_are_another_text(memory: FakeCluster) -> None:
     """A new flag is written at the next start."""
     await _keep(memory)
     written = await keep(cast(Cluster, memory), manager_namespace="copyhold-system", allowed=["copyhold-system/distributor"])
     assert written == (f"{POLICY}/copyhold-accounts",)
 
 
-async def test_an_uninstall_removes_bindings_before_policies(memory: Memory) -> None:
+async def test_an_uninstall_removes_bindings_before_policies(memory: FakeCluster) -> None:
     """Nothing of ours is left, and no policy is asked any more while they go."""
     await _keep(memory)
     removed = await remove(cast(Cluster, memory))
@@ -188,7 +188,7 @@ async def test_an_uninstall_removes_bindings_before_policies(memory: Memory) -> 
     assert await remove(cast(Cluster, memory)) == ()
 
 
-async def test_what_somebody_else_removed_is_no_problem(memory: Memory) -> None:
+async def test_what_somebody_else_removed_is_no_problem(memory: FakeCluster) -> None:
     """An uninstall goes on when a policy goes between the list and the deletion."""
     await _keep(memory)
     delete = memory.delete

@@ -152,7 +152,7 @@ def token_of(permits: Permits, account: str) -> str:
 
 def public_keys(permits: Permits) -> dict[str, bytes]:
     """The keys by which the trail of a permit is proved."""
-    keyring: Keyring = permits.office.keyring
+    keyring: Keyring = permits.webhook.keyring
     return dict(keyring.public)
 
 

@@ -251,13 +251,13 @@ class Outage:
 
     def begin(self) -> None:
         """It does not listen any more."""
-        self.permits.office.stop()
+        self.permits.webhook.stop()
         self.lasts = True
 
     def end(self) -> None:
         """It listens again, on the same port, and the server knows."""
         if self.lasts:
-            self.permits.office.start()
+            self.permits.webhook.start()
             self.lasts = False
             eventually(lambda: self.permits.ask(_nobody()).status == 422)
 

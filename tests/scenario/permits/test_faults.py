@@ -23,8 +23,8 @@ from tests.support.controller_rbac import NAMESPACE
 from tests.support.fault_server import FAULTS, LANES, RESTARTED, Choose, FaultServer, RestartSafeApi, wiring
 from tests.support.lanes import one_after_the_other, side_by_side
 from tests.support.permit_scenario import KEPT, RETRIED, PermitScenario, ScenarioStep, prepare, tell
-from tests.support.permits import office
 from tests.support.permits import permits as in_force
+from tests.support.permits import serve_webhook
 from tests.support.restarts import player
 from tests.support.stage import Stage
 
@@ -73,12 +73,12 @@ def stories(wired: FaultServer, request: pytest.FixtureRequest) -> Iterator[list
     """Places in which a life is told side by side."""
     with ExitStack() as stack:
         api = stack.enter_context(RestartSafeApi(wired))
-        desk = stack.enter_context(office(wired.access))
+        webhook = stack.enter_context(serve_webhook(wired.access))
         made = []
         for _ in range(1 if RESTARTED in request.node.callspec.id else LANES):
             stage = Stage(api, wired.access)
             stack.callback(stage.close)
-            story = PermitScenario(stack.enter_context(in_force(stage, desk)))
+            story = PermitScenario(stack.enter_context(in_force(stage, webhook)))
             stack.callback(story.close)
             made.append(story)
         yield made

@@ -54,7 +54,7 @@ async def sweep(stories: list[PermitScenario], access: Access, life: tuple[Scena
 
 @pytest.fixture
 def stories(
-    api: Api, manager_access: Access, desk: PermitWebhook, crds: object, policies: object
+    api: Api, manager_access: Access, webhook: PermitWebhook, crds: object, policies: object
 ) -> Iterator[list[PermitScenario]]:
     """A few places in which a life can be told side by side."""
     with ExitStack() as stack:
@@ -62,7 +62,7 @@ def stories(
         for _ in range(LANES):
             stage = Stage(api, manager_access)
             stack.callback(stage.close)
-            story = PermitScenario(stack.enter_context(in_force(stage, desk)))
+            story = PermitScenario(stack.enter_context(in_force(stage, webhook)))
             stack.callback(story.close)
             made.append(story)
         yield made

@@ -7,7 +7,7 @@ import pytest
 from apis.stakater import V2_VERSION, VERSION
 from tests.support.api import Manifest, Reply, eventually, ref
 from tests.support.stage import config_map
-from tests.support.template_webhook import TemplateWebhookServer, desk
+from tests.support.template_webhook import TemplateWebhookServer, template_webhook
 from tests.support.templates import LEGACY, V1, V2, TemplateStage, labelled
 from tests.support.v2 import force_away
 
@@ -18,7 +18,7 @@ CLUSTER_KIND = {V1: "ClusterTemplateInstance", LEGACY: "TemplateGroupInstance"}
 @pytest.fixture
 def admission(stage: TemplateStage) -> Iterator[TemplateWebhookServer]:
     """Admission in force for what the stage makes from now on."""
-    with desk(stage) as made:
+    with template_webhook(stage) as made:
         yield made
 
 

@@ -41,7 +41,7 @@ def webhook(admin: Api, manager_access: Access, crds: tuple[Kind, ...]) -> Itera
     standing = FallbackWebhook.begin(admin, manager_access)
     obeyed(admin)
     yield standing
-    standing.office.close()
+    standing.webhook.close()
 
 
 @pytest.fixture(scope="session")

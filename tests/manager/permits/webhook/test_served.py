@@ -75,7 +75,7 @@ def manager() -> Iterator[ThreadedWebhook]:
 
 
 @dataclass(frozen=True, slots=True)
-class Desk:
+class PermitNamespace:
     """A namespace in which permits pass by admission."""
 
     api: Api
@@ -114,23 +114,23 @@ class Desk:
 
 
 @pytest.fixture
-def desk(
+def team(
     api: Api,
     crds: tuple[Kind, ...],
     policies: tuple[Manifest, ...],
     manager: ThreadedWebhook,
     unique: Callable[[str], str],
     namespace: str,
-) -> Iterator[Desk]:
+) -> Iterator[PermitNamespace]:
     """Our webhooks, for a namespace of the test's own, in force."""
     made = ours(manager.place, manager.bundle, unique("admitted"), namespace)
-    desk = Desk(api, namespace)
+    team = PermitNamespace(api, namespace)
     manager.seen.clear()
     for manifest in made:
         api.create(manifest).expect(201)
     try:
-        asked(api, lambda: desk.person("alice").create(desk.permit(), dryRun="All"), manager, PERMITS)
-        yield desk
+        asked(api, lambda: team.person("alice").create(team.permit(), dryRun="All"), manager, PERMITS)
+        yield team
     finally:
         for manifest in made:
             api.delete(manifest).expect(200)
@@ -146,10 +146,10 @@ def desk(
         pytest.param({}, id="none"),
     ],
 )
-def test_the_seal_is_over_what_is_stored(desk: Desk, params: Manifest) -> None:
+def test_the_seal_is_over_what_is_stored(team: PermitNamespace, params: Manifest) -> None:
     """The server's own way to write a value breaks no seal; another requester does."""
-    sent = desk.permit(params=params, requester={"name": "alice", "type": "System", "groups": ["forged"]})
-    stored = desk.person("alice").create(sent).expect(201).body
+    sent = team.permit(params=params, requester={"name": "alice", "type": "System", "groups": ["forged"]})
+    stored = team.person("alice").create(sent).expect(201).body
     requester = stored["spec"]["requester"]
     assert (requester["name"], requester["type"]) == ("alice", "User")
     assert "forged" not in requester["groups"]
@@ -158,16 +158,16 @@ def test_the_seal_is_over_what_is_stored(desk: Desk, params: Manifest) -> None:
     assert not right(seal["key"], seal_text(stored | {"spec": stored["spec"] | {"duration": "8h"}}), seal["signature"])
 
 
-def test_a_refused_permit_is_not_made(desk: Desk) -> None:
+def test_a_refused_permit_is_not_made(team: PermitNamespace) -> None:
     """In the words that name the field."""
-    reply = desk.person("alice").create(desk.permit(duration="9h")).expect(422)
+    reply = team.person("alice").create(team.permit(duration="9h")).expect(422)
     assert "spec.duration: requested duration 9h exceeds template maxDuration 8h" in reply.message
-    assert desk.api.get(desk.permit()).status == 404
+    assert team.api.get(team.permit()).status == 404
 
 
-def test_what_is_stored_of_a_hijacked_approval_is_the_approval(desk: Desk) -> None:
+def test_what_is_stored_of_a_hijacked_approval_is_the_approval(team: PermitNamespace) -> None:
     """A reviewer who sends transitions, targets and a reviewer along approves, and does nothing else."""
-    waiting = desk.reviewed(desk.person("alice").create(desk.permit()).expect(201).body)
+    waiting = team.reviewed(team.person("alice").create(team.permit()).expect(201).body)
     uid, digest = waiting["metadata"]["uid"], waiting["status"]["request"]["digest"]
     forged = {
         "phase": "Approved",
@@ -177,7 +177,7 @@ def test_what_is_stored_of_a_hijacked_approval_is_the_approval(desk: Desk) -> No
         "processedItems": [{"kind": "Secret", "name": "x"}],
         "serviceAccount": {"namespace": "kube-system", "name": "admin"},
     }
-    approved = desk.person("bob").merge_patch(waiting, {"status": forged}, subresource="status").expect(200).body
+    approved = team.person("bob").merge_patch(waiting, {"status": forged}, subresource="status").expect(200).body
     before, after = waiting["status"], approved["status"]
     assert (after["phase"], after["review"]["reviewer"]["name"], after["review"]["message"]) == ("Approved", "bob", "fine")
     assert after["request"] == before["request"]
@@ -186,14 +186,14 @@ def test_what_is_stored_of_a_hijacked_approval_is_the_approval(desk: Desk) -> No
     assert not {"processedItems", "serviceAccount"} & set(after)
 
 
-def test_who_asked_is_refused_and_a_dry_run_is_not_stored(desk: Desk) -> None:
+def test_who_asked_is_refused_and_a_dry_run_is_not_stored(team: PermitNamespace) -> None:
     """Neither leaves a trace."""
-    waiting = desk.reviewed(desk.person("alice").create(desk.permit()).expect(201).body)
+    waiting = team.reviewed(team.person("alice").create(team.permit()).expect(201).body)
     approval = {"status": {"phase": "Approved", "review": {"digest": waiting["status"]["request"]["digest"]}}}
-    desk.person("alice").merge_patch(waiting, approval, subresource="status").expect(403)
+    team.person("alice").merge_patch(waiting, approval, subresource="status").expect(403)
     stale = {"status": {"phase": "Approved", "review": {"digest": "sha256:0"}}}
-    desk.person("bob").merge_patch(waiting, stale, subresource="status").expect(409)
-    tried = desk.person("bob").merge_patch(waiting, approval, subresource="status", dryRun="All").expect(200).body
+    team.person("bob").merge_patch(waiting, stale, subresource="status").expect(409)
+    tried = team.person("bob").merge_patch(waiting, approval, subresource="status", dryRun="All").expect(200).body
     assert tried["status"]["phase"] == "Approved"
     assert "signature" not in tried["status"]["transitions"][-1]
-    assert desk.api.get(waiting).expect(200).body["status"] == waiting["status"]
+    assert team.api.get(waiting).expect(200).body["status"] == waiting["status"]

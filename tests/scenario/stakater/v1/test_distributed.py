@@ -7,7 +7,7 @@ from policy.substitution import TENANT_LABEL
 from tests.scenario.stakater.v1.published import LIMITS, deny_cross_traffic, limit_range, limits_at, limits_of, pull_secret
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller import LABEL
-from tests.support.template_webhook import desk
+from tests.support.template_webhook import template_webhook
 from tests.support.templates import TemplateStage, labelled
 
 PRINTED = """
@@ -110,7 +110,7 @@ def test_case_a16_an_instance_that_names_a_template_by_another_name_is_refused(s
     stage.manager()
     space = stage.namespace("build", **{f"kind-{stage.mark}": "build"})
     selector = {"matchExpressions": [{"key": f"kind-{stage.mark}", "operator": "In", "values": ["build"]}]}
-    with desk(stage):
+    with template_webhook(stage):
         stage.template("docker-secret", pull_secret())
         named = stage.name("docker-pull-secret")
         instance = ref("templates.stakater.com/v1alpha1", "ClusterTemplateInstance", stage.name("docker-secret-group-instance"))

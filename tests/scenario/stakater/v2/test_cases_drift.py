@@ -5,7 +5,7 @@ from collections.abc import Iterator
 import pytest
 
 from tests.support.api import Manifest, eventually, ref
-from tests.support.template_webhook import desk
+from tests.support.template_webhook import template_webhook
 from tests.support.templates import TemplateStage
 from tests.support.v2 import becomes, config, documents, edit, nudge, settings
 
@@ -54,7 +54,7 @@ HOST = [{"name": "host", "value": "app.example.com"}]
 @pytest.fixture
 def guarded(stage: TemplateStage) -> Iterator[TemplateStage]:
     """The drift webhook is in force for what bears the label of this test."""
-    with desk(stage):
+    with template_webhook(stage):
         yield stage
 
 
