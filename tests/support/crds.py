@@ -17,13 +17,13 @@ def crds(admin: Api) -> tuple[Kind, ...]:
 
     Server-side apply of the same text changes nothing, so every worker of a run may do this at any time.
     """
-    return _installed(admin, kinds())
+    return install_crds(admin, kinds())
 
 
 @pytest.fixture(scope="session")
 def family_crds(admin: Api) -> tuple[Kind, ...]:
     """The same of every family."""
-    return _installed(admin, kinds(EVERY))
+    return install_crds(admin, kinds(EVERY))
 
 
 def conditions_of(live: Manifest) -> dict[str, Manifest]:
@@ -36,7 +36,8 @@ def established(definition: Manifest) -> bool:
     return bool(conditions_of(definition).get("Established", {}).get("status") == "True")
 
 
-def _installed(admin: Api, served: tuple[Kind, ...]) -> tuple[Kind, ...]:
+def install_crds(admin: Api, served: tuple[Kind, ...]) -> tuple[Kind, ...]:
+    """Apply the CRDs of these kinds, and wait until they are served."""
     for kind in served:
         eventually(partial(_applied, admin, crd(kind))).expect(200, 201)
     for kind in served:

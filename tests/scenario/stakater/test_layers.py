@@ -1,11 +1,29 @@
 """The layers also hold at run time, where the import contracts cannot see: through callbacks and registered reconcilers."""
 
 import sys
+from collections.abc import Iterator
+from pathlib import Path
 from types import FrameType
 from typing import Any
 
+import pytest
+
+from apis.kind import EVERY, kinds
 from manager.controller.controller import Controller
+from tests.realserver.access import Access
+from tests.support import templates
+from tests.support.crds import install_crds
+from tests.support.embedded import beside
+from tests.support.process import place
 from tests.support.stage import Stage, config_map, group
+
+
+@pytest.fixture
+def stage(server: Access, tmp_path: Path) -> Iterator[Stage]:
+    """A stage on a new server: the trace would also show the events of other tests' Templates and namespaces."""
+    with beside(server) as own, place(own, tmp_path) as prepared:
+        install_crds(prepared.api, kinds(EVERY))
+        yield from templates.stage(prepared.api, own.access)
 
 
 def test_the_path_of_a_native_target_enters_neither_permits_nor_template_operator(stage: Stage) -> None:
