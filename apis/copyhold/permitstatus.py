@@ -89,7 +89,7 @@ class RenderedGroup(_Wide):
     policy: RenderedPolicy
     """The policy of the group, including its condition."""
     targets: tuple[Open, ...]
-    """The complete manifests that will be applied. Secret values are shown as `sha256:...`."""
+    """The complete manifests that will be applied. Secret values are replaced by keyed digests."""
 
 
 class Requested(_Wide):
@@ -109,6 +109,8 @@ class Requested(_Wide):
     """How long the permit is kept for auditing after it ends."""
     start_time: Time | None = None
     """The earliest time at which the permit is activated."""
+    extends: str | None = None
+    """The name of the permit whose access this one continues. `startTime` is the end of that permit."""
     resources: tuple[RenderedGroup, ...]
     """The rendered groups that will be applied."""
     secret: str | None = None

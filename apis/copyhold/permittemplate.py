@@ -66,15 +66,19 @@ class Approvals(Ruled):
     required: Annotated[int, Strict(), Field(ge=1, le=20)] = 1
     """How many different reviewers must approve."""
     self_approval: SelfApproval = SelfApproval.DENY
-    """With `Deny`, requesters cannot approve their own permits. Users are compared by authenticated name and UID."""
+    """With `Deny`, neither the requester nor a user to whom the permit grants access by name can approve it."""
     deadline: Length | None = None
     """How long after its creation a permit may wait for approval before it expires."""
     valid_for: Length = "24h"
     """How long an approval stays valid, counted from the approval or the start time, whichever is later."""
     require_digest: Annotated[bool, Strict()] = False
     """Whether an approval must specify the digest of the snapshot. `copyhold permit approve` always specifies it."""
+    require_reason: Annotated[bool, Strict()] | None = None
+    """Whether a permit must have a `spec.reason`. An empty or blank reason counts as none."""
+    reason_pattern: Annotated[str, Field(min_length=1, max_length=512)] | None = None
+    """An RE2 expression that a part of `spec.reason` must match, such as `INC-[0-9]+`. It implies `requireReason`."""
     approvers: Annotated[tuple[Approver, ...], Field(min_length=1, max_length=64)] | None = None
-    """The subjects that may approve. Defaults to anyone with RBAC permission to write the status of permits."""
+    """The subjects that may approve. Defaults to every user who has the RBAC permission to review the permit."""
     conditions: Annotated[tuple[Expression, ...], Field(min_length=1, max_length=16)] | None = None
     """CEL expressions over `request`, `requester`, `reviewer` and `grants`. At least one must be true for an approval."""
 
@@ -137,7 +141,7 @@ class PermitTemplateSpec(Ruled):
     max_duration: Length | None = None
     """The maximum duration of a permit."""
     keep_for: Length | None = None
-    """How long a permit is kept for auditing after it ends. If omitted, it is deleted as soon as it ends."""
+    """How long a permit is kept for auditing after it ends or is denied. If omitted, it is deleted at once."""
     approvals: Approvals = Approvals()
     """Who may approve a permit, and under which conditions."""
     resources: Annotated[tuple[ResourceGroup, ...], Field(min_length=1, max_length=100)]

@@ -18,6 +18,13 @@ from apis.reasons import Reason
 from apis.rule import Ruled
 
 
+TRANSITION = f"{GROUP}/transition"
+"""The annotation that requests a transition, for users who may not write the status (`policy.permits.annotation`)."""
+
+LIST_TEMPLATES = f"{GROUP}/list-templates"
+"""With this annotation, the dry run of a create returns the templates of the namespace in `spec.params.templates`."""
+
+
 class TemplateKind(StrEnum):
     """The kind of a permit template."""
 
@@ -41,6 +48,10 @@ class Seal(Ruled):
     """The ID of the signing key."""
     signature: str
     """The base64-encoded Ed25519 signature."""
+    time: Time | None = None
+    """When the request was signed. A permit that is created much later is a restored copy, and grants nothing."""
+    restored: bool | None = None
+    """Whether the permit arrived with the signature of an earlier permit. It then grants nothing."""
 
 
 class Requester(PermitActor):
@@ -67,6 +78,8 @@ class ResourcePermitSpec(Ruled):
     """The requested duration of the access. Defaults to the template's default duration."""
     start_time: Time | None = None
     """The earliest time at which access starts (RFC 3339). If omitted, access starts as soon as the permit is approved."""
+    extends: ObjectName | None = None
+    """An Active permit with the same requester, template and parameters. This permit continues its access without a gap."""
 
 
 class ResourcePermit(Ruled):

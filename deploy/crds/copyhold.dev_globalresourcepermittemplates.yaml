@@ -187,8 +187,8 @@ spec:
                 pattern: ^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h|d|w))+)$
                 maxLength: 32
               keepFor:
-                description: How long a permit is kept for auditing after it ends. If omitted, it is deleted as soon as it
-                  ends.
+                description: How long a permit is kept for auditing after it ends or is denied. If omitted, it is deleted
+                  at once.
                 type: string
                 pattern: ^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h|d|w))+)$
                 maxLength: 32
@@ -210,8 +210,8 @@ spec:
                     maximum: 20
                     minimum: 1
                   selfApproval:
-                    description: With `Deny`, requesters cannot approve their own permits. Users are compared by authenticated
-                      name and UID.
+                    description: With `Deny`, neither the requester nor a user to whom the permit grants access by name can
+                      approve it.
                     type: string
                     enum:
                     - Deny
@@ -234,9 +234,18 @@ spec:
                       specifies it.
                     type: boolean
                     default: false
+                  requireReason:
+                    description: Whether a permit must have a `spec.reason`. An empty or blank reason counts as none.
+                    type: boolean
+                  reasonPattern:
+                    description: An RE2 expression that a part of `spec.reason` must match, such as `INC-[0-9]+`. It implies
+                      `requireReason`.
+                    type: string
+                    maxLength: 512
+                    minLength: 1
                   approvers:
-                    description: The subjects that may approve. Defaults to anyone with RBAC permission to write the status
-                      of permits.
+                    description: The subjects that may approve. Defaults to every user who has the RBAC permission to review
+                      the permit.
                     type: array
                     items:
                       description: A user, group or ServiceAccount that may approve permits.

@@ -124,6 +124,14 @@ spec:
                       signature:
                         description: The base64-encoded Ed25519 signature.
                         type: string
+                      time:
+                        description: When the request was signed. A permit that is created much later is a restored copy,
+                          and grants nothing.
+                        type: string
+                        format: date-time
+                      restored:
+                        description: Whether the permit arrived with the signature of an earlier permit. It then grants nothing.
+                        type: boolean
               reason:
                 description: The justification for the request, shown to reviewers.
                 type: string
@@ -138,6 +146,12 @@ spec:
                   permit is approved.
                 type: string
                 format: date-time
+              extends:
+                description: An Active permit with the same requester, template and parameters. This permit continues its
+                  access without a gap.
+                type: string
+                pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                maxLength: 253
           status:
             description: The phase of the permit, the access that it grants, and its audit trail.
             type: object
@@ -454,6 +468,9 @@ spec:
                     description: The earliest time at which the permit is activated.
                     type: string
                     format: date-time
+                  extends:
+                    description: The name of the permit whose access this one continues. `startTime` is the end of that permit.
+                    type: string
                   resources:
                     description: The rendered groups that will be applied.
                     type: array
@@ -490,7 +507,7 @@ spec:
                               description: The CEL expression that must be true for a target to be written.
                               type: string
                         targets:
-                          description: The complete manifests that will be applied. Secret values are shown as `sha256:...`.
+                          description: The complete manifests that will be applied. Secret values are replaced by keyed digests.
                           type: array
                           items:
                             type: object

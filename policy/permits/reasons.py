@@ -14,7 +14,10 @@ class TransitionReason(StrEnum):
     ACTIVATION_BEGUN = "ActivationBegun"  # from now on there may be access
     ACTIVATED = "ActivatedBySystem"
     EXPIRED = "ExpiredBySystem"  # its time is over
-    DELETED = "Deleted"  # the permit was deleted while it gave access
+    DELETED = "Deleted"  # the permit was deleted after its review
+    WITHDRAWN = "Withdrawn"  # the permit was deleted before its review ended
+    RESTORED = "Restored"  # the permit is a copy of an earlier one
+    EXTENDED_PERMIT_ENDED = "ExtendedPermitEnded"  # the permit in `spec.extends` was ended early
     DEADLINE_EXCEEDED = "DeadlineExceeded"  # nobody decided in time
     APPROVAL_LAPSED = "ApprovalLapsed"  # approved, and not activated in time
     RETRY_SUCCEEDED = "RetrySucceeded"

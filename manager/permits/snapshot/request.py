@@ -118,6 +118,7 @@ class PermitRequest:
             "maxDuration": spec.max_duration,
             "keepFor": spec.keep_for,
             "startTime": None if self.asked.start_time is None else _utc(self.asked.start_time),
+            "extends": self.asked.extends,
         }
         return {key: value for key, value in found.items() if value is not None}
 
