@@ -91,14 +91,3 @@ async def read_public_keys(reader: ClusterReader, namespace: str) -> Manifest:
         remedy = "name the manager's namespace with --keys-namespace"
         raise Gone(f"{keys_place(namespace)}, with the public keys of permits, is not there: {remedy}")
     return found
-
-
-def bundle(permit: Manifest, config_map: Manifest) -> Manifest:
-    """A permit and the public keys as one object."""
-    return {"apiVersion": "v1", "kind": "List", "items": [_plain(permit), _plain(config_map)]}
-
-
-def _plain(manifest: Manifest) -> Manifest:
-    """Without who owns which field, which proves nothing here."""
-    metadata = {key: value for key, value in manifest["metadata"].items() if key != "managedFields"}
-    return manifest | {"metadata": metadata}

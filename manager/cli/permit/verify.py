@@ -50,11 +50,12 @@ def export(access: Access, name: str, keys_namespace: str) -> int:
     """Print a permit and the public keys as one JSON document, for an archive: `verify FILE --keys FILE` checks it anywhere."""
     from manager.cli.permit import client
     from manager.cli.permit import export as exports
+    from manager.permits.export import bundle
 
     async def work() -> int:
         async with access.connect() as connection:
             found = await client.fetch(connection, name)
-            print_document(exports.bundle(found, await exports.read_public_keys(connection.cluster, keys_namespace)), "json")
+            print_document(bundle(found, await exports.read_public_keys(connection.cluster, keys_namespace)), "json")
             return DONE
 
     return in_loop(work())
