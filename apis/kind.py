@@ -61,6 +61,7 @@ class Kind:
     status: bool = True
     prune_budget: bool = True  # whether the delete budget limits its removals
     target_finalizer: str = ""  # a finalizer that its targets carry
+    selectable: tuple[str, ...] = ()  # JSONPaths for `--field-selector`, on servers that support them
 
     @property
     def api_version(self) -> str:

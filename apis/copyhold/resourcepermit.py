@@ -17,7 +17,6 @@ from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.rule import Ruled
 
-
 TRANSITION = f"{GROUP}/transition"
 """The annotation that requests a transition, for users who may not write the status (`policy.permits.annotation`)."""
 
@@ -131,6 +130,7 @@ KIND = Kind(
     lower=lower,
     gated=True,
     prune_budget=False,
+    selectable=(".status.phase", ".spec.requester.name", ".spec.template.name"),
     columns=(
         Column("Template", ".spec.template.name"),
         Column("Requester", ".spec.requester.name"),

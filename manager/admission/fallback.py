@@ -1,7 +1,5 @@
 """Detects API servers without ValidatingAdmissionPolicy (before Kubernetes 1.30), where a webhook enforces the policies."""
 
-import orjson
-
 from apis.problems import Blocked
 from apis.reasons import Reason
 from manager.admission.policies import API_VERSION, POLICY
@@ -33,8 +31,7 @@ async def check(cluster: ApiCluster, *, served: bool) -> None:
         what = "the API server has no ValidatingAdmissionPolicy, so nothing would protect what is applied"
         remedy = "serve admission (--admission-service or --admission-url), or use Kubernetes 1.30 or newer"
         raise Blocked(Reason.KIND_UNKNOWN, f"{what}: {remedy}")
-    found = orjson.loads(await cluster.get_raw("/version"))
-    version = _number(found.get("major")), _number(found.get("minor"))
+    version = await cluster.version()
     if version < OLDEST:
         told, needed = ".".join(map(str, version)), ".".join(map(str, OLDEST))
         raise Blocked(
@@ -42,9 +39,3 @@ async def check(cluster: ApiCluster, *, served: bool) -> None:
             f"the API server is Kubernetes {told}, whose webhooks cannot be told by conditions what to let through: "
             f"use Kubernetes {needed} or newer",
         )
-
-
-def _number(text: str | None) -> int:
-    """Some providers write `29+`."""
-    digits = "".join(filter(str.isdigit, text or ""))
-    return int(digits) if digits else 0

@@ -68,8 +68,11 @@ def main(debug: bool) -> None:
 
 @main.command()
 @click.argument("groups", nargs=-1, metavar="[GROUP ...]")
+@click.option(
+    "--selectable-fields", is_flag=True, help="Add the fields for `kubectl get --field-selector`. Kubernetes 1.29 rejects them."
+)
 @failing_plainly
-def crds(groups: tuple[str, ...]) -> int:
+def crds(groups: tuple[str, ...], selectable_fields: bool = False) -> int:
     """Print the CustomResourceDefinitions of the native kinds, or those of these API groups, as YAML."""
     known = {kind.group for kind in kinds(EVERY)}
     unknown = sorted(set(groups) - known)
@@ -79,7 +82,9 @@ def crds(groups: tuple[str, ...]) -> int:
     for kind in kinds(EVERY):
         if kind.group in wanted:
             click.echo("---")
-            click.echo(yaml.safe_dump(crd(kind), sort_keys=False, width=120, allow_unicode=True), nl=False)
+            click.echo(
+                yaml.safe_dump(crd(kind, selectable=selectable_fields), sort_keys=False, width=120, allow_unicode=True), nl=False
+            )
     return 0
 
 

@@ -8,7 +8,7 @@ from time import monotonic
 
 import orjson
 
-from apis.crd import crd
+from apis.crd import SELECTABLE_SINCE, crd
 from apis.intent import Family
 from apis.kind import NATIVE, Kind, kinds
 from apis.meta import GROUP, PROTECTED, TARGET_PREFIX, TENANT_LABEL, Manifest
@@ -96,7 +96,8 @@ async def _defined(cluster: ApiCluster, kind: Kind, *, update: bool) -> bool:
     live = await cluster.get(CRDS, "", kind.crd_name, metadata=True)
     if live is not None and not update:
         return False
-    body = orjson.dumps(crd(kind))
+    selectable = bool(kind.selectable) and await cluster.version() >= SELECTABLE_SINCE
+    body = orjson.dumps(crd(kind, selectable=selectable))
     return (await cluster.apply(CRDS, "", kind.crd_name, body, manager=MANAGER, force=True)).created
 
 

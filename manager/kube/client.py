@@ -173,6 +173,12 @@ class ApiCluster:
         """The body of a GET on any path (with its query), as the manager itself: discovery, OpenAPI, health."""
         return await self._fetch(path, accept)
 
+    async def version(self) -> tuple[int, int]:
+        """The major and minor version of Kubernetes. Some providers write the minor version as `29+`."""
+        found = orjson.loads(await self.get_raw("/version"))
+        major, minor = (int(re.sub(r"\D", "", found.get(part) or "") or 0) for part in ("major", "minor"))
+        return major, minor
+
     # Writing.
 
     async def apply(
@@ -230,28 +236,38 @@ class ApiCluster:
         manager: str = "",
         subresource: str = "",
         proof: str = "",
+        dry_run: bool = False,
     ) -> Manifest:
         """A JSON merge patch as the manager itself; a resourceVersion in it makes it conditional (Stale).
 
         Answers the whole object.
         """
         headers = _MERGE_PATCH + _JSON + await self._proving(proof)
-        return await self._patch(resource, namespace, name, patch, manager, subresource, headers)
+        return await self._patch(resource, namespace, name, patch, manager, subresource, headers, dry_run=dry_run)
 
     async def _patch(
-        self, resource: Resource, namespace: str, name: str, patch: Any, manager: str, subresource: str, headers: str
+        self,
+        resource: Resource,
+        namespace: str,
+        name: str,
+        patch: Any,
+        manager: str,
+        subresource: str,
+        headers: str,
+        *,
+        dry_run: bool = False,
     ) -> Manifest:
         request = _request("PATCH", resource, namespace, name)
         path = _object(resource, namespace, name, subresource)
-        query = _patch_query(manager, "", dry_run=False)
+        query = _patch_query(manager, "", dry_run=dry_run)
         response = await self._send(request, path, query=query, headers=headers, body=orjson.dumps(patch))
         return _named(resource, _loads(request, response.body))
 
-    async def create(self, resource: Resource, namespace: str, manifest: Manifest) -> Manifest:
+    async def create(self, resource: Resource, namespace: str, manifest: Manifest, *, dry_run: bool = False) -> Manifest:
         """POST as the manager itself; Stale when the object exists."""
         request = _request("POST", resource, namespace, (manifest.get("metadata") or {}).get("name") or "")
-        path = _collection(resource, namespace)
-        response = await self._send(request, path, headers=_BODY + _JSON, body=orjson.dumps(manifest))
+        path, query = _collection(resource, namespace), "dryRun=All" if dry_run else ""
+        response = await self._send(request, path, query=query, headers=_BODY + _JSON, body=orjson.dumps(manifest))
         return _named(resource, _loads(request, response.body))
 
     async def check_create(self, resource: Resource, manifest: Manifest, *, actor: Actor | None, sensitive: bool = False) -> None:
@@ -311,15 +327,15 @@ class ApiCluster:
         """The headers with which the manager acts as itself for a parent. Only who may `impersonate` the extra can send them."""
         if not proof:
             return ""
-        me = await self._myself()
+        me = await self.user_info()
         user = me.get("username") or ""
         # The server knows the groups of an account by itself, and naming them would ask for rights of their own.
         named = [] if user.startswith("system:serviceaccount:") else me.get("groups") or []
         groups = "".join(f"Impersonate-Group: {group}\r\n" for group in named if group != "system:authenticated")
         return _impersonating(user, proof) + groups
 
-    async def _myself(self) -> Manifest:
-        """Who the server takes us for (SelfSubjectReview); asked once."""
+    async def user_info(self) -> Manifest:
+        """The authenticated user, from a SelfSubjectReview that is sent once."""
         if self._itself is None:
             request, path = RequestInfo("POST", "SelfSubjectReview"), "/apis/authentication.k8s.io/v1/selfsubjectreviews"
             body = orjson.dumps({"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview"})

@@ -13,6 +13,7 @@ import pytest
 import yaml
 from prometheus_client.parser import text_string_to_metric_families
 
+from apis.crd import crd
 from apis.intent import Family
 from apis.kind import kinds
 from manager.app.leases import SHARDS
@@ -477,3 +478,11 @@ def test_every_container_runs_with_nothing_that_it_does_not_need(helm: Helm, val
                 "capabilities": {"drop": ["ALL"]},
             }
             assert each["resources"]["limits"].keys() == {"memory"}
+
+
+@pytest.mark.parametrize(("version", "selectable"), [("1.29.15", False), ("v1.31.0-eks-a737599", True)])
+def test_the_crds_have_selectable_fields_where_the_server_has_them(helm: Helm, version: str, *, selectable: bool) -> None:
+    """Kubernetes 1.29 would reject them."""
+    text = helm.said("template", "copyhold", str(CHART), "--kube-version", version, "--show-only", "templates/crds.yaml")
+    rendered = {each["metadata"]["name"]: each["spec"] for each in yaml.load_all(text, yaml.CSafeLoader)}
+    assert rendered == {kind.crd_name: crd(kind, selectable=selectable)["spec"] for kind in kinds()}

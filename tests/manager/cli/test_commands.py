@@ -364,3 +364,9 @@ def test_a_server_that_cannot_be_found_is_1(words: list[str], tmp_path: Path) ->
     assert result.exit_code == 1
     assert result.stderr.startswith("copyhold: ")
     assert len(result.stderr.splitlines()) == 1
+
+
+def test_crds_have_selectable_fields_only_on_request() -> None:
+    """Without the flag they install on Kubernetes 1.29."""
+    printed = [CliRunner().invoke(main, ["crds", *words]).stdout for words in ([], ["--selectable-fields"])]
+    assert [text.count("selectableFields:") for text in printed] == [0, 1]

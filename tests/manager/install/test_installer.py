@@ -1,6 +1,8 @@
 """Kinds and policies are put into a cluster, and taken away only by whoever brought them; on an embedded cluster."""
 
 from collections.abc import AsyncIterator
+from contextlib import nullcontext
+from unittest.mock import AsyncMock
 
 import pytest
 
@@ -86,3 +88,15 @@ async def test_hands_are_somebodys(cluster: ApiCluster) -> None:
         await editor.delete(PLACE)
     with pytest.raises(Invalid, match=r"metadata\.namespace is missing"):
         await editor.read(Ref("", "v1", "ConfigMap", "", "x"))
+
+
+@pytest.mark.parametrize("version", [(1, 29), (1, 31)])
+async def test_selectable_fields_are_installed_where_the_server_has_them(
+    cluster: ApiCluster, monkeypatch: pytest.MonkeyPatch, version: tuple[int, int]
+) -> None:
+    """Kubernetes 1.29 would reject the CRD."""
+    monkeypatch.setattr(cluster, "version", AsyncMock(return_value=version))
+    await install(cluster, namespace="copyhold-system")
+    permits = await cluster.resource("copyhold.dev/v1alpha1", "ResourcePermit")
+    with nullcontext() if version > (1, 29) else pytest.raises(Invalid, match="not a known field selector"):
+        await cluster.list(permits, fields="status.phase=Requested,spec.requester.name=alice,spec.template.name=debug")
