@@ -65,6 +65,7 @@ async def follow(
     fields: str = "",
     metadata: bool = False,
     on_list: Callable[[Listing], None] = lambda _listing: None,
+    start: Listing | None = None,
     again: asyncio.Event | None = None,
     clock: Callable[[], float] = time.monotonic,
     sleep: Callable[[float], Awaitable[None]] = asyncio.sleep,
@@ -73,13 +74,14 @@ async def follow(
     """Follow a collection until cancelled. All namespaces when `namespace` is empty.
 
     `on_list` sees every list before the handler does: for who knows of objects in other ways, too.
+    `start` replaces the first list, so that no change after its resourceVersion is missed.
     Setting `again` cuts any pause short, and is the only way on when the kind was gone; it is cleared when it was seen.
     `clock` gives seconds, `jitter` a number from 0 to 1. Problems go to `on_state`, they are not raised.
     """
     view = _View(resource, handler, on_list)
     told = _Told(on_state)
     pauses = _Pauses(again or asyncio.Event(), sleep, jitter)
-    since: str | None = None
+    since = None if start is None else view.replace(start)
     failures = 0
     while True:
         try:

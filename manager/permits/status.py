@@ -7,13 +7,15 @@ from typing import Any, NamedTuple
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from policy.kube.timestamps import parse_time
+from policy.permits.actors import same
 from policy.permits.approvals import required_approvals
-from policy.permits.schedule import deadline, rules_of
+from policy.permits.schedule import UNDECIDED, deadline, holds, rules_of
 
 
 def status_of(permit: Manifest) -> Manifest:
     """The status; empty before the manager has seen the permit."""
-    return permit.get("status") or {}
+    status = permit.get("status")
+    return status if isinstance(status, dict) else {}  # an archive may contain anything
 
 
 def phase_of(permit: Manifest) -> str:
@@ -54,6 +56,27 @@ def count_approvals(permit: Manifest) -> Approved:
     status = status_of(permit)
     given = (status.get("review") or {}).get("approvals") or ()
     return Approved(sum(each.get("digest") == digest_of(permit) for each in given), required_approvals(rules_of(status)))
+
+
+def was_withdrawn(permit: Manifest) -> bool:
+    """Whether the requester ended the permit while it was waiting for a decision."""
+    before, last = ([{}, {}, *(status_of(permit).get("transitions") or ())])[-2:]
+    undecided = before.get("type") in (None, Phase.CREATED, *UNDECIDED)
+    return last.get("type") == Phase.EXPIRED and undecided and is_requester(permit, last.get("actor") or {})
+
+
+def is_requester(permit: Manifest, actor: Mapping[str, Any]) -> bool:
+    """Whether this actor requested the permit."""
+    return same((permit.get("spec") or {}).get("requester") or {}, actor)
+
+
+def is_recent(permit: Manifest, seconds: float, now: datetime) -> bool:
+    """Whether the permit still grants access, or was created or had a transition in the last `seconds`."""
+    status = status_of(permit)
+    if phase_of(permit) == Phase.ACTIVE or holds(status):
+        return True
+    times = [permit["metadata"]["creationTimestamp"], *(each["timestamp"] for each in status.get("transitions") or ())]
+    return any((now - parse_time(time)).total_seconds() <= seconds for time in times)
 
 
 # Times.

@@ -1,5 +1,6 @@
-"""Reads and creates permits and requests transitions. Each function sends one request with the user's credentials."""
+"""Reads and creates permits and requests transitions. Every request uses the user's credentials."""
 
+import json
 from collections.abc import Mapping
 from typing import Any
 
@@ -7,12 +8,14 @@ from apis.copyhold import globalresourcepermittemplate, resourcepermit, resource
 from apis.copyhold.permitstatus import Phase
 from apis.kind import Kind
 from apis.meta import Manifest
-from apis.problems import Blocked, Gone
+from apis.problems import Blocked, Gone, Problem
 from apis.reasons import Reason
 from manager.cli.permit.options import Session
 from manager.kube.interfaces import Resource
-from manager.permits.status import phase_of, place_of, status_of
+from manager.permits.status import digest_of, phase_of, place_of, status_of
+from policy.permits.schedule import UNDECIDED
 
+MANAGER = "copyhold-cli"
 PERMIT = resourcepermit.KIND
 TEMPLATES: Mapping[bool, Kind] = {False: resourcepermittemplate.KIND, True: globalresourcepermittemplate.KIND}
 """The kinds of templates; the key says whether they are global."""
@@ -47,25 +50,74 @@ async def template(connection: Session, name: str, *, cluster_wide: bool) -> Man
     return found
 
 
-async def create(connection: Session, permit: Manifest) -> Manifest:
-    """Make a permit. Raises what the server says against it."""
-    return await connection.cluster.create(await resource(connection), connection.namespace, permit)
+async def create(connection: Session, permit: Manifest, *, dry_run: bool = False) -> Manifest:
+    """Create a permit. Raises the server's refusal."""
+    return await connection.cluster.create(await resource(connection), connection.namespace, permit, dry_run=dry_run)
 
 
 async def ask(connection: Session, name: str, phase: Phase, **given: Mapping[str, Any]) -> Manifest:
-    """Ask for a transition; `given` are the parts of the status that a person may fill in. Answers the permit as it is then.
+    """Request a transition by writing the status. `given` are the parts of the status that a user may set.
 
-    Raises Blocked when the phase was written and nothing came of it, because admission is not in force.
+    Returns the stored permit. Raises Blocked if no transition was recorded, because the admission webhook was not called.
     """
-    parts = {part: {key: value for key, value in values.items() if value is not None} for part, values in given.items()}
-    status = {"phase": str(phase), **{part: values for part, values in parts.items() if values}}
-    kind = await resource(connection)
-    permit = await connection.cluster.merge_patch(
-        kind, connection.namespace, name, {"status": status}, manager="copyhold-cli", subresource="status"
-    )
+    permit = await _write_status(connection, connection.namespace, name, status_patch(phase, **given))
     transitions = status_of(permit).get("transitions") or [{}]
     if phase_of(permit) == phase and transitions[-1].get("type") != phase:
-        why = "the server took status.phase, but no transition was recorded, so that nothing will come of it"
-        remedy = "let an administrator see to the admission webhooks of Copyhold, then ask again"
-        raise Blocked(Reason.REFUSED, f"ResourcePermit {place_of(permit)}: {why}: {remedy}")
+        raise _not_admitted(permit, "status.phase")
     return permit
+
+
+async def ask_by_annotation(connection: Session, name: str, status: Manifest) -> Manifest:
+    """Request a transition that the controller records later. Raises Blocked if the webhook did not sign the request."""
+    permit = await _write_annotation(connection, connection.namespace, name, status)
+    if (permit["metadata"].get("annotations") or {}).get(resourcepermit.TRANSITION) == json.dumps(status):
+        raise _not_admitted(permit, f"the annotation {resourcepermit.TRANSITION}")
+    return permit
+
+
+async def may_approve(connection: Session, permit: Manifest) -> bool:
+    """Whether the server would accept this user's approval now, according to a server-side dry run."""
+    if phase_of(permit) not in UNDECIDED:
+        return False
+    namespace, name = permit["metadata"]["namespace"], permit["metadata"]["name"]
+    status = status_patch(Phase.APPROVED, review={"digest": digest_of(permit)})
+    for write in (_write_status, _write_annotation):
+        try:
+            await write(connection, namespace, name, status, dry_run=True)
+        except (Blocked, Gone) as problem:
+            if not lacks_permission(problem):
+                return False
+        else:
+            return True
+    return False
+
+
+def lacks_permission(problem: Problem) -> bool:
+    """Whether RBAC forbade the request, as opposed to an admission webhook or policy."""
+    return problem.reason == Reason.FORBIDDEN
+
+
+def status_patch(phase: Phase, **given: Mapping[str, Any]) -> Manifest:
+    """The status that requests a phase, without the values that are None."""
+    parts = {part: {key: value for key, value in values.items() if value is not None} for part, values in given.items()}
+    return {"phase": str(phase), **{part: values for part, values in parts.items() if values}}
+
+
+async def _write_status(connection: Session, namespace: str, name: str, status: Manifest, *, dry_run: bool = False) -> Manifest:
+    kind, patch = await resource(connection), {"status": status}
+    return await connection.cluster.merge_patch(
+        kind, namespace, name, patch, manager=MANAGER, subresource="status", dry_run=dry_run
+    )
+
+
+async def _write_annotation(
+    connection: Session, namespace: str, name: str, status: Manifest, *, dry_run: bool = False
+) -> Manifest:
+    kind, patch = await resource(connection), {"metadata": {"annotations": {resourcepermit.TRANSITION: json.dumps(status)}}}
+    return await connection.cluster.merge_patch(kind, namespace, name, patch, manager=MANAGER, dry_run=dry_run)
+
+
+def _not_admitted(permit: Manifest, field: str) -> Blocked:
+    why = f"the server stored {field}, but no transition was recorded, and none will be"
+    remedy = "ask an administrator to check the admission webhooks of Copyhold, then try again"
+    return Blocked(Reason.REFUSED, f"ResourcePermit {place_of(permit)}: {why}: {remedy}")

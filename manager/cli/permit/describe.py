@@ -60,13 +60,14 @@ def facts(permit: Manifest, now: datetime) -> Iterator[StyledLine]:
     phase = phase_of(permit)
     ready = ready_of(status_of(permit))
     said = f": {ready['message']}" if ready.get("message") else ""
-    yield _fact("phase", f"{phase or 'not seen by the manager yet'}{said}", STYLES.get(phase, ""))
+    yield fact("phase", f"{phase or 'not seen by the manager yet'}{said}", STYLES.get(phase, ""))
     for word, text in (*_asked(permit), *_given(permit, now)):
         if text:
-            yield _fact(word, text)
+            yield fact(word, text)
 
 
-def _fact(word: str, text: str, style: str = "") -> StyledLine:
+def fact(word: str, text: str, style: str = "") -> StyledLine:
+    """One indented line with a label."""
     return StyledLine(f"  {word:<10} {text}", style)
 
 
@@ -82,6 +83,7 @@ def _asked(permit: Manifest) -> Iterator[tuple[str, str]]:
     taken = f", as of generation {generation}" if generation is not None else ""
     yield "template", f"{template.get('kind', '')} {template.get('name', '')}{taken}"
     yield "params", _flow(spec["params"]) if spec.get("params") else ""
+    yield "extends", str(spec.get("extends") or "")
 
 
 def _given(permit: Manifest, now: datetime) -> Iterator[tuple[str, str]]:
@@ -192,5 +194,5 @@ def approvers(rules: Mapping[str, Any]) -> str:
     """Who may approve."""
     named: Sequence[Manifest] = rules.get("approvers") or ()
     if not named:
-        return "whoever may write the status of permits"
+        return "any reviewer"
     return ", ".join(f"{each.get('kind', '')} {each.get('name', '')}" for each in named)

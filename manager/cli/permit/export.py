@@ -1,11 +1,13 @@
-"""Exports a permit and reads the export back, so that it can be verified without a cluster.
+"""Reads exported permits and public keys, so that permits can be verified without a cluster.
 
-An export is a `List` of the permit and the ConfigMap with the public keys, so kubectl and jq can read it. Those keys prove who
-signed only if the file comes from a trusted source, so `verify` uses only the keys that the user points it to.
+The keys in an export prove who signed only if the file comes from a trusted source, so `verify` uses only the keys that the user
+points it to.
 """
 
 import sys
+from codecs import BOM_UTF16_BE, BOM_UTF16_LE
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
@@ -21,9 +23,11 @@ from manager.permits.signing.keys import NAME, public_keys
 from manager.render.text import Unreadable, documents
 
 LARGEST = 16_000_000
-"""Characters of a file."""
+"""Characters of a YAML file."""
 
 STANDARD_INPUT = "-"
+
+_YAML_STARTS = ("---", "#", "%")
 
 
 def is_file(word: str) -> bool:
@@ -31,21 +35,75 @@ def is_file(word: str) -> bool:
     return word == STANDARD_INPUT or "/" in word or Path(word).is_file()
 
 
+@dataclass(frozen=True, slots=True)
+class Line:
+    """One line of JSON lines. `objects` is None if the line is not JSON."""
+
+    number: int
+    objects: tuple[Manifest, ...] | None
+
+
+@dataclass(frozen=True, slots=True)
+class Archive:
+    """The content of a file: all objects, including those in lists. `lines` is empty unless it has several JSON lines."""
+
+    objects: tuple[Manifest, ...]
+    lines: tuple[Line, ...] = ()
+
+
 def read(path: str) -> tuple[Manifest, ...]:
     """The objects of a file, also those within lists. Raises Gone and Invalid."""
+    archive = read_archive(path)
+    for line in archive.lines:
+        if line.objects is None:
+            raise _unreadable(path, f"line {line.number}: it is not JSON")
+    return archive.objects
+
+
+def read_archive(path: str) -> Archive:
+    """Read JSON, YAML or JSON lines. A bad line among JSON lines is returned, not raised. Raises Gone and Invalid."""
+    text = _text(path)
     try:
-        text = sys.stdin.read() if path == STANDARD_INPUT else Path(path).read_text()
+        found = [orjson.loads(text)] if text.lstrip().startswith("{") else None
+    except orjson.JSONDecodeError as error:
+        if archive := _json_lines(text):
+            return archive
+        raise _unreadable(path, f"line {error.lineno}: it is not JSON") from error
+    if found is None and not text.lstrip().startswith(_YAML_STARTS) and (archive := _json_lines(text)):
+        return archive
+    try:
+        found = found or [each for _, each in documents(text, LARGEST)]
+    except Unreadable as error:
+        raise _unreadable(path, f"line {error.line}: {error.message}") from error
+    return Archive(tuple(each for one in found for each in _flat(one)))
+
+
+def _text(path: str) -> str:
+    """Windows PowerShell redirects output as UTF-16, and some editors add a byte order mark to UTF-8."""
+    try:
+        data = sys.stdin.buffer.read() if path == STANDARD_INPUT else Path(path).read_bytes()
+        return data.decode("utf-16" if data.startswith((BOM_UTF16_LE, BOM_UTF16_BE)) else "utf-8-sig")
     except FileNotFoundError as error:
         raise Gone(f"{path}: no such file: correct the path") from error
     except (OSError, UnicodeDecodeError) as error:
         raise _unreadable(path, error.strerror if isinstance(error, OSError) and error.strerror else "it is not text") from error
+
+
+def _json_lines(text: str) -> Archive | None:
+    """None if no line starts with an object. An indented one may be the value of an annotation in YAML."""
+    # Concatenated files may have a byte order mark on any line.
+    texts = [line.removeprefix("\ufeff") for line in text.split("\n")]
+    lines = tuple(_line(number, line) for number, line in enumerate(texts, 1) if line.strip())
+    if not any(line.objects and texts[line.number - 1].startswith("{") for line in lines):
+        return None
+    return Archive(tuple(each for line in lines for each in line.objects or ()), lines)
+
+
+def _line(number: int, text: str) -> Line:
     try:
-        found = [orjson.loads(text)] if text.lstrip().startswith("{") else [each for _, each in documents(text, LARGEST)]
-    except orjson.JSONDecodeError as error:
-        raise _unreadable(path, f"line {error.lineno}: it is not JSON") from error
-    except Unreadable as error:
-        raise _unreadable(path, f"line {error.line}: {error.message}") from error
-    return tuple(each for one in found for each in _flat(one))
+        return Line(number, tuple(_flat(orjson.loads(text))))
+    except orjson.JSONDecodeError:
+        return Line(number, None)
 
 
 def _unreadable(path: str, why: str) -> Invalid:
@@ -68,7 +126,7 @@ def permit_in(objects: Sequence[Manifest], source: str) -> Manifest:
 
 def keys_in(objects: Sequence[Manifest], source: str) -> Mapping[str, bytes]:
     """The public keys among objects, by id. Raises Invalid when there are none."""
-    maps = [one for one in objects if one.get("kind") == "ConfigMap"]
+    maps = [one for one in objects if one.get("kind") == "ConfigMap" and isinstance(one.get("data"), dict)]
     found = {name: key for one in maps for name, key in public_keys(one).items()}
     if not found:
         raise _holds(source, "no public keys", f"give the ConfigMap {NAME} of the manager's namespace, or an export")

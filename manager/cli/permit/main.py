@@ -3,9 +3,10 @@
 import click
 
 from manager.cli.permit.options import EXIT_CODES
-from manager.cli.permit.request import request
+from manager.cli.permit.request import extend, request
 from manager.cli.permit.review import approve, deny, expire, retry
 from manager.cli.permit.show import list_, show
+from manager.cli.permit.templates import templates
 from manager.cli.permit.verify import export, verify
 
 
@@ -17,7 +18,7 @@ def permit() -> None:
     """The commands about permits."""
 
 
-for command in (request, list_, show, approve, deny, expire, retry, verify, export):
+for command in (templates, request, extend, list_, show, approve, deny, expire, retry, verify, export):
     permit.add_command(command)
 
 

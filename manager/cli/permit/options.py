@@ -1,6 +1,7 @@
 """Code that the permit commands share: connection options, exit codes and option types."""
 
 import json
+import re
 import time
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
@@ -130,7 +131,13 @@ def point_in_time(text: str) -> str:
 
 duration_option = click.option("--duration", type=length, metavar="DURATION", help="How long: 30m, 8h, 7d.")
 start_option = click.option("--start", type=point_in_time, metavar="TIME", help="Not before (RFC 3339).")
-wait_option = click.option("--wait", is_flag=True, help="Show what happens, until it is active, denied, failed or expired.")
+wait_option = click.option(
+    "--wait",
+    is_flag=True,
+    help="Show what happens, until it is active, denied, failed or expired. A follow-up permit is done once it is approved.",
+)
+everywhere_option = click.option("-A", "--all-namespaces", "everywhere", is_flag=True, help="Use the permits of all namespaces.")
+output_option = click.option("-o", "--output", type=click.Choice(["text", "json", "yaml"]), default="text", show_default=True)
 
 
 # What commands say.
@@ -142,9 +149,15 @@ def program() -> str:
     return parent.command_path if parent is not None else "copyhold permit"
 
 
+def as_json(document: Manifest, indent: int | None = None) -> str:
+    """JSON in which every character that a terminal might obey, or a reader might take for a line break, is escaped."""
+    text = json.dumps(document, indent=indent, ensure_ascii=False)
+    return re.sub(r"[^\n -~]", lambda found: found[0] if found[0].isprintable() else json.dumps(found[0])[1:-1], text)
+
+
 def print_document(document: Manifest, output: str) -> None:
     """An object as `yaml` or `json`."""
     if output == "json":
-        click.echo(json.dumps(document, indent=2, ensure_ascii=False))
+        click.echo(as_json(document, indent=2))
     else:
         click.echo(yaml.safe_dump(document, sort_keys=False, width=120, allow_unicode=True), nl=False)

@@ -10,6 +10,7 @@ from typing import Any
 import click
 
 from apis.meta import Manifest
+from manager.cli.common import plain
 from manager.render.text import Unreadable, document, whole
 
 LARGEST = 1_000_000
@@ -47,7 +48,7 @@ class SchemaProperty:
 
     def __str__(self) -> str:
         words = ", ".join(map(format_value, self.choices)) or self.type or "any value"
-        return f"{self.name} ({words})"
+        return plain(f"{self.name} ({words})")
 
 
 def collect(schema: Mapping[str, Any] | None, assignments: Sequence[str], file: str | None, *, interactive: bool) -> Manifest:
@@ -59,7 +60,7 @@ def collect(schema: Mapping[str, Any] | None, assignments: Sequence[str], file: 
     lacking = missing(parameters(schema), values)
     if lacking and not interactive:
         words = ", ".join(map(str, lacking))
-        raise click.UsageError(f"the template wants more parameters: {words}: give {' '.join(names(lacking))}")
+        raise click.UsageError(plain(f"the template wants more parameters: {words}: give {' '.join(names(lacking))}"))
     return values | {each.name: ask(each) for each in lacking}
 
 
@@ -93,7 +94,7 @@ def _assigned(assignment: str, schema: Mapping[str, Any] | None) -> tuple[str, A
         raise click.UsageError(f"--param takes NAME=VALUE: {assignment!r} is none")
     named = {each.name: each for each in parameters(schema)}
     if schema is not None and name not in named and not open_ended(schema):
-        known = ", ".join(named) or "none"
+        known = plain(", ".join(named)) or "none"
         raise click.UsageError(f"--param {name}: the template has no such parameter: it knows {known}")
     try:
         return name, parse_value(named.get(name, SchemaProperty(name, {}, False)), text)
@@ -120,12 +121,12 @@ def ask(parameter: SchemaProperty) -> Any:
     """Ask on the terminal; a choice where the schema has an `enum`, a yes or no for a boolean."""
     description = str(parameter.schema.get("description") or "").strip()
     if description:
-        click.echo(click.style(description, dim=True), err=True)
+        click.echo(click.style("\n".join(map(plain, description.splitlines())), dim=True), err=True)
     if parameter.choices:
-        by_text = {format_value(value): value for value in parameter.choices}
-        return by_text[click.prompt(parameter.name, type=click.Choice(list(by_text)), err=True)]
+        by_text = {plain(format_value(value)): value for value in parameter.choices}
+        return by_text[click.prompt(plain(parameter.name), type=click.Choice(list(by_text)), err=True)]
     if parameter.type == "boolean":
-        return click.confirm(parameter.name, err=True)
+        return click.confirm(plain(parameter.name), err=True)
 
     def read(text: str) -> Any:
         try:

@@ -1,17 +1,15 @@
-"""`copyhold permit request`: creates a permit from a template."""
-
-from collections.abc import Mapping
-from typing import Any
+"""`copyhold permit request` and `extend`: create a permit from a template, or a follow-up to an Active permit."""
 
 import click
 
-from apis.problems import Forbidden
-from manager.cli.common import at_terminal, in_loop, say
+from apis.meta import Manifest
+from manager.cli.common import at_terminal, in_loop
 from manager.cli.permit.options import (
     DONE,
     Access,
     Session,
     duration_option,
+    length,
     permit_command,
     print_document,
     program,
@@ -19,18 +17,26 @@ from manager.cli.permit.options import (
     wait_option,
 )
 
+name_option = click.option(
+    "--name", metavar="NAME", help="The name of the new permit. Default: generated from the template's name."
+)
+dry_run_option = click.option(
+    "--dry-run", is_flag=True, help="Have the server check the request, and print the manifest. Nothing is created."
+)
+form_option = click.option("-o", "--output", type=click.Choice(["yaml", "json"]), help="Print the permit in this form.")
+
 
 @click.command()
 @click.argument("template")
-@click.option("--global", "cluster_wide", is_flag=True, help="TEMPLATE is a GlobalResourcePermitTemplate.")
-@click.option("--name", metavar="NAME", help="The name of the permit. Default: made of the template's.")
+@click.option("--global", "cluster_wide", is_flag=True, help="Use the global template, even if a local one has the same name.")
+@name_option
 @click.option("--param", "assignments", multiple=True, metavar="NAME=VALUE", help="A parameter. May be given several times.")
 @click.option("--params", "file", metavar="FILE", help="Parameters as YAML or JSON; - is standard input. --param goes before it.")
 @click.option("--reason", metavar="TEXT", help="Why, for those who review it.")
 @duration_option
 @start_option
-@click.option("--dry-run", is_flag=True, help="Make nothing, and print what would be made.")
-@click.option("-o", "--output", type=click.Choice(["yaml", "json"]), help="Print the permit in this form.")
+@dry_run_option
+@form_option
 @wait_option
 @permit_command
 def request(
@@ -47,55 +53,95 @@ def request(
     output: str | None,
     wait: bool,
 ) -> int:
-    """Ask for what TEMPLATE gives. Parameters that are missing are asked for on a terminal."""
-    from manager.cli.permit import client, prompts
-    from manager.cli.permit.wait import wait_for_decision
-    from manager.permits.status import place_of
+    """Request the access that TEMPLATE defines. On a terminal, missing parameters are prompted for.
 
-    if wait and (output or dry_run):
-        raise click.UsageError("--wait shows what happens, and prints no object: leave out -o and --dry-run")
+    TEMPLATE is a template of the namespace or, if there is none with that name, a global one. `templates` lists both.
+    """
+    from manager.cli.permit import catalog, prompts
+
+    _check_usage(dry_run=dry_run, output=output, wait=wait)
 
     async def work() -> int:
         async with access.connect() as connection:
-            schema = await _schema(connection, template, cluster_wide=cluster_wide)
+            kind, schema = await catalog.find(connection, template, cluster_wide=cluster_wide)
             params = prompts.collect(schema, assignments, file, interactive=at_terminal())
-            named = {"name": name} if name else {"generateName": f"{template}-"}
-            wanted = {"params": params or None, "reason": reason, "duration": duration, "startTime": start}
-            manifest = {
-                "apiVersion": client.PERMIT.api_version,
-                "kind": client.PERMIT.kind,
-                "metadata": {"namespace": connection.namespace, **named},
-                "spec": {
-                    "template": {"kind": client.TEMPLATES[cluster_wide].kind, "name": template},
-                    **{field: value for field, value in wanted.items() if value is not None},
-                },
-            }
-            if dry_run:
-                print_document(manifest, output or "yaml")
-                return DONE
             connection.paused()
-            made = await client.create(connection, manifest)
-            if output:
-                print_document(made, output)
-                return DONE
-            click.echo(f"ResourcePermit {place_of(made)}: asked for")
-            if wait:
-                return await wait_for_decision(connection, made)
-            where = f"{made['metadata']['name']} -n {connection.namespace}"
-            click.echo(f"see how it stands: {program()} show {where}")
-            return DONE
+            reference = {"kind": kind, "name": template}
+            spec = {"template": reference, "params": params or None, "reason": reason, "duration": duration, "startTime": start}
+            return await _submit(connection, name, spec, dry_run=dry_run, output=output, wait=wait)
 
     return in_loop(work())
 
 
-async def _schema(connection: Session, template: str, *, cluster_wide: bool) -> Mapping[str, Any] | None:
-    """The template's `paramSchema`; None when whoever asks may not read it."""
+@click.command()
+@click.argument("permit", metavar="NAME")
+@click.option(
+    "--duration", type=length, required=True, metavar="DURATION", help="How long access continues after NAME ends: 30m, 8h, 7d."
+)
+@click.option("--reason", metavar="TEXT", help="The justification for reviewers. Default: the reason of NAME.")
+@name_option
+@dry_run_option
+@form_option
+@wait_option
+@permit_command
+def extend(
+    access: Access,
+    permit: str,
+    duration: str,
+    reason: str | None,
+    name: str | None,
+    dry_run: bool,
+    output: str | None,
+    wait: bool,
+) -> int:
+    """Request a follow-up to your Active permit NAME, with the same template and parameters.
+
+    The follow-up needs approval like any other permit. It starts when NAME ends, so that access has no gap.
+    """
     from manager.cli.permit import client
 
-    try:
-        found = await client.template(connection, template, cluster_wide=cluster_wide)
-    except Forbidden as problem:
-        say(f"copyhold: {problem}; the parameters are sent as they are")
-        return None
-    schema: Mapping[str, Any] = (found.get("spec") or {}).get("paramSchema") or {}
-    return schema
+    _check_usage(dry_run=dry_run, output=output, wait=wait)
+
+    async def work() -> int:
+        async with access.connect() as connection:
+            before = (await client.fetch(connection, permit))["spec"]
+            spec = {
+                "template": before["template"],
+                "params": before.get("params"),
+                "reason": before.get("reason") if reason is None else reason,
+                "duration": duration,
+                "extends": permit,
+            }
+            return await _submit(connection, name, spec, dry_run=dry_run, output=output, wait=wait)
+
+    return in_loop(work())
+
+
+def _check_usage(*, dry_run: bool, output: str | None, wait: bool) -> None:
+    if wait and (output or dry_run):
+        raise click.UsageError("--wait shows what happens, and prints no object: leave out -o and --dry-run")
+
+
+async def _submit(connection: Session, name: str | None, spec: Manifest, *, dry_run: bool, output: str | None, wait: bool) -> int:
+    """Create a permit with the fields of `spec` that are not None, and return the exit code."""
+    from manager.cli.permit import client
+    from manager.cli.permit.wait import wait_for_decision
+    from manager.permits.status import place_of
+
+    named = {"name": name} if name else {"generateName": f"{spec['template']['name']}-"}
+    manifest = {
+        "apiVersion": client.PERMIT.api_version,
+        "kind": client.PERMIT.kind,
+        "metadata": {"namespace": connection.namespace, **named},
+        "spec": {field: value for field, value in spec.items() if value is not None},
+    }
+    made = await client.create(connection, manifest, dry_run=dry_run)
+    if dry_run or output:
+        # The response to a dry run has fields that the server set, which do not belong in a manifest for `kubectl create`.
+        print_document(manifest if dry_run else made, output or "yaml")
+        return DONE
+    click.echo(f"ResourcePermit {place_of(made)}: asked for")
+    if wait:
+        return await wait_for_decision(connection, made)
+    click.echo(f"see how it stands: {program()} show {made['metadata']['name']} -n {connection.namespace}")
+    return DONE

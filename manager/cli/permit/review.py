@@ -4,16 +4,19 @@ import click
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
-from manager.cli.common import confirm, in_loop, say, yes_option
+from apis.problems import Problem
+from manager.cli.common import confirm, in_loop, plain, say, yes_option
 from manager.cli.permit.options import (
     DONE,
     FAILED,
     USAGE,
     Access,
+    Session,
     duration_option,
     keys_namespace_option,
     length,
     permit_command,
+    program,
     start_option,
     wait_option,
 )
@@ -27,7 +30,12 @@ message_option = click.option("-m", "--message", metavar="TEXT", help="What you 
 @click.option("--digest", metavar="DIGEST", help="Approve this and nothing else: the digest that `show` names.")
 @message_option
 @duration_option
-@click.option("--keep-for", type=length, metavar="DURATION", help="How long the record is kept after the end.")
+@click.option(
+    "--keep-for",
+    type=length,
+    metavar="DURATION",
+    help="How long the record is kept after the end. It can only lengthen the retention.",
+)
 @start_option
 @keys_namespace_option
 @wait_option
@@ -50,6 +58,7 @@ def approve(
     --duration, --keep-for and --start change what was asked for; approvals that others gave before are void then.
     """
     from manager.cli.permit import client
+    from manager.cli.permit.transition import request_transition
     from manager.cli.permit.wait import wait_for_decision
     from manager.permits.status import count_approvals, digest_of, phase_of
 
@@ -71,7 +80,7 @@ def approve(
             if not confirm("Approve this?", yes=yes):
                 return USAGE
             connection.paused()
-            now = await client.ask(
+            now = await request_transition(
                 connection, name, Phase.APPROVED, review={"digest": shown, "message": message}, request=changes
             )
             if phase_of(now) == Phase.REQUESTED:
@@ -105,7 +114,7 @@ def _against(permit: Manifest, wanted: str | None) -> str:
 @message_option
 @permit_command
 def deny(access: Access, name: str, message: str | None) -> int:
-    """Deny a permit; it can only be expired then."""
+    """Deny a request. Copyhold keeps the permit for its keepFor, and then deletes it."""
     return _transition(access, name, Phase.DENIED, message)
 
 
@@ -114,7 +123,10 @@ def deny(access: Access, name: str, message: str | None) -> int:
 @message_option
 @permit_command
 def expire(access: Access, name: str, message: str | None) -> int:
-    """End a permit before its time: what it gave is taken back."""
+    """End a permit now, or withdraw a request that is not decided yet. Copyhold revokes the access.
+
+    A requester needs only the requester role to end their own permit.
+    """
     return _transition(access, name, Phase.EXPIRED, message)
 
 
@@ -129,14 +141,35 @@ def retry(access: Access, name: str, message: str | None, wait: bool) -> int:
 
 
 def _transition(access: Access, name: str, phase: Phase, message: str | None, *, wait: bool = False) -> int:
-    from manager.cli.permit import client
+    from manager.cli.permit.transition import request_transition
     from manager.cli.permit.wait import wait_for_decision
-    from manager.permits.status import phase_of, place_of
+    from manager.permits.status import phase_of, place_of, was_withdrawn
 
     async def work() -> int:
         async with access.connect() as connection:
-            found = await client.ask(connection, name, phase, review={"message": message})
-            click.echo(f"ResourcePermit {place_of(found)}: {phase_of(found)}")
+            found = await request_transition(connection, name, phase, review={"message": message})
+            withdrawn = " (you withdrew the request)" if was_withdrawn(found) else ""
+            click.echo(plain(f"ResourcePermit {place_of(found)}: {phase_of(found)}{withdrawn}"))
+            if phase == Phase.EXPIRED:
+                await _warn_of_remaining_access(connection, found)
             return await wait_for_decision(connection, found) if wait else DONE
 
     return in_loop(work())
+
+
+async def _warn_of_remaining_access(connection: Session, ended: Manifest) -> None:
+    """A permit and its follow-up grant the same access, and ending one does not end the other if that is Active."""
+    from manager.cli.permit import client
+    from manager.permits.status import phase_of, place_of
+
+    try:
+        permits = await client.list_permits(connection, everywhere=False)
+    except Problem as problem:
+        say(f"copyhold: could not check whether a follow-up permit is Active: {problem}")
+        return
+    for other in permits:
+        name = other["metadata"]["name"]
+        follows = other["spec"].get("extends") == ended["metadata"]["name"]
+        if phase_of(other) == Phase.ACTIVE and (follows or name == ended["spec"].get("extends")):
+            what = f"the {'follow-up' if follows else 'extended'} permit {place_of(other)} is still Active"
+            say(f"copyhold: {what}: end it with `{program()} expire {name} -n {connection.namespace}`")

@@ -5,11 +5,22 @@ import click
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from manager.cli.common import in_loop, put, say
-from manager.cli.permit.options import DONE, Access, Session, keys_namespace_option, permit_command, print_document
+from manager.cli.permit.options import (
+    DONE,
+    Access,
+    Session,
+    everywhere_option,
+    keys_namespace_option,
+    output_option,
+    permit_command,
+    print_document,
+)
 
 
 @click.command("list")
-@click.option("-A", "--all-namespaces", "everywhere", is_flag=True, help="Those of all namespaces.")
+@everywhere_option
+@click.option("--mine", is_flag=True, help="Only permits that you requested.")
+@click.option("--to-review", is_flag=True, help="Only permits that you can approve now.")
 @click.option(
     "--phase",
     "phases",
@@ -17,22 +28,31 @@ from manager.cli.permit.options import DONE, Access, Session, keys_namespace_opt
     type=click.Choice([str(phase) for phase in Phase], case_sensitive=False),
     help="Only those in this phase. May be given several times.",
 )
-@click.option("-o", "--output", type=click.Choice(["text", "json", "yaml"]), default="text", show_default=True)
+@output_option
 @permit_command
-def list_(access: Access, everywhere: bool, phases: tuple[str, ...], output: str) -> int:
-    """List permits."""
+def list_(
+    access: Access, everywhere: bool, phases: tuple[str, ...], output: str, mine: bool = False, to_review: bool = False
+) -> int:
+    """List permits. A permit must match all filters."""
     from manager.cli.permit import client
     from manager.cli.permit.table import table
-    from manager.permits.status import phase_of
+    from manager.permits.status import is_requester, phase_of
+    from policy.permits.actors import actor_of
 
     async def work() -> int:
         async with access.connect() as connection:
             found = await client.list_permits(connection, everywhere=everywhere)
             found = [one for one in found if not phases or phase_of(one) in phases]
+            if mine:
+                me = actor_of(await connection.cluster.user_info())
+                found = [one for one in found if is_requester(one, me)]
+            if to_review:
+                found = [one for one in found if await client.may_approve(connection, one)]
             if output != "text":
                 print_document({"apiVersion": "v1", "kind": "List", "items": found}, output)
             elif not found:
-                say("no permits" if everywhere else f"no permits in namespace {connection.namespace}")
+                nothing = "no matching permits" if phases or mine or to_review else "no permits"
+                say(nothing if everywhere else f"{nothing} in namespace {connection.namespace}")
             else:
                 for line in table(found, connection.now(), namespaces=everywhere):
                     click.echo(line)

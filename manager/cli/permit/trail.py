@@ -4,9 +4,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from apis.meta import Manifest
-from apis.problems import Problem
+from apis.problems import Invalid, Problem
+from apis.reasons import Reason
 from manager.cli.permit.describe import StyledLine
-from manager.cli.permit.export import keys_in, keys_place, read_public_keys
+from manager.cli.permit.export import Line, keys_in, keys_place, permit_in, read_public_keys
 from manager.kube.interfaces import ClusterReader
 from manager.permits.signing.verify import Finding, FindingPart, check, key_ids
 from manager.permits.status import place_of, status_of, who
@@ -46,6 +47,38 @@ def verdict(permit: Manifest, public: Mapping[str, bytes], *, known: str = "") -
     return TrailReport(lines, f"{place_of(permit)}: {findings[0]}" if findings else "")
 
 
+def verdict_of_lines(lines: Sequence[Line], public: Mapping[str, bytes], *, known: str = "") -> TrailReport:
+    """Check the permit on each line. `known` is the hash of a transition that must be in one of the trails. Pure."""
+    shown: list[StyledLine] = []
+    failed: list[str] = []
+    hashes: set[str] = set()
+    for line in lines:
+        try:
+            permit = _proved(line, public)
+        except Invalid as problem:
+            failed.append(str(problem))
+            shown.append(StyledLine(f"BROKEN  {problem}", _STYLES["BROKEN"]))
+        else:
+            hashes.update(each["hash"] for each in _transitions(permit))
+            shown.append(StyledLine(f"ok      line {line.number}: {place_of(permit)}: {_proof(permit)}", _STYLES["ok"]))
+    if failed:
+        return TrailReport(tuple(shown), f"{len(failed)} of {len(lines)} lines failed; the first is {failed[0]}")
+    if known and known not in hashes:
+        return TrailReport(tuple(shown), f"no permit has the transition {known}: a line or the end of a trail is missing")
+    return TrailReport((*shown, StyledLine(f"proved: all {len(lines)} lines", "green")), "")
+
+
+def _proved(line: Line, public: Mapping[str, bytes]) -> Manifest:
+    """The permit on a line. Raises Invalid if there is none, or if it does not verify."""
+    where = f"line {line.number}"
+    if line.objects is None:
+        raise Invalid(Reason.INVALID, f"{where}: it is not JSON")
+    permit = permit_in(line.objects, where)
+    if broken := verdict(permit, public).broken:
+        raise Invalid(Reason.INVALID, f"{where}: ResourcePermit {broken}")
+    return permit
+
+
 def _transitions(permit: Manifest) -> Sequence[Manifest]:
     found = status_of(permit).get("transitions")
     return found if isinstance(found, list) else ()
@@ -73,8 +106,10 @@ def _summary(permit: Manifest, findings: Sequence[Finding]) -> Iterator[StyledLi
     if findings:
         yield from (StyledLine(f"  {each.part}: {each}", "bold red") for each in findings)
         return
+    yield StyledLine(f"  proved: {_proof(permit)}", "green")
+
+
+def _proof(permit: Manifest) -> str:
     last = (_transitions(permit) or [{}])[-1]
     keys = ", ".join(sorted(key_ids(permit))) or "none"
-    yield StyledLine(
-        f"  proved: {len(_transitions(permit))} transitions, the last is {last.get('hash', '-')}; keys {keys}", "green"
-    )
+    return f"{len(_transitions(permit))} transitions, the last is {last.get('hash', '-')}; keys {keys}"

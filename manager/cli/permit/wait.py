@@ -18,8 +18,7 @@ from manager.cli.permit import client
 from manager.cli.permit.describe import StyledLine, approvers, facts
 from manager.cli.permit.options import DONE, FAILED, OVER, Session
 from manager.cli.permit.trail import describe_transition
-from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Event, Resource
+from manager.kube.interfaces import Event, Listing
 from manager.kube.watch import Replace, WatchState, follow
 from manager.permits.status import count_approvals, phase_of, place_of, status_of
 from policy.permits.conditions import ready_of
@@ -33,20 +32,47 @@ REFRESH = 2.0
 
 async def wait_for_decision(connection: Session, permit: Manifest) -> int:
     """Show what happens until it is decided; answers the exit code. Raises Gone, Forbidden."""
-    resource = await client.resource(connection)
     console = Console(highlight=False)
-    if not console.is_terminal:
-        return await _until_over(connection.cluster, resource, _Wait(permit, _Teller()))
-    wait = _Wait(permit, lambda _: None)
-    with Live(get_renderable=lambda: board(wait.permit, connection.now()), console=console, refresh_per_second=REFRESH):
-        return await _until_over(connection.cluster, resource, wait)
+    if console.is_terminal:
+        with Live(get_renderable=lambda: board(permit, connection.now()), console=console, refresh_per_second=REFRESH):
+
+            def draw(seen: Manifest) -> None:
+                nonlocal permit
+                permit = seen
+
+            permit = await watch_until(connection, permit, _is_decided, draw)
+    else:
+        permit = await watch_until(connection, permit, _is_decided, _Teller())
+    if phase_of(permit) in ENDS:
+        return ENDS[phase_of(permit)]
+    start = (status_of(permit).get("request") or {}).get("startTime")
+    click.echo(plain(f"ResourcePermit {place_of(permit)}: Approved; it continues {permit['spec']['extends']} from {start}"))
+    return DONE
 
 
-async def _until_over(cluster: ApiCluster, resource: Resource, wait: "_Wait") -> int:
-    metadata = wait.permit["metadata"]
-    name = f"metadata.name={metadata['name']}"
+def _is_decided(permit: Manifest) -> bool:
+    """A follow-up permit may start hours after its approval, and the permit that it extends grants access until then."""
+    return phase_of(permit) in ENDS or (phase_of(permit) == Phase.APPROVED and bool(permit["spec"].get("extends")))
+
+
+async def watch_until(
+    connection: Session, permit: Manifest, done: Callable[[Manifest], bool], seen: Callable[[Manifest], None] = lambda _: None
+) -> Manifest:
+    """The first version of the permit for which `done` is true. Raises Gone if it is deleted before, and Forbidden.
+
+    The watch starts at the given version, so it also reports the last phase of a permit that is deleted at once.
+    """
+    metadata, wait = permit["metadata"], _Wait(permit, done, seen)
     following = asyncio.create_task(
-        follow(cluster, resource, wait.change, wait.state, namespace=metadata["namespace"], fields=name)
+        follow(
+            connection.cluster,
+            await client.resource(connection),
+            wait.change,
+            wait.state,
+            namespace=metadata["namespace"],
+            fields=f"metadata.name={metadata['name']}",
+            start=Listing([permit], metadata.get("resourceVersion") or ""),
+        )
     )
     try:
         await asyncio.wait((wait.over, following), return_when=asyncio.FIRST_COMPLETED)
@@ -57,11 +83,12 @@ async def _until_over(cluster: ApiCluster, resource: Resource, wait: "_Wait") ->
 
 
 class _Wait:
-    """The permit as it was last seen, and what the wait came to: an exit code or a problem."""
+    """Handles the watch of one permit. `over` gets the awaited version of the permit, or a problem."""
 
-    def __init__(self, permit: Manifest, seen: Callable[[Manifest], None]) -> None:
+    def __init__(self, permit: Manifest, done: Callable[[Manifest], bool], seen: Callable[[Manifest], None]) -> None:
         self.permit = permit
-        self.over: asyncio.Future[int] = asyncio.get_running_loop().create_future()
+        self.over: asyncio.Future[Manifest] = asyncio.get_running_loop().create_future()
+        self._done = done
         self._seen = seen
 
     def change(self, change: Replace | Event) -> None:
@@ -70,10 +97,10 @@ class _Wait:
         ours = [item for item in items if item["metadata"].get("uid") == self.permit["metadata"]["uid"]]
         for item in ours:
             self._look(item)
-        if (isinstance(change, Replace) and not ours) or (isinstance(change, Event) and change.type == "DELETED" and ours):
-            self._end(
-                Gone(f"ResourcePermit {place_of(self.permit)} is not there any more: somebody deleted it; ask for it again")
-            )
+        if isinstance(change, Event) and change.type == "DELETED" and ours:
+            why = "it was deleted before its outcome could be read"
+            remedy = f"see `kubectl events --for resourcepermit/{self.permit['metadata']['name']}`"
+            self._end(Gone(f"ResourcePermit {place_of(self.permit)} is not there any more: {why}: {remedy}"))
 
     def state(self, state: WatchState, problem: Problem | None) -> None:
         """How the watch stands: who may not watch need not wait."""
@@ -83,13 +110,13 @@ class _Wait:
             self._end(problem)
 
     def _look(self, permit: Manifest) -> None:
-        if phase_of(permit):  # what is left of a permit that vanished during a gap has no status
-            self.permit = permit
+        # What is left of a permit that vanished during a gap has no status.
+        if phase_of(permit) and not self.over.done():
             self._seen(permit)
-        if phase_of(permit) in ENDS:
-            self._end(ENDS[phase_of(permit)])
+            if self._done(permit):
+                self._end(permit)
 
-    def _end(self, how: int | Problem) -> None:
+    def _end(self, how: Manifest | Problem) -> None:
         if self.over.done():
             return
         if isinstance(how, Problem):

@@ -2,18 +2,21 @@
 
 import asyncio
 import copy
-from collections.abc import AsyncIterator, Sequence
+from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from typing import Any
 
 import orjson
+from click.testing import CliRunner, Result
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from apis.copyhold.permitstatus import Phase
+from apis.copyhold.resourcepermit import LIST_TEMPLATES, TRANSITION
 from apis.meta import Manifest
-from apis.problems import Problem, Stale
+from apis.problems import Forbidden, Problem, Stale
+from manager.cli.commands import main
 from manager.cli.permit.options import Access, Session
 from manager.kube.errors import RequestInfo, problem
 from manager.kube.interfaces import Event, Listing, Resource
@@ -105,7 +108,7 @@ def went(one: Manifest, *steps: Transition) -> Manifest:
 def requested(name: str = "incident-1042", **request: Any) -> Manifest:
     """A permit that waits for its reviewers."""
     made = went(permit(name), Transition(Phase.CREATED, ALICE, "CreatedByUser"))
-    snapshot = Snapshot({**REQUEST, **request}, PREVIEW, GRANTS)
+    snapshot = Snapshot(*copy.deepcopy(({**REQUEST, **request}, PREVIEW, GRANTS)))
     made["status"] = snapshot.into(made["status"]) | {"review": {"verdict": "Pending"}}
     return went(made, Transition(Phase.REQUESTED, SYSTEM, "PendingReview"))
 
@@ -160,6 +163,11 @@ class FakeCluster:
     patches: list[Manifest] = field(default_factory=list)
     before_patch: Manifest | None = None
     admission: bool = True
+    offered: Sequence[Manifest] | None = None  # what the webhook lists; None: it knows nothing of listing
+    refuse_create: Problem | None = None
+    forbidden: tuple[str, ...] = ()  # the subresources that RBAC does not let the user patch; "" is the permit itself
+    controller: Callable[[Manifest, Manifest], Sequence[Manifest]] = lambda _annotated, changed: [changed]
+    watched_since: str | None = None
 
     @property
     def client(self) -> "FakeCluster":
@@ -174,6 +182,10 @@ class FakeCluster:
         """In the place of `Access.connect`."""
         self.user, self.groups = access.user or self.user, access.groups
         yield Session(self, access.namespace or PLACE, lambda: NOW)  # type: ignore[arg-type]
+
+    async def user_info(self) -> Manifest:
+        """The authenticated user."""
+        return {"username": self.user}
 
     async def resource(self, api_version: str, kind: str) -> Resource:
         """Every kind is served."""
@@ -195,8 +207,9 @@ class FakeCluster:
         found = [one for one in named if fields in ("", f"metadata.name={one['metadata']['name']}")]
         return Listing(copy.deepcopy(found), "1")
 
-    async def watch(self, resource: Resource, namespace: str = "", **_: Any) -> AsyncIterator[Event]:
+    async def watch(self, resource: Resource, namespace: str = "", *, since: str, **_: Any) -> AsyncIterator[Event]:
         """What becomes of the permit; the last one is deleted when it says so."""
+        self.watched_since = since
         for one in self.later:
             gone = bool(one["metadata"].get("deletionTimestamp"))
             yield Event("DELETED" if gone else "MODIFIED", copy.deepcopy(one))
@@ -204,21 +217,36 @@ class FakeCluster:
             await asyncio.sleep(0)
         raise AssertionError("the command should have ended")
 
-    async def create(self, resource: Resource, namespace: str, manifest: Manifest) -> Manifest:
+    async def create(self, resource: Resource, namespace: str, manifest: Manifest, *, dry_run: bool = False) -> Manifest:
         """Store it, with the name and the UID that a server gives."""
         metadata = {**manifest["metadata"]}
+        if self.refuse_create is not None:
+            raise self.refuse_create
+        if LIST_TEMPLATES in metadata.get("annotations", ()) and self.offered is not None:
+            assert dry_run
+            return {**manifest, "spec": {**manifest["spec"], "params": {"templates": self.offered}}}
         metadata["name"] = metadata.get("name") or metadata.pop("generateName") + "x7k2p"
         if self._find(resource, namespace, metadata["name"]):
             raise Stale(f"{resource.kind} {namespace}/{metadata['name']} already exists")
         made = {**manifest, "metadata": {**metadata, "uid": f"uid-{metadata['name']}"}}
-        self.objects.append(made)
-        return copy.deepcopy(made)
+        if not dry_run:
+            self.objects.append(made)
+        return copy.deepcopy(made) | {"metadata": made["metadata"] | {"resourceVersion": "7"}}
 
     async def merge_patch(
-        self, resource: Resource, namespace: str, name: str, patch: Manifest, *, manager: str, subresource: str
+        self,
+        resource: Resource,
+        namespace: str,
+        name: str,
+        patch: Manifest,
+        *,
+        manager: str,
+        subresource: str = "",
+        dry_run: bool = False,
     ) -> Manifest:
-        """What admission makes of a status that somebody writes."""
-        assert subresource == "status"
+        """What admission makes of a status or an annotation that somebody writes."""
+        if subresource in self.forbidden:
+            raise Forbidden(f"cannot patch resourcepermits/{subresource}")
         self.patches.append(patch)
         if self.before_patch is not None:
             self.objects = [self.before_patch]
@@ -226,9 +254,10 @@ class FakeCluster:
         found = self._find(resource, namespace, name)
         if found is None:
             raise problem(request, 404, _status(404, f'resourcepermits.copyhold.dev "{name}" not found'))
-        wanted = _merged(found.get("status") or {}, patch["status"])
+        asked = patch["status"] if subresource else orjson.loads(patch["metadata"]["annotations"][TRANSITION])
+        wanted = _merged(found.get("status") or {}, asked)
         if not self.admission:
-            return {**found, "status": wanted}
+            return dict(_merged(found, patch))
         actor = {"name": self.user, "type": "User", "groups": list(self.groups)}
         try:
             change = apply_request(found, wanted, actor, NOW)
@@ -236,12 +265,27 @@ class FakeCluster:
             words = f'admission webhook "permits.copyhold.dev" denied the request: {refused.message}'
             raise problem(request, refused.code, _status(refused.code, words)) from None
         uid = found["metadata"]["uid"]
-        found["status"] = append(change.status, uid, change.step, NOW, sign) if change.step else change.status
-        return copy.deepcopy(found)
+        changed = found | {"status": append(change.status, uid, change.step, NOW, sign) if change.step else change.status}
+        if not subresource:
+            signed = {TRANSITION: orjson.dumps({"status": asked, "actor": actor}).decode()}
+            annotated: Manifest = _merged(found, {"metadata": {"annotations": signed}})
+            self.later = self.controller(annotated, changed)
+            return annotated
+        if not dry_run:
+            found.update(changed)
+        return copy.deepcopy(changed)
 
     def _find(self, resource: Resource, namespace: str, name: str) -> Manifest | None:
         key = (resource.kind, namespace, name)
         return next((one for one in self.objects if key == (one["kind"], *_place(one))), None)
+
+
+Open = Callable[..., FakeCluster]
+
+
+def call(*words: str, stdin: str | None = None) -> Result:
+    """Run a command in this process."""
+    return CliRunner().invoke(main, ["permit", *words], input=stdin, prog_name="copyhold")
 
 
 def _place(one: Manifest) -> tuple[str, str]:

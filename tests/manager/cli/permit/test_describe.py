@@ -127,7 +127,7 @@ def test_a_denial_and_automatic_approval_are_told() -> None:
     one["status"]["review"] = {"verdict": "Denied", "reviewer": {"name": "bob", "type": "User"}, "message": "not today"}
     assert "  denied by bob: not today" in texts(one)
     assert "  approved without a reviewer, where a condition holds" in texts(requested(approvals={"auto": True}))
-    assert "  0 of 1, by whoever may write the status of permits" in texts(requested(approvals={}))
+    assert "  0 of 1, by any reviewer" in texts(requested(approvals={}))
 
 
 PARTS = ("request", "review", "preview", "grants", "conditions", "active", "failure", "transitions", "phase")

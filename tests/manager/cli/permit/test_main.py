@@ -4,28 +4,26 @@ import copy
 import json
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any
 
 import click
 import pytest
 import yaml
-from click.testing import CliRunner, Result
+from click.testing import CliRunner
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from apis.problems import Forbidden
-from manager.cli.commands import main
 from manager.cli.permit import request
 from manager.cli.permit.main import permit as group
-from manager.cli.permit.options import Access
 from policy.permits.transition import Transition
 from tests.manager.cli.permit.fake_cluster import (
     ALICE,
     KEY_ID,
     PLACE,
     SYSTEM,
-    FakeCluster,
+    Open,
     active,
+    call,
     digest,
     keys,
     permit,
@@ -45,24 +43,6 @@ SCHEMA: Manifest = {
         "pods": {"type": "array", "items": {"type": "string"}},
     },
 }
-Open = Callable[..., FakeCluster]
-
-
-@pytest.fixture
-def opened(monkeypatch: pytest.MonkeyPatch) -> Open:
-    """Let the commands find these objects."""
-
-    def open_(*objects: Manifest, **settings: Any) -> FakeCluster:
-        bureau = FakeCluster(list(objects), **settings)
-        monkeypatch.setattr(Access, "connect", lambda access: bureau.connect(access))
-        return bureau
-
-    return open_
-
-
-def call(*words: str, stdin: str | None = None) -> Result:
-    """Run a command in this process."""
-    return CliRunner().invoke(main, ["permit", *words], input=stdin, prog_name="copyhold")
 
 
 # request
@@ -101,7 +81,7 @@ def test_a_global_template_is_asked_for_by_an_option(opened: Open) -> None:
 
 
 def test_a_dry_run_prints_what_would_be_made(opened: Open) -> None:
-    """For a repository, say; nothing is sent."""
+    """For a repository, say; nothing is stored."""
     bureau = opened(template(SCHEMA))
     words = ["request", "pod-reader", "--name", "mine", "--param", "user=a", "--param", "level=read", "--dry-run"]
     shown = yaml.safe_load(call(*words).stdout)
@@ -160,12 +140,12 @@ def test_missing_parameters_are_asked_for_on_a_terminal(opened: Open, monkeypatc
 
 
 def test_a_template_that_is_not_there_is_3(opened: Open) -> None:
-    """With the way to the other kind."""
+    """The message names the command that lists the templates."""
     opened()
     result = call("request", "pod-reader")
     assert result.exit_code == 3
-    assert f"ResourcePermitTemplate {PLACE}/pod-reader is not there" in result.stderr
-    assert "say --global" in result.stderr
+    assert f"template pod-reader is not there, or is not offered in namespace {PLACE}" in result.stderr
+    assert f"copyhold permit templates -n {PLACE}" in result.stderr
 
 
 def test_who_may_not_read_the_template_can_still_ask(opened: Open) -> None:

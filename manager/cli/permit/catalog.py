@@ -1,0 +1,91 @@
+"""Finds the templates that a user can request in a namespace.
+
+A user who is bound in one namespace cannot read global templates. The admission webhook therefore lists the templates in its
+response to the dry run of a create (`LIST_TEMPLATES`).
+"""
+
+from collections.abc import Mapping
+from typing import Any
+
+from apis.copyhold.resourcepermit import LIST_TEMPLATES, TemplateKind
+from apis.meta import Manifest
+from apis.problems import Blocked, Forbidden, Gone
+from apis.reasons import Reason
+from manager.cli.common import say
+from manager.cli.permit import client
+from manager.cli.permit.options import Session, program
+from manager.permits.status import status_of
+from policy.permits.conditions import ready_of
+
+FIELDS = ("paramSchema", "defaultDuration", "maxDuration", "keepFor", "approvals")
+"""The fields of a template's spec that the webhook lists."""
+
+
+async def offered(connection: Session) -> list[Manifest]:
+    """The templates that the webhook lists. Raises Blocked if the user may not create permits, or if it lists none."""
+    probe = {
+        "apiVersion": client.PERMIT.api_version,
+        "kind": client.PERMIT.kind,
+        "metadata": {
+            "namespace": connection.namespace,
+            "generateName": "list-templates-",
+            "annotations": {LIST_TEMPLATES: "true"},
+        },
+        "spec": {"template": {"kind": str(TemplateKind.LOCAL), "name": "list-templates"}},
+    }
+    params = (await client.create(connection, probe, dry_run=True))["spec"].get("params") or {}
+    if "templates" not in params:
+        raise Blocked(Reason.REFUSED, "the admission webhook of Copyhold did not list the templates")
+    return list(params["templates"])
+
+
+async def readable(connection: Session) -> list[Manifest]:
+    """The templates of the namespace that the user may list, in the form of `offered`. Raises Forbidden if that is no kind."""
+    found: list[Manifest] = []
+    refusals = []
+    for kind in client.TEMPLATES.values():
+        try:
+            resource = await client.resource(connection, kind)
+            found += (await connection.cluster.list(resource, connection.namespace if kind.namespaced else "")).items
+        except Forbidden as problem:
+            refusals.append(problem)
+            say(f"copyhold: you may not list {kind.plural}, so they are not shown")
+    if len(refusals) == len(client.TEMPLATES):
+        raise refusals[0]
+    return [_summary(template) for template in found if _is_usable(template, connection.namespace)]
+
+
+def _is_usable(template: Manifest, namespace: str) -> bool:
+    status = status_of(template)
+    selects = template["kind"] == TemplateKind.LOCAL or bool({"*", namespace} & set(status.get("namespaces") or ()))
+    return selects and ready_of(status).get("status") == "True"
+
+
+def _summary(template: Manifest) -> Manifest:
+    spec = {field: template["spec"][field] for field in FIELDS if field in template["spec"]}
+    return {"kind": template["kind"], "metadata": {"name": template["metadata"]["name"]}, "spec": spec}
+
+
+async def find(connection: Session, name: str, *, cluster_wide: bool) -> tuple[str, Mapping[str, Any] | None]:
+    """The kind and the `paramSchema` of a template, preferring a local one. The schema is None if it is unknown. Raises Gone."""
+    for is_global in (True,) if cluster_wide else (False, True):
+        kind = client.TEMPLATES[is_global].kind
+        try:
+            found = [await client.template(connection, name, cluster_wide=is_global)]
+        except Gone:
+            continue
+        except Forbidden as forbidden:
+            try:
+                found = [each for each in await offered(connection) if (each["kind"], each["metadata"]["name"]) == (kind, name)]
+            except Blocked as problem:
+                if is_global != cluster_wide:
+                    why = f"template {connection.namespace}/{name} is not there, and global templates cannot be listed"
+                    raise Gone(f"{why} ({problem}): correct the name or the namespace, or say --global") from None
+                say(f"copyhold: {forbidden}; the parameters are sent as they are")
+                return kind, None
+        if found:
+            return kind, (found[0].get("spec") or {}).get("paramSchema") or {}
+    what = (
+        f"{'global ' if cluster_wide else ''}template {name} is not there, or is not offered in namespace {connection.namespace}"
+    )
+    raise Gone(f"{what}: `{program()} templates -n {connection.namespace}` lists what you can request")

@@ -1,0 +1,37 @@
+"""`copyhold permit templates`: lists the templates that the user can request in a namespace."""
+
+import click
+
+from apis.problems import Blocked
+from apis.reasons import Reason
+from manager.cli.common import in_loop, put, say
+from manager.cli.permit.options import DONE, Access, output_option, permit_command, print_document
+
+
+@click.command()
+@output_option
+@permit_command
+def templates(access: Access, output: str) -> int:
+    """List the local and global templates that you can request here, with their parameters, durations and approvers."""
+    from manager.cli.permit import catalog, client
+    from manager.cli.permit.describe_template import describe_templates
+
+    async def work() -> int:
+        async with access.connect() as connection:
+            try:
+                found = await catalog.offered(connection)
+            except Blocked as problem:
+                if problem.reason == Reason.KIND_UNKNOWN:
+                    raise
+                why = "you may not create permits here" if client.lacks_permission(problem) else problem
+                say(f"copyhold: {why}; listing the templates that you can read")
+                found = await catalog.readable(connection)
+            if output != "text":
+                print_document({"apiVersion": "v1", "kind": "List", "items": found}, output)
+            elif found:
+                put(describe_templates(found))
+            else:
+                say(f"no templates in namespace {connection.namespace}")
+            return DONE
+
+    return in_loop(work())

@@ -1,0 +1,21 @@
+"""The fixture that connects the permit commands to a fake cluster."""
+
+from typing import Any
+
+import pytest
+
+from apis.meta import Manifest
+from manager.cli.permit.options import Access
+from tests.manager.cli.permit.fake_cluster import FakeCluster, Open
+
+
+@pytest.fixture
+def opened(monkeypatch: pytest.MonkeyPatch) -> Open:
+    """Let the commands find these objects."""
+
+    def open_(*objects: Manifest, **settings: Any) -> FakeCluster:
+        bureau = FakeCluster(list(objects), **settings)
+        monkeypatch.setattr(Access, "connect", lambda access: bureau.connect(access))
+        return bureau
+
+    return open_

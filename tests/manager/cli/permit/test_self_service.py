@@ -1,0 +1,297 @@
+"""The permit commands for a user who is bound in one namespace, and who may not write the status."""
+
+import asyncio
+import json
+from collections.abc import AsyncIterator
+from typing import Any
+
+import pytest
+
+from apis.copyhold.permitstatus import Phase
+from apis.meta import Manifest
+from apis.problems import Blocked, Forbidden, Problem, Unavailable
+from apis.reasons import Reason
+from manager.cli.permit import request, transition
+from manager.kube.interfaces import Event
+from policy.permits.transition import Transition
+from tests.manager.cli.permit.fake_cluster import (
+    ALICE,
+    PLACE,
+    SYSTEM,
+    FakeCluster,
+    Open,
+    active,
+    call,
+    keys,
+    permit,
+    requested,
+    template,
+    went,
+)
+
+LOCAL, GLOBAL = "ResourcePermitTemplate", "GlobalResourcePermitTemplate"
+TITLE = f"ResourcePermit {PLACE}/incident-1042"
+SCHEMA = {
+    "required": ["ticket"],
+    "properties": {"ticket": {"type": "string", "description": "The incident."}, "lines": {"type": "integer", "default": 10}},
+}
+RULES = {"required": 2, "approvers": [{"kind": "Group", "name": "sre"}], "reasonPattern": "INC-[0-9]+"}
+DEBUG: Manifest = {
+    "kind": GLOBAL,
+    "metadata": {"name": "debug"},
+    "spec": {"paramSchema": SCHEMA, "defaultDuration": "30m", "maxDuration": "8h", "approvals": RULES},
+}
+NO_GLOBALS: dict[str, Problem] = {GLOBAL: Forbidden("cannot read global templates")}
+CAROL = {"name": "carol", "type": "User"}
+DENIED = Transition(Phase.DENIED, CAROL, "DeniedByReviewer")
+
+
+def named(one: Manifest, name: str, **spec: Any) -> Manifest:
+    """The permit under another name, with further fields in its spec."""
+    return one | {"metadata": one["metadata"] | {"name": name, "uid": f"uid-{name}"}, "spec": one["spec"] | spec}
+
+
+def deleted(one: Manifest) -> Manifest:
+    """The permit in the watch event of its deletion."""
+    return one | {"metadata": one["metadata"] | {"deletionTimestamp": "2026-03-01T12:00:00Z"}}
+
+
+# templates
+
+
+def test_templates_shows_parameters_durations_and_approvers(opened: Open) -> None:
+    """A global template that a local one hides needs --global."""
+    offered = [DEBUG, {"kind": LOCAL, "metadata": {"name": "debug"}, "spec": {"approvals": {"auto": True}}}]
+    opened(offered=offered)
+    assert call("templates").stdout.splitlines() == [
+        "debug (local)",
+        "  duration   unlimited by default, no maximum",
+        "  approvals  automatic",
+        "debug (global; request it with --global)",
+        "  duration   30m by default, at most 8h",
+        "  approvals  2, by Group sre",
+        "  reason     required, must contain a match of INC-[0-9]+",
+        "  param      ticket (string), required: The incident.",
+        "  param      lines (integer), default 10",
+    ]
+    assert json.loads(call("templates", "-o", "json").stdout)["items"] == offered
+
+
+def test_a_user_who_may_not_request_sees_the_templates_that_they_can_list(opened: Open) -> None:
+    """Only those that are Ready and select the namespace. Standard error says what is left out."""
+    ready = {"conditions": [{"type": "Ready", "status": "True"}]}
+    templates = [
+        template() | {"status": ready},
+        template(name="broken"),
+        template(name="here", namespace="") | {"status": ready | {"namespaces": [PLACE]}},
+        template(name="there", namespace="") | {"status": ready | {"namespaces": ["other"]}},
+    ]
+    cluster = opened(*templates, refuse_create=Forbidden("cannot create"))
+    result = call("templates")
+    assert [line for line in result.stdout.splitlines() if line[0] != " "] == ["here (global)", "pod-reader (local)"]
+    assert "you may not create permits here" in result.stderr
+    cluster.refused = dict(NO_GLOBALS)
+    assert "you may not list globalresourcepermittemplates" in call("templates").stderr
+    cluster.refused[LOCAL] = Forbidden("cannot read templates")
+    assert call("templates").exit_code == 1
+
+
+@pytest.mark.parametrize(
+    "words", [["templates"], ["templates", "-o", "json"], ["request", "debug"], ["request", "debug", "--param", "x=1"]]
+)
+@pytest.mark.parametrize("terminal", [True, False])
+def test_a_template_cannot_send_terminal_escapes(
+    opened: Open, monkeypatch: pytest.MonkeyPatch, words: list[str], *, terminal: bool
+) -> None:
+    """Not in a listing, a prompt or an error."""
+    evil = "\x1b]0;x\x07\x9b2J"
+    properties = {f"a{evil}": {"enum": [evil, "ok"], "description": evil}, f"b{evil}": {"type": "boolean"}, f"c{evil}": {}}
+    spec = {"paramSchema": {"required": list(properties), "properties": properties}, "approvals": {"conditions": [evil]}}
+    opened(offered=[DEBUG | {"spec": spec}], refused=NO_GLOBALS)
+    monkeypatch.setattr(request, "at_terminal", lambda: terminal)
+    output = call(*words, stdin="ok\ny\n1\n").output
+    assert "]0;x" in output
+    assert output.replace("\n", "").isprintable()
+
+
+# request, extend
+
+
+@pytest.mark.parametrize("words", [["--global"], []])
+def test_a_global_template_that_the_user_cannot_read_types_the_parameters(opened: Open, words: list[str]) -> None:
+    """Without --global too, because no local template has the name."""
+    cluster = opened(offered=[DEBUG], refused=NO_GLOBALS)
+    result = call("request", "debug", *words, "--param", "ticket=4711", "--param", "lines=5")
+    assert (result.exit_code, result.stderr) == (0, "")
+    assert cluster.objects[0]["spec"] == {"template": {"kind": GLOBAL, "name": "debug"}, "params": {"ticket": "4711", "lines": 5}}
+
+
+def test_a_local_template_hides_a_global_one(opened: Open) -> None:
+    """A command that worked before a global template was added keeps its meaning."""
+    cluster = opened(template(name="debug"), template(name="debug", namespace=""))
+    call("request", "debug")
+    assert cluster.objects[-1]["spec"]["template"]["kind"] == LOCAL
+
+
+@pytest.mark.parametrize("offered", [[DEBUG], None], ids=["listed", "not listed"])
+def test_a_template_that_is_not_offered_is_3(opened: Open, offered: list[Manifest] | None) -> None:
+    """Also if the webhook does not list templates."""
+    opened(offered=offered, refused=NO_GLOBALS)
+    assert call("request", "typo").exit_code == 3
+
+
+@pytest.mark.parametrize("words", [["request", "pod-reader"], ["extend", "incident-1042", "--duration", "1h"]])
+def test_a_dry_run_fails_with_the_refusal_of_the_server(opened: Open, words: list[str]) -> None:
+    """It prints no manifest that a pipe could create."""
+    opened(template(), active(), refuse_create=Blocked(Reason.REFUSED, "spec.reason is required"))
+    result = call(*words, "--dry-run")
+    assert (result.exit_code, result.stdout, result.stderr) == (1, "", "copyhold: spec.reason is required\n")
+
+
+def test_waiting_reports_a_denied_permit_that_is_deleted_at_once(opened: Open) -> None:
+    """The watch starts at the version that the create returned, and not at a later list."""
+    denied = named(went(requested(), DENIED), "mine")
+    cluster = opened(template(), later=[denied, deleted(denied)])
+    result = call("request", "pod-reader", "--name", "mine", "--wait")
+    assert (result.exit_code, result.stderr, cluster.watched_since) == (4, "", "7")
+
+
+@pytest.mark.parametrize(("words", "reason"), [([], "INC-1042"), (["--reason", "longer"], "longer")])
+def test_a_follow_up_has_the_template_and_parameters_of_its_predecessor(opened: Open, words: list[str], reason: str) -> None:
+    """It has neither its requester nor its start."""
+    cluster = opened(named(active(), "first", params={"user": "alice"}, startTime="2026-03-01T11:00:00Z"))
+    assert call("extend", "first", "--duration", "1h", *words).exit_code == 0
+    assert cluster.objects[-1]["spec"] == {
+        "template": {"kind": LOCAL, "name": "pod-reader"},
+        "params": {"user": "alice"},
+        "reason": reason,
+        "duration": "1h",
+        "extends": "first",
+    }
+
+
+def test_waiting_for_a_follow_up_ends_with_its_approval(opened: Open) -> None:
+    """The last line says when it starts, and `show` names its predecessor."""
+    approved = went(requested(startTime="2026-03-01T12:29:58Z"), Transition(Phase.APPROVED, CAROL, "ApprovedByUser"))
+    follow_up = named(approved, "next", extends="incident-1042")
+    opened(active(), later=[follow_up])
+    result = call("extend", "incident-1042", "--duration", "1h", "--name", "next", "--wait")
+    assert result.exit_code == 0
+    assert result.stdout.endswith("next: Approved; it continues incident-1042 from 2026-03-01T12:29:58Z\n")
+    opened(follow_up)
+    assert "  extends    incident-1042\n" in call("show", "next").stdout
+
+
+# Transitions by annotation.
+
+
+@pytest.mark.parametrize(
+    ("one", "words", "says"),
+    [
+        pytest.param(active(), ["expire", "--as", "alice"], "Expired", id="end"),
+        pytest.param(requested(), ["expire", "--as", "alice"], "Expired (you withdrew the request)", id="withdraw"),
+        pytest.param(requested(), ["expire"], "Expired", id="end another user's request"),
+        pytest.param(requested(), ["deny"], "Denied", id="deny"),
+        pytest.param(requested(), ["approve", "--yes"], "Approved", id="approve"),
+        pytest.param(
+            requested(approvals={"required": 2}),
+            ["approve", "--yes"],
+            "your approval is recorded, 1 of 2: it stays Requested until there are enough",
+            id="one of two",
+        ),
+        pytest.param(went(requested(), Transition(Phase.FAILED, SYSTEM, "No")), ["retry"], "Retrying", id="retry"),
+    ],
+)
+def test_a_transition_falls_back_to_the_annotation(opened: Open, one: Manifest, words: list[str], says: str) -> None:
+    """The command reports the transition that the controller records, even if the permit is then deleted."""
+    opened(one, keys(), forbidden=("status",), controller=lambda _, changed: [deleted(changed)])
+    result = call(*words, "incident-1042")
+    assert (result.exit_code, result.stderr, result.stdout.splitlines()[-1]) == (0, "", f"{TITLE}: {says}")
+
+
+@pytest.mark.parametrize(
+    ("settings", "code", "says"),
+    [
+        pytest.param({"forbidden": ("status", "")}, 1, "cannot patch resourcepermits/status", id="no permission"),
+        pytest.param({"admission": False}, 1, "no transition was recorded", id="no webhook"),
+        pytest.param({"controller": lambda one, _: [went(one, DENIED)]}, 1, "another transition came first", id="overtaken"),
+        pytest.param({"controller": lambda one, _: [deleted(one)]}, 3, "is not there any more", id="deleted"),
+    ],
+)
+def test_a_transition_that_does_not_happen_is_no_success(opened: Open, settings: Manifest, code: int, says: str) -> None:
+    """Another reviewer's denial is not reported as this user's."""
+    opened(requested(), **{"forbidden": ("status",)} | settings)
+    result = call("deny", "incident-1042")
+    assert (result.exit_code, result.stdout) == (code, "")
+    assert says in result.stderr
+
+
+def test_a_controller_that_does_not_record_the_transition_is_reported(opened: Open, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The request stays stored."""
+
+    async def silent(*_: Any, **__: Any) -> AsyncIterator[Event]:
+        yield await asyncio.Future[Event]()
+
+    opened(active(), forbidden=("status",))
+    monkeypatch.setattr(FakeCluster, "watch", silent)
+    monkeypatch.setattr(transition, "TIMEOUT", 0)
+    result = call("expire", "incident-1042")
+    assert (result.exit_code, result.stdout) == (1, "")
+    assert "is stored, but the controller has not recorded it" in result.stderr
+
+
+def test_a_refusal_by_the_webhook_is_not_repeated_by_annotation(opened: Open) -> None:
+    """Only RBAC causes the fallback."""
+    cluster = opened(requested(), keys())
+    assert call("approve", "incident-1042", "--yes", "--as", "alice").exit_code == 1
+    assert len(cluster.patches) == 1
+
+
+@pytest.mark.parametrize(("ended", "other"), [("first", "next"), ("next", "first")])
+def test_expire_mentions_a_related_permit_that_is_still_active(opened: Open, ended: str, other: str) -> None:
+    """The user would otherwise believe that the access has ended."""
+    opened(named(active(), "first"), named(active(), "next", extends="first"), named(active(), "unrelated"))
+    [line] = call("expire", ended).stderr.splitlines()
+    assert line.endswith(f"{PLACE}/{other} is still Active: end it with `copyhold permit expire {other} -n {PLACE}`")
+
+
+# list
+
+
+@pytest.mark.parametrize("forbidden", [(), ("status",)], ids=["by status", "by annotation"])
+@pytest.mark.parametrize(
+    ("words", "listed"),
+    [
+        pytest.param(["--mine"], ["own"], id="mine"),
+        pytest.param(["--mine", "--as", "alice", "--phase", "active", "-A"], ["incident-1042"], id="mine and active"),
+        pytest.param(["--to-review"], ["open"], id="to review"),
+        pytest.param(["--to-review", "--as", "carol", "-A"], ["for-carol"], id="another reviewer"),
+        pytest.param(["--to-review", "--mine"], [], id="no self-approval"),
+    ],
+)
+def test_list_filters_combine(opened: Open, words: list[str], listed: list[str], forbidden: tuple[str, ...]) -> None:
+    """`--to-review` changes nothing, and leaves out what the user has approved already."""
+    cluster = opened(
+        active(),
+        permit("new"),
+        requested("open"),
+        named(requested(), "own", requester=ALICE | {"name": "bob"}),
+        requested("for-carol", approvals={"approvers": [{"kind": "User", "name": "carol"}]}),
+        requested("half", approvals={"required": 2, "approvers": [{"kind": "User", "name": "bob"}]}),
+        keys(),
+    )
+    assert call("approve", "half", "--yes").exit_code == 0
+    cluster.forbidden, before = forbidden, json.dumps(cluster.objects)
+    items = json.loads(call("list", *words, "-o", "json").stdout)["items"]
+    assert ([each["metadata"]["name"] for each in items], json.dumps(cluster.objects)) == (listed, before)
+
+
+def test_to_review_fails_if_the_webhook_does_not_answer(opened: Open, monkeypatch: pytest.MonkeyPatch) -> None:
+    """An empty list would tell the reviewer that nothing waits."""
+
+    async def down(*_: Any, **__: Any) -> Manifest:
+        raise Unavailable("failed calling webhook")
+
+    opened(requested())
+    monkeypatch.setattr(FakeCluster, "merge_patch", down)
+    assert call("list", "--to-review").exit_code == 1
