@@ -4,10 +4,12 @@
 | --- | --- | --- |
 | `copyhold-permits` | create a permit | if `spec.requester` is the user or is unset |
 | | change its spec | never |
+| | add an owner reference | for its requester, because the garbage collector may withdraw a permit |
 | | remove Copyhold's finalizer | for the controller and administrators |
 | | write its status | for the controller; for other users, exactly one transition (see below) |
 | `copyhold-permit-deletion` | delete a permit | for the controller and administrators, and in a terminating namespace |
-| | | before its review (no phase, Created, Requested, Pending), and when it is Expired without `keepUntil` |
+| | | for its requester and system components while it is undecided (no phase, Created, Requested, Pending) |
+| | | when it is Expired without `keepUntil` |
 | `copyhold-permit-accounts` | delete a ServiceAccount | unless a permit in its namespace uses it and has not ended |
 | `copyhold-template-accounts` | delete a ServiceAccount | unless a global template names it |
 | the last two | | always for administrators and system components, and in a terminating namespace |
@@ -20,7 +22,7 @@ may change the phase, the condition, the review (one more approval, by the user)
 `digest` of the request. A transition to Expired may set `keepUntil` if that is unset. Everything else must stay unchanged.
 
 A policy cannot verify signatures; the controller does that before it acts. CEL has no clock, so only the controller deletes a
-permit after its `keepUntil`. No user may name another user as requester, so a permit restored from a backup is a new request.
+permit after its `keepUntil`.
 """
 
 import json
@@ -34,7 +36,7 @@ from manager.admission.policies import NOT_SYSTEM, AdmissionPolicy, ResourceRule
 PLURAL = "resourcepermits"
 
 _FREE = ("", Phase.CREATED, Phase.REQUESTED, Phase.PENDING)
-"""Phases in which whoever RBAC lets may delete a permit: nobody has decided anything yet."""
+"""Phases in which the requester may withdraw a permit by deleting it."""
 
 _OVER = ("", Phase.CREATED, Phase.DENIED, Phase.EXPIRED)
 """Phases in which nobody acts for a permit, or no longer."""
@@ -63,7 +65,7 @@ def changes() -> AdmissionPolicy:
             ResourceRule((GROUP,), (f"{PLURAL}/status",), ("UPDATE",)),
         ),
         variables=_VARIABLES,
-        validations=(_REQUESTER, _SPEC, _FINALIZER, _PHASE, _TRAIL, _KEPT, _RETENTION, _APPROVALS),
+        validations=(_REQUESTER, _SPEC, _OWNERS, _FINALIZER, _PHASE, _TRAIL, _KEPT, _RETENTION, _APPROVALS),
     )
 
 
@@ -76,14 +78,22 @@ def deletion() -> AdmissionPolicy:
         variables={
             "phase": "oldObject.?status.?phase.orValue('')",
             "keepUntil": "oldObject.?status.?keepUntil.orValue('')",
-            "free": (
-                f"variables.phase in {_list(_FREE)} || {_MAY_DELETE}"
-                " || (namespaceObject != null && has(namespaceObject.metadata.deletionTimestamp))"
-            ),
+            "undecided": f"variables.phase in {_list(_FREE)}",
+            "ended": f"variables.phase == '{Phase.EXPIRED}' || variables.phase == '{Phase.DENIED}' && variables.keepUntil != ''",
+            "exempt": f"{_MAY_DELETE} || (namespaceObject != null && has(namespaceObject.metadata.deletionTimestamp))",
         },
         validations=(
             Validation(
-                expression=f"variables.free || variables.phase == '{Phase.EXPIRED}'",
+                expression=f"!variables.undecided || {_BY_REQUESTER} || !({NOT_SYSTEM}) || variables.exempt",
+                message="only the requester can withdraw a ResourcePermit",
+                explain=(
+                    "'ResourcePermit ' + oldObject.metadata.name + ' can be withdrawn only by its requester, '"
+                    " + oldObject.spec.requester.name + ': a reviewer can deny it with: copyhold permit deny '"
+                    " + oldObject.metadata.name + ' --namespace ' + oldObject.metadata.namespace"
+                ),
+            ),
+            Validation(
+                expression="variables.undecided || variables.ended || variables.exempt",
                 message="ResourcePermit cannot be deleted before it has expired",
                 explain=(
                     "'ResourcePermit cannot be deleted before it has expired (current phase: ' + variables.phase"
@@ -92,7 +102,7 @@ def deletion() -> AdmissionPolicy:
                 ),
             ),
             Validation(
-                expression=f"variables.free || variables.phase != '{Phase.EXPIRED}' || variables.keepUntil == ''",
+                expression="!variables.ended || variables.keepUntil == '' || variables.exempt",
                 message="ResourcePermit cannot be deleted before archive retention expires",
                 explain=(
                     "'ResourcePermit cannot be deleted before archive retention expires at ' + variables.keepUntil"
@@ -185,6 +195,7 @@ def _kept(new: str, old: str, but: Sequence[str]) -> str:
 
 
 _MAY_DELETE = f"authorizer.group('{GROUP}').resource('records').check('delete').allowed()"
+_BY_REQUESTER = "oldObject.spec.?requester.?name.orValue(request.userInfo.username) == request.userInfo.username"
 
 _VARIABLES = {
     "main": "request.?subResource.orValue('') == ''",
@@ -221,6 +232,15 @@ _SPEC = Validation(
     expression="request.operation == 'CREATE' || object.spec == oldObject.spec",
     message="the spec of a ResourcePermit cannot be changed",
     explain="variables.what + ': spec cannot be changed, since others decide about it: make another permit'",
+)
+_OWNERS = Validation(
+    expression=(
+        f"request.operation == 'CREATE' || {_BY_REQUESTER} || object.metadata.?ownerReferences.orValue([]).all(new,"
+        " oldObject.metadata.?ownerReferences.orValue([]).exists(old, old.uid == new.uid && old.name == new.name"
+        " && old.kind == new.kind && old.apiVersion == new.apiVersion))"
+    ),
+    message="only the requester can add an owner reference to a ResourcePermit",
+    explain="variables.what + ': only its requester can add to metadata.ownerReferences: remove the new entry'",
 )
 _FINALIZER = Validation(
     expression=(

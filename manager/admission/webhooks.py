@@ -2,7 +2,7 @@
 
 | Webhook | Called for | During an outage |
 | --- | --- | --- |
-| `permits.copyhold.dev` (mutating) | creation of a ResourcePermit; status writes other than the controller's | denied |
+| `permits.copyhold.dev` (mutating) | creation of a ResourcePermit; a user's request for a transition | denied |
 | `templates.copyhold.dev` (validating) | creation or update of a permit template | allowed |
 | `parents.copyhold.dev` (validating) | a new or changed spec of a TenantResource or GlobalTenantResource | allowed |
 | those of `manager/stakater/admission/hooks.py` | Template Operator's Templates, instances and strict outputs | denied |
@@ -25,6 +25,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from apis.copyhold import VERSION, globaltenantresource, tenantresource
+from apis.copyhold.resourcepermit import TRANSITION
 from apis.meta import GROUP, Manifest
 from apis.problems import Stale
 from manager.admission.match_conditions import conditions
@@ -44,6 +45,13 @@ PARENT_KINDS = {kind.plural: kind for kind in (tenantresource.KIND, globaltenant
 
 # The API server does not call the webhook for other updates, so an outage cannot delay them.
 _NEW_SPEC = {"name": "new-or-changed-spec", "expression": "oldObject == null || object.spec != oldObject.spec"}
+_PERMIT_REQUEST = {
+    "name": "new-permit-or-transition",
+    "expression": (
+        "request.operation == 'CREATE' || request.?subResource.orValue('') == 'status'"
+        f" || object.metadata.?annotations[?'{TRANSITION}'] != oldObject.metadata.?annotations[?'{TRANSITION}']"
+    ),
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -124,12 +132,13 @@ def manifests(place: Place, bundle: str, reach: WebhookScope = EVERYWHERE) -> tu
     `bundle` are the CAs, as PEM, by which the API server checks whom it asks.
     """
     permits = webhook(place, bundle, PERMITS, f"permits.{GROUP}", seconds=10, failure="Fail") | {
-        "rules": [_rule(["CREATE"], ["resourcepermits"]), _rule(["UPDATE"], ["resourcepermits/status"])],
+        "rules": [_rule(["CREATE", "UPDATE"], ["resourcepermits"]), _rule(["UPDATE"], ["resourcepermits/status"])],
         "sideEffects": "NoneOnDryRun",  # a signature is one
         "reinvocationPolicy": "Never",
         # What the manager applies for other parents carries their UID, and what it makes there has a requester like any other.
         "matchConditions": [
-            {"name": "not-the-manager", "expression": f"request.operation == 'CREATE' || !{is_manager('object')}"}
+            {"name": "not-the-manager", "expression": f"request.operation == 'CREATE' || !{is_manager('object')}"},
+            _PERMIT_REQUEST,
         ],
     }
     templates = webhook(place, bundle, TEMPLATES, f"templates.{GROUP}", seconds=5, failure="Ignore") | {

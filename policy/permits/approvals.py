@@ -4,6 +4,7 @@ A condition can use `request` (the whole permit), `requester` (also spelled `req
 `reviewer.groups` is always set, and it is the only field of `reviewer` when there is no reviewer.
 """
 
+import re
 from collections.abc import Mapping, Sequence
 from functools import cache, lru_cache
 from typing import Any
@@ -20,6 +21,7 @@ from policy.cel.types import DYN, STRING, Type, map_of
 from policy.permits import grants
 from policy.permits.actors import requester_of, same
 from policy.permits.errors import Refused
+from policy.permits.grantees import is_grantee
 
 _PERSON = map_of(STRING, DYN)
 VARIABLES: Mapping[str, Type] = {
@@ -31,10 +33,13 @@ VARIABLES: Mapping[str, Type] = {
 }
 
 _SHOWN = 256  # characters of an expression in a message
+_BEYOND_SPEC = re.compile(r"\brequest\b(?!\.spec\b)")  # the rest of a permit changes until its approval
 
 
-def check_reviewer(approvals: Manifest, reviewer: Manifest, requester: Manifest, template: str) -> None:
-    """Raise Refused (403) unless the reviewer may approve what the requester asked for by this template.
+def check_reviewer(
+    approvals: Manifest, reviewer: Manifest, requester: Manifest, template: str, status: Manifest | None = None
+) -> None:
+    """Raise Refused (403) unless the reviewer may approve the requester's permit. `status` has its snapshot and grants.
 
     A ServiceAccount approves only when an approver of that kind names it: whoever may make a token for one would be two persons.
     """
@@ -42,9 +47,14 @@ def check_reviewer(approvals: Manifest, reviewer: Manifest, requester: Manifest,
         raise Refused(
             403, f'subject "{reviewer["name"]}" asked for this permit and cannot approve it: somebody else must review it'
         )
+    if benefits(approvals, reviewer, status or {}):
+        raise Refused(
+            403,
+            f'subject "{reviewer["name"]}" is granted access by this permit and cannot approve it: ask another reviewer',
+        )
     approvers = approvals.get("approvers")
     anyone = approvers is None and reviewer["type"] == ActorType.USER
-    if not anyone and not any(_names(approver, reviewer) for approver in approvers or ()):
+    if not anyone and not any(is_approver(approver, reviewer) for approver in approvers or ()):
         raise Refused(
             403,
             f'subject "{reviewer["name"]}" is not permitted to approve requests for template {template}: '
@@ -52,7 +62,13 @@ def check_reviewer(approvals: Manifest, reviewer: Manifest, requester: Manifest,
         )
 
 
-def _names(approver: Mapping[str, Any], reviewer: Manifest) -> bool:
+def benefits(approvals: Manifest, reviewer: Manifest, status: Manifest) -> bool:
+    """Whether an approval would be a self-approval, although another user or a ServiceAccount made the request."""
+    return approvals.get("selfApproval") != SelfApproval.ALLOW and is_grantee(status, reviewer["name"])
+
+
+def is_approver(approver: Mapping[str, Any], reviewer: Manifest) -> bool:
+    """Whether an entry of `approvers` covers the reviewer."""
     match approver.get("kind"):
         case SubjectKind.USER:
             return bool(reviewer["type"] == ActorType.USER and approver["name"] == reviewer["name"])
@@ -93,14 +109,7 @@ def met(approvals: Manifest, permit: Manifest, reviewer: Manifest | None, given:
     conditions = approvals.get("conditions")
     if conditions is None:
         return True
-    requester = requester_of(permit)
-    bindings = {
-        "request": permit,
-        "requester": requester,
-        "requestor": requester,
-        "reviewer": {"groups": []} if reviewer is None else {"groups": [], **reviewer},
-        "grants": grants.visible(given),
-    }
+    bindings = _bindings(permit, reviewer, given)
     errors = []
     for index, text in enumerate(conditions):
         try:
@@ -114,6 +123,38 @@ def met(approvals: Manifest, permit: Manifest, reviewer: Manifest | None, given:
     if errors:
         raise Refused(403, "; ".join(errors))
     return False
+
+
+def never_true(text: str, permit: Manifest) -> bool:
+    """Whether a condition fails for every reviewer and, until the permit has a snapshot, for all grants.
+
+    An unknown variable is left unbound. Reading it is an error, but `false && error` is still false.
+    """
+    status, program = permit.get("status") or {}, _program(text.strip())
+    unknown = {"reviewer": True, "grants": "request" not in status, "request": _BEYOND_SPEC.search(text) is not None}
+    known = {name: value for name, value in _bindings(permit, None, status.get("grants") or ()).items() if not unknown.get(name)}
+    try:
+        return program.evaluate(known) is not True
+    except cel.CelError:
+        return program.names <= known.keys()
+
+
+def is_stated(reason: str | None) -> bool:
+    """Whether a reason has a visible character."""
+    return any(character.isprintable() and not character.isspace() for character in reason or "")
+
+
+def _bindings(permit: Manifest, reviewer: Manifest | None, given: Sequence[Manifest]) -> dict[str, Any]:
+    requester = requester_of(permit)
+    # A blank reason must not satisfy `has(request.spec.reason)`.
+    spec = {field: value for field, value in permit["spec"].items() if field != "reason" or is_stated(value)}
+    return {
+        "request": permit | {"spec": spec},
+        "requester": requester,
+        "requestor": requester,
+        "reviewer": {"groups": [], **(reviewer or {})},
+        "grants": grants.visible(given),
+    }
 
 
 def demand(approvals: Manifest, permit: Manifest, reviewer: Manifest | None, given: Sequence[Manifest], template: str) -> None:
@@ -144,7 +185,7 @@ def recheck(permit: Manifest) -> None:
         if rules.get("auto") and reviewer["type"] == ActorType.SYSTEM:
             demand(rules, permit, None, given, template)
         else:
-            check_reviewer(rules, reviewer, requester_of(permit), template)
+            check_reviewer(rules, reviewer, requester_of(permit), template, status)
             demand(rules, permit, reviewer, given, template)
         reviewers.append(reviewer)
     if len(reviewers) < required_approvals(rules):
@@ -157,8 +198,12 @@ def required_approvals(approvals: Manifest) -> int:
 
 
 def _place(index: int, text: str) -> str:
-    shown = text if len(text) <= _SHOWN else text[:_SHOWN] + " ..."
-    return f"evaluate approval condition {index} ({shown})"
+    return f"evaluate approval condition {index} ({shortened(text)})"
+
+
+def shortened(text: str) -> str:
+    """A condition as messages show it."""
+    return text if len(text) <= _SHOWN else text[:_SHOWN] + " ..."
 
 
 @cache

@@ -6,7 +6,7 @@
 | Created | Requested | controller | rendering and the dry run succeed | PendingReview |
 | Created | Approved | controller | the same, with `approvals.auto` | ApprovedBySystem |
 | Created | Created | controller | rendering fails: Ready is False, and there is no transition | - |
-| Created, Retrying | Failed (Preflight) | controller | the dry run fails | that of the failure |
+| Created, Retrying | Failed (Preflight) | controller | the dry run fails, or no approval is possible | that of the failure |
 | Requested, Pending | Requested | reviewer requests Approved | more approvals are needed | ApprovalRecorded |
 | Requested, Pending | Approved | reviewer | this is the last required approval | ApprovedBy<Type> |
 | Requested, Pending | Denied | reviewer | | DeniedByReviewer |
@@ -17,7 +17,10 @@
 | Approved | Requested | controller | the preview or the grants have changed | PreviewChanged, GrantsChanged |
 | Approved | Expired | controller | the approvals are too old | ApprovalLapsed |
 | Approved, Active | Expired | controller | `until` is reached | ExpiredBySystem |
-| Approved (begun), Active | Expired | controller | the permit is deleted | Deleted |
+| Approved | Expired | controller | the permit that it extends was ended early | ExtendedPermitEnded |
+| Created | Expired | controller | it is a copy of an earlier permit | Restored |
+| Created, Requested, Pending | Expired | controller | the permit is deleted | Withdrawn |
+| Approved, Active, Failed, Retrying | Expired | controller | the permit is deleted | Deleted |
 | Failed | Retrying | user | | RetryPermittedBy<Type> |
 | Retrying | Requested, Approved | controller | the dry run succeeds; immediately after a failed activation | RetrySucceeded |
 | any but Expired | Expired | user | | ExpiredBy<Type> |

@@ -6,11 +6,11 @@ from apis.copyhold.duration import extended_seconds
 from apis.copyhold.permitstatus import FailureStage, Phase
 from apis.meta import Manifest
 from policy.kube.timestamps import format_time, later, parse_time
-from policy.permits import reasons
+from policy.permits import reasons, restore
 from policy.permits.actors import SYSTEM, requester_of
-from policy.permits.conditions import READY_BY_PHASE, enter_phase, with_ready
+from policy.permits.conditions import PRUNED, READY_BY_PHASE, enter_phase, with_ready
 from policy.permits.reasons import TransitionReason
-from policy.permits.schedule import phase_of, rules_of
+from policy.permits.schedule import kept_until, phase_of, rules_of
 from policy.permits.snapshot import Snapshot
 from policy.permits.transition import Transition
 
@@ -80,7 +80,10 @@ def begin(status: Manifest, now: datetime) -> Stepped:
     length = _length(request)
     if length is not None:
         # A begun second counts as its beginning: never longer than what was approved.
-        active["until"] = format_time(later(parse_time(active["from"]), length))
+        start = parse_time(active["from"])
+        if request.get("extends"):  # the overlap with the extended permit does not count
+            start = max(start, parse_time(request["startTime"]))
+        active["until"] = format_time(later(start, length))
     changed = status | {"active": active}
     if "until" in active and request.get("keepFor"):
         changed["keepUntil"] = format_time(later(parse_time(active["until"]), extended_seconds(request["keepFor"])))
@@ -104,17 +107,37 @@ def send_back(status: Manifest, reason: str, message: str, snapshot: Snapshot, n
 
 
 def expire(status: Manifest, reason: str, now: datetime, message: str = "", *, actor: Manifest = SYSTEM) -> Stepped:
-    """It is over. How long the record is kept counts from the end that was fixed; where there was none, from now."""
+    """End the permit. Retention counts from its fixed end, or from now. A deleted permit is kept only if it granted access."""
     if phase_of(status) == Phase.EXPIRED:
         raise ValueError("the permit is Expired already")
     keep = (status.get("request") or {}).get("keepFor")
     changed = status
-    if keep and not status.get("keepUntil"):
+    deleted = reason in (TransitionReason.DELETED, TransitionReason.WITHDRAWN)
+    if keep and not status.get("keepUntil") and (not deleted or _ever_begun(status)):
         changed = status | {"keepUntil": format_time(later(now, extended_seconds(keep)))}
-    return enter_phase(changed, Phase.EXPIRED, now), Transition(Phase.EXPIRED, actor, reason, message)
+    return enter_phase(changed, Phase.EXPIRED, now), Transition(
+        Phase.EXPIRED, actor, reason, message or _MESSAGES.get(reason, "")
+    )
+
+
+def retain(status: Manifest, now: datetime) -> Manifest:
+    """The status of an ended permit whose targets are deleted. This is no transition."""
+    if phase_of(status) is not Phase.DENIED:
+        return with_ready(status, now, *PRUNED)
+    kept = kept_until(status)
+    return status if kept is None else status | {"keepUntil": format_time(kept)}
 
 
 _AUTO = "Auto Approved"
+
+_MESSAGES: dict[str, str] = {
+    TransitionReason.RESTORED: restore.MESSAGE,
+    TransitionReason.EXTENDED_PERMIT_ENDED: "the permit in spec.extends was ended early: request a new permit instead",
+}
+
+
+def _ever_begun(status: Manifest) -> bool:
+    return any(each["reason"] == TransitionReason.ACTIVATION_BEGUN for each in status.get("transitions") or ())
 
 
 def _check(status: Manifest, *phases: Phase | None) -> Phase | None:

@@ -8,7 +8,7 @@ from apis.meta import Manifest
 from policy.kube.timestamps import format_time
 from policy.permits import reasons
 from policy.permits.actors import requester_of, same
-from policy.permits.approvals import check_reviewer, demand, required_approvals
+from policy.permits.approvals import benefits, check_reviewer, demand, required_approvals
 from policy.permits.conditions import enter_phase, ready_of
 from policy.permits.errors import Refused
 from policy.permits.reasons import TransitionReason
@@ -58,10 +58,11 @@ def _adjusted(ask: UserRequest) -> Manifest:
 def _approved(ask: UserRequest, status: Manifest) -> Change:
     request, rules = status["request"], rules_of(status)
     permit, template = ask.permit | {"status": status}, request["template"]["name"]
-    check_reviewer(rules, ask.actor, requester_of(permit), template)
+    check_reviewer(rules, ask.actor, requester_of(permit), template, status)
     demand(rules, permit, ask.actor, status.get("grants") or (), template)
     before = (status.get("review") or {}).get("approvals") or ()
     standing = [each for each in before if each["digest"] == request["digest"] and ask.now < good_until(each, request)]
+    standing = [each for each in standing if not benefits(rules, each["reviewer"], status)]  # release 0.1.0 recorded those
     if any(same(each["reviewer"], ask.actor) for each in standing):
         raise Refused(
             409, f'subject "{ask.actor["name"]}" has approved already: {required_approvals(rules)} different reviewers must'

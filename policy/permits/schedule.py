@@ -2,17 +2,17 @@
 
 | Phase | Until | Then |
 | --- | --- | --- |
-| none, Created | - | CREATE, PREPARE |
+| none, Created | - | CREATE, PREPARE; EXPIRE Restored for a copy of an earlier permit |
 | Requested, Pending | `approvals.deadline` after the creation | EXPIRE DeadlineExceeded |
-| Approved | `startTime` (AWAIT_START) | ACTIVATE |
+| Approved | `startTime` (AWAIT_START); five minutes earlier for a follow-up | ACTIVATE |
 | Approved, not begun | `approvals.validFor` after the approvals, or after `startTime` | EXPIRE ApprovalLapsed |
 | Approved and begun, Active | `active.until` | EXPIRE ExpiredBySystem |
 | Retrying | - | RETRY |
-| Denied, Failed | - | TAKE_BACK |
-| Expired | all targets are deleted (TAKE_BACK), then `keepUntil` (RETAIN) | DELETE |
+| Failed | - | TAKE_BACK |
+| Denied, Expired | all targets are deleted (TAKE_BACK), then `keepUntil` (RETAIN) | DELETE |
 
-Recorded targets that the phase does not allow are revoked before any other action. Deleting a permit that has granted access
-causes an EXPIRE (Deleted), so that the audit trail shows it. Deadlines are inclusive: at `until`, access has ended.
+Recorded targets that the phase does not allow are revoked before any other action. Deleting a permit that has not ended
+causes an EXPIRE (Withdrawn or Deleted), so that the audit trail shows it. Deadlines are inclusive: at `until`, access has ended.
 """
 
 from collections.abc import Mapping
@@ -26,7 +26,9 @@ from apis.copyhold.permitstatus import Phase
 from apis.copyhold.permittemplate import Approvals
 from apis.meta import Manifest
 from policy.kube.timestamps import EARLIEST, later, parse_time
+from policy.permits.extension import OVERLAP
 from policy.permits.reasons import TransitionReason
+from policy.permits.restore import is_copy
 
 _VALID_FOR = Approvals().valid_for
 
@@ -67,17 +69,18 @@ def due(permit: Manifest, now: datetime, *, namespace_terminating: bool = False)
     status = permit.get("status") or {}
     phase = phase_of(status)
     deleting = bool(permit["metadata"].get("deletionTimestamp"))
-    if deleting and phase in GIVING and status.get("active"):
-        return Due(Action.EXPIRE, None, TransitionReason.DELETED)
-    if phase is Phase.EXPIRED or deleting:
+    if phase in (Phase.EXPIRED, Phase.DENIED) or (deleting and phase is None):
         return _end(status, now, namespace_terminating=namespace_terminating)
+    if deleting:
+        undecided = phase in UNDECIDED or phase is Phase.CREATED
+        return Due(Action.EXPIRE, None, TransitionReason.WITHDRAWN if undecided else TransitionReason.DELETED)
     if phase not in GIVING and holds(status):
         return Due(Action.TAKE_BACK)
     match phase:
         case None:
             return Due(Action.CREATE)
         case Phase.CREATED:
-            return Due(Action.PREPARE)
+            return Due(Action.EXPIRE, None, TransitionReason.RESTORED) if is_copy(permit) else Due(Action.PREPARE)
         case Phase.REQUESTED | Phase.PENDING:
             return _before(deadline(permit), now, TransitionReason.DEADLINE_EXCEEDED, Action.AWAIT_REVIEW)
         case Phase.APPROVED if not status.get("active"):
@@ -88,7 +91,7 @@ def due(permit: Manifest, now: datetime, *, namespace_terminating: bool = False)
             return _before(_until(status), now, TransitionReason.EXPIRED, Action.KEEP)
         case Phase.RETRYING:
             return Due(Action.RETRY)
-        case Phase.DENIED | Phase.FAILED:
+        case _:
             return Due(Action.TAKE_BACK)
 
 
@@ -123,6 +126,16 @@ def good_until(approval: Mapping[str, Any], request: Manifest) -> datetime:
     return later(max(given, start), extended_seconds((request.get("approvals") or {}).get("validFor") or _VALID_FOR))
 
 
+def kept_until(status: Manifest) -> datetime | None:
+    """Until when an ended permit is kept. For a denied permit that is `keepFor` after the denial."""
+    if status.get("keepUntil"):
+        return parse_time(status["keepUntil"])
+    keep = (status.get("request") or {}).get("keepFor")
+    if keep and status.get("phase") == Phase.DENIED and status.get("transitions"):
+        return later(parse_time(status["transitions"][-1]["timestamp"]), extended_seconds(keep))
+    return None
+
+
 def rules_of(status: Manifest) -> Manifest:
     """The rules of approval in the snapshot; empty before there is one."""
     return (status.get("request") or {}).get("approvals") or {}
@@ -139,6 +152,8 @@ def _start(status: Manifest, now: datetime) -> Due:
     approvals = (status.get("review") or {}).get("approvals") or ()
     lapse = min((good_until(each, request) for each in approvals), default=EARLIEST)  # approved by nobody: good for nothing
     start = parse_time(request["startTime"]) if request.get("startTime") else EARLIEST
+    if request.get("extends"):
+        start -= OVERLAP
     if now < min(start, lapse):
         return Due(Action.AWAIT_START, start)
     return _before(lapse, now, TransitionReason.APPROVAL_LAPSED, Action.ACTIVATE)
@@ -158,7 +173,7 @@ def _until(status: Manifest) -> datetime | None:
 def _end(status: Manifest, now: datetime, *, namespace_terminating: bool) -> Due:
     if holds(status):
         return Due(Action.TAKE_BACK)
-    kept = parse_time(status["keepUntil"]) if status.get("keepUntil") else None
+    kept = kept_until(status)
     if kept is not None and now < kept and not namespace_terminating:
         return Due(Action.RETAIN, kept)
     return Due(Action.DELETE)

@@ -54,7 +54,9 @@ def adjust(request: Manifest, wish: StatusPatch, now: datetime) -> Manifest:
         if "duration" in changes:
             _check_duration(changes["duration"], request.get("maxDuration"))
         if "keepFor" in changes:
-            _length(changes["keepFor"], "keepFor")
+            _check_retention(changes["keepFor"], request.get("keepFor"))
+        if "startTime" in changes and request.get("extends"):
+            raise ValueError(f"startTime: a follow-up starts when permit {request['extends']} ends: leave the field unchanged")
         if "startTime" in changes:
             changes["startTime"] = _start(changes["startTime"], now)
     except ValueError as error:
@@ -66,6 +68,11 @@ def _check_duration(text: str, longest: str | None) -> None:
     length = _length(text, "duration")
     if longest and not 0 < length <= extended_seconds(longest):  # 0 is no end
         raise ValueError(f"duration: {text} is not within the template's maxDuration: ask for at most {longest}")
+
+
+def _check_retention(text: str, shortest: str | None) -> None:
+    if _length(text, "keepFor") < extended_seconds(shortest or "0"):
+        raise ValueError(f"keepFor: a reviewer can only lengthen the retention: set at least {shortest}")
 
 
 def _length(text: str, field: str) -> float:

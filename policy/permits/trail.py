@@ -140,7 +140,7 @@ def _flaw(transition: Any, index: int, previous: str, uid: str, verifier: Verify
 
 
 def seal_text(permit: Manifest) -> bytes:
-    """What admission signs of a new permit: canonical JSON of its namespace, its name and its spec without the seal.
+    """What admission signs of a new permit: canonical JSON of its namespace, its name and its spec without key and signature.
 
     A permit that was made with `generateName` has no name at admission, so that an empty one is sealed.
     """
@@ -155,5 +155,9 @@ def seal_texts(permit: Manifest) -> tuple[bytes, bytes]:
 def _seal_text(permit: Manifest, name: str) -> bytes:
     spec = dict(permit.get("spec") or {})
     if isinstance(spec.get("requester"), Mapping):
-        spec["requester"] = {key: value for key, value in spec["requester"].items() if key != "seal"}
+        requester = dict(spec["requester"])
+        seal = requester.pop("seal", None)
+        # A seal of release 0.1.0 has only key and signature.
+        rest = {key: value for key, value in seal.items() if key not in ("key", "signature")} if isinstance(seal, Mapping) else {}
+        spec["requester"] = requester | ({"seal": rest} if rest else {})
     return canonical({"name": name, "namespace": (permit.get("metadata") or {}).get("namespace") or "", "spec": spec})

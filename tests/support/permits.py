@@ -26,8 +26,9 @@ from tests.support.api import Api, Manifest, Reply, eventually, ref
 from tests.support.controller import endpoint
 from tests.support.controller_rbac import NAMESPACE
 from tests.support.names import fresh
+from tests.support.rbac import in_force
 from tests.support.rendering import Shared
-from tests.support.stage import VERSION, Stage
+from tests.support.stage import RBAC, VERSION, Stage
 from tests.support.timeouts import scaled
 
 LOCAL, GLOBAL = "ResourcePermitTemplate", "GlobalResourcePermitTemplate"
@@ -137,6 +138,13 @@ class Permits:
         self.stage.grant_user(name, RULES, namespace or self.home)
         return name
 
+    def bound(self, word: str, *cluster_roles: str) -> str:
+        """A user who is bound to shipped or built-in ClusterRoles in `home`. Returns the user name."""
+        name = f"{word}-{self.stage.mark}"
+        for role in cluster_roles:
+            in_force(self.stage.api, self.stage.create(role_binding(fresh(name), self.home, role, name)))
+        return name
+
     # Templates and permits.
 
     def template(self, word: str = "reader", *groups: Manifest, **spec: Any) -> Manifest:
@@ -209,6 +217,14 @@ def config_map(name: str = "temporary", namespace: str = "", **policy: Any) -> M
     metadata = {"name": name} | ({"namespace": namespace} if namespace else {})
     target = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": {"for": "{{ request.name }}"}}
     return {"policy": policy, "targets": [target]}
+
+
+def role_binding(name: str, namespace: str, cluster_role: str, user: str) -> Manifest:
+    """A RoleBinding of a ClusterRole to a user."""
+    return ref(f"{RBAC}/v1", "RoleBinding", name, namespace) | {
+        "roleRef": {"apiGroup": RBAC, "kind": "ClusterRole", "name": cluster_role},
+        "subjects": [{"apiGroup": RBAC, "kind": "User", "name": user}],
+    }
 
 
 @contextmanager

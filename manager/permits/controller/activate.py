@@ -5,15 +5,18 @@ from datetime import datetime
 
 from apis.copyhold.permitstatus import Phase
 from apis.intent import Gate
+from apis.kind import Parent
 from apis.meta import Key, Manifest
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from apis.record import Record
+from manager.kube.resources import NAMESPACES
 from manager.permits.controller.context import Permits
 from manager.permits.snapshot import secrets
 from manager.permits.snapshot.build import Prepared, recheck_snapshot
 from manager.permits.snapshot.compare import describe_growth
 from manager.permits.snapshot.layout import with_targets
+from manager.permits.validation.template import GLOBAL, selects
 from manager.reconcile.apply import ApplyHooks, Save, apply_plan, plan_targets, throttle_repairs
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.inventory import without_inventory
@@ -23,6 +26,7 @@ from policy.permits import manager_steps
 from policy.permits.approvals import recheck
 from policy.permits.conditions import READY_BY_PHASE, with_ready
 from policy.permits.errors import Refused
+from policy.permits.extension import ended_early
 from policy.permits.reasons import TransitionReason
 from policy.permits.snapshot import Snapshot
 from policy.permits.transition import Transition
@@ -50,10 +54,11 @@ class StepOutcome:
 async def examine(ctx: ReconcileContext, state: ParentState, permits: Permits, status: Manifest, now: datetime) -> StepOutcome:
     """Is what was approved still what would happen? Then it begins; else it goes back to review, or has failed."""
     parent = state.parent
-    template = status["request"]["template"]
-    local = template["kind"] == "ResourcePermitTemplate"
-    if await permits.template_of(template["kind"], parent.namespace if local else "", template["name"]) is None:
-        message = f"template {template['name']} is gone: nothing is given by it any more; make another permit"
+    if extends := status["request"].get("extends"):
+        resource = await ctx.cluster.resource(parent.kind.api_version, parent.kind.kind)
+        if ended_early(status["request"], await ctx.cluster.get(resource, parent.namespace, extends), ctx.clock.now()):
+            return StepOutcome(*manager_steps.expire(status, TransitionReason.EXTENDED_PERMIT_ENDED, now))
+    if message := await _withdrawn(ctx, parent, permits, status["request"]["template"]):
         return StepOutcome(*manager_steps.fail(status, str(Reason.TEMPLATE_RESOLUTION_FAILED), message, now))
     try:
         recheck(parent.object)
@@ -64,6 +69,22 @@ async def examine(ctx: ReconcileContext, state: ParentState, permits: Permits, s
         return StepOutcome(*manager_steps.fail(status, str(problem.reason), str(problem), now))
     found = await recheck_snapshot(ctx.cluster, ctx.scheduler.plan_context(parent), parent.object, clear, now)
     return _judged(status, found, now)
+
+
+async def _withdrawn(ctx: ReconcileContext, parent: Parent, permits: Permits, used: Manifest) -> str:
+    """Why the template is no longer offered in the permit's namespace, or "". Reads both live, because a status may lag."""
+    name, everywhere = used["name"], used["kind"] == GLOBAL
+    template = await permits.template_of(used["kind"], "" if everywhere else parent.namespace, name)
+    if template is None or template["metadata"].get("deletionTimestamp"):
+        return f"template {name} was deleted, so the permit grants nothing: request a permit from another template"
+    if everywhere:
+        namespace = await ctx.cluster.get(NAMESPACES, "", parent.namespace, metadata=True)
+        if namespace is None or not selects(template)(namespace):
+            return (
+                f"template {name} is no longer available in namespace {parent.namespace}: "
+                "retry the permit after spec.namespaceSelectors of the template selects the namespace again"
+            )
+    return ""
 
 
 def _judged(status: Manifest, found: Prepared, now: datetime) -> StepOutcome:

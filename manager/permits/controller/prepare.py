@@ -14,12 +14,13 @@ from manager.permits.validation.permit import check_offered
 from manager.reconcile.context import ReconcileContext
 from manager.reconcile.sources import Source
 from policy.permits import manager_steps
+from policy.permits.approvable import check_approvable
 from policy.permits.approvals import demand
 from policy.permits.errors import Refused
-from policy.permits.schedule import rules_of
 from policy.permits.transition import Transition
 
 CONDITIONS_NOT_MET = "ApprovalConditionsNotMet"
+NOT_APPROVABLE = "NotApprovable"
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,12 +51,10 @@ async def prepare_permit(
     await secrets.keep(ctx.cluster, permits.namespace, parent.object, found.clear)
     if found.failure:
         return PrepareOutcome(*manager_steps.fail(status, Reason.DRY_RUN_FAILED, found.failure, now, snapshot))
-    if not snapshot.request["approvals"].get("auto"):
-        return PrepareOutcome(*manager_steps.await_review(status, snapshot, now))
-    refusal = _unmet(parent, found)
-    if refusal:
-        return PrepareOutcome(*manager_steps.fail(status, CONDITIONS_NOT_MET, refusal, now, snapshot))
-    return PrepareOutcome(*manager_steps.auto_approve(status, snapshot, now))
+    if refusal := _unmet(parent, found):
+        return PrepareOutcome(*manager_steps.fail(status, *refusal, now, snapshot))
+    step = manager_steps.auto_approve if snapshot.request["approvals"].get("auto") else manager_steps.await_review
+    return PrepareOutcome(*step(status, snapshot, now))
 
 
 async def retry(ctx: ReconcileContext, parent: Parent, permits: Permits, status: Manifest, now: datetime) -> PrepareOutcome:
@@ -69,9 +68,8 @@ async def retry(ctx: ReconcileContext, parent: Parent, permits: Permits, status:
     found = await recheck_snapshot(ctx.cluster, ctx.scheduler.plan_context(parent), parent.object, clear, now)
     if found.failure:
         return PrepareOutcome(*manager_steps.fail(status, Reason.DRY_RUN_FAILED, found.failure, now, found.snapshot))
-    refusal = _unmet(parent, found) if rules_of(status).get("auto") else ""
-    if refusal:
-        return PrepareOutcome(*manager_steps.fail(status, CONDITIONS_NOT_MET, refusal, now, found.snapshot))
+    if refusal := _unmet(parent, found):
+        return PrepareOutcome(*manager_steps.fail(status, *refusal, now, found.snapshot))
     return PrepareOutcome(*manager_steps.retry(status, now, found.snapshot))
 
 
@@ -93,12 +91,16 @@ async def _template(permits: Permits, parent: Parent) -> Manifest:
     return template
 
 
-def _unmet(parent: Parent, found: Prepared) -> str:
-    """Why the conditions do not approve it by themselves; empty when they do."""
+def _unmet(parent: Parent, found: Prepared) -> tuple[str, str] | None:
+    """The reason and the message if neither the template nor a reviewer can approve the rendered request."""
     snapshot = found.snapshot
     permit = parent.object | {"status": snapshot.into(parent.status)}
+    rules, template = snapshot.request["approvals"], snapshot.request["template"]["name"]
     try:
-        demand(snapshot.request["approvals"], permit, None, snapshot.grants, snapshot.request["template"]["name"])
+        if rules.get("auto"):
+            demand(rules, permit, None, snapshot.grants, template)
+        else:
+            check_approvable(rules, permit, template)
     except Refused as refused:
-        return refused.message
-    return ""
+        return CONDITIONS_NOT_MET if rules.get("auto") else NOT_APPROVABLE, refused.message
+    return None

@@ -28,11 +28,11 @@ from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.inventory import without_inventory
 from manager.reconcile.state import ALL_UNITS, WHOLE, ParentState
 from policy.kube.timestamps import format_time, parse_time
-from policy.permits import manager_steps
+from policy.permits import annotation, manager_steps
 from policy.permits.conditions import PRUNED, with_ready
 from policy.permits.schedule import Action, Due, due, ending, phase_of
 from policy.permits.trail import append, head
-from policy.permits.transition import Transition
+from policy.permits.transition import Change, Transition
 from policy.tenancy import terminating
 
 MAX_STEPS = 12
@@ -113,13 +113,26 @@ class _Reconcile:
             return False
         found = due(self.permit, now, namespace_terminating=self._going())
         self._stands(found, now)
-        if not parent.deleting and found.action not in _NEEDS_NO_PROOF and (doubt := await self._doubt()):
+        asked = None if found.action in (Action.CREATE, Action.EXPIRE) else await self._annotated(now)
+        needs_proof = found.action not in _NEEDS_NO_PROOF if asked is None else phase_of(asked.status) is not Phase.EXPIRED
+        if not parent.deleting and needs_proof and (doubt := await self._doubt()):
             return await self._distrust(doubt)
+        if asked is not None:
+            await self._write(asked.status, asked.step, at=now)
+            return True
         try:
             return await _ACTIONS[found.action](self, found, now)
         except Unavailable as problem:
             await self._tell_held(problem)
             raise
+
+    async def _annotated(self, now: datetime) -> Change | None:
+        """The transition that a user has requested with the annotation, if there is one."""
+        request = annotation.pending(self.permit)
+        if request is None:
+            return None
+        await self.permits.keyring.learn([str(request.get("key"))])
+        return annotation.perform(self.permit | {"status": self.status}, request, self.permits.keyring.verify, now)
 
     async def _tell_held(self, problem: Unavailable) -> None:
         """Who waits for the permit is told what holds it up, unless that passes at once."""
@@ -239,7 +252,7 @@ class _Reconcile:
         return with_ready(status, now, *PRUNED) if phase_of(status) is Phase.EXPIRED else status
 
     async def _retain(self, found: Due, now: datetime) -> bool:
-        await self._write(with_ready(self.status, now, *PRUNED))
+        await self._write(manager_steps.retain(self.status, now))
         self._look_at(found.at)
         return False
 
@@ -248,7 +261,7 @@ class _Reconcile:
         parent, permits = self.state.parent, self.permits
         if not parent.deleting:
             if self._untold():
-                await self._write(with_ready(self.status, now, *PRUNED))
+                await self._write(manager_steps.retain(self.status, now))
             version = self.state.parent.resource_version
             await self.ctx.cluster.delete(
                 await self._resource(), parent.namespace, parent.name, uid=parent.uid, resource_version=version, proof=parent.uid

@@ -4,7 +4,6 @@ from collections.abc import Callable, Mapping
 from datetime import datetime
 from typing import Any
 
-from apis.copyhold import globalresourcepermittemplate
 from apis.meta import Manifest
 from apis.problems import Invalid
 from apis.reasons import Reason
@@ -12,12 +11,17 @@ from manager.controller.cache import Cache
 from manager.controller.status_loop import StatusLoop
 from manager.election.elector import Elector
 from manager.kube.interfaces import Cluster
-from manager.permits.validation.template import EVERYWHERE, GLOBAL, KINDS, Check, judge, warnings
+from manager.permits.validation.template import EVERYWHERE, GLOBAL, KINDS, Check, judge, selects, warnings
 from policy.kube.conditions import condition
 from policy.kube.timestamps import format_time
 
 REVALIDATE_DELAY = 600.0
 """Seconds after which a template that is not Ready is looked at again: a worker may only have been slow."""
+
+LOCAL_CAVEAT = (
+    "this template does not restrict users with the role edit or admin in its namespace, who can impersonate its ServiceAccount: "
+    "to require their approval, use a GlobalResourcePermitTemplate with a ServiceAccount in another namespace"
+)
 
 
 class PermitTemplateLoop(StatusLoop[str]):
@@ -88,7 +92,8 @@ def template_status(template: Manifest, problem: Invalid | None, namespaces: Map
     before = next((each for each in (template.get("status") or {}).get("conditions") or () if each["type"] == "Ready"), None)
     generation = template["metadata"].get("generation", 0)
     reason = Reason.SUCCEEDED if problem is None else Reason.FAILED
-    message = "; ".join(["reconciled", *warnings(template)]) if problem is None else str(problem)
+    caveats = [] if template["kind"] == GLOBAL else [LOCAL_CAVEAT]
+    message = "; ".join(["reconciled", *warnings(template), *caveats]) if problem is None else str(problem)
     told = condition(before, "Ready", ready, reason, message, generation=generation, now=now)
     status: dict[str, Any] = {"observedGeneration": generation, "conditions": [told]}
     if template["kind"] == GLOBAL:
@@ -98,9 +103,7 @@ def template_status(template: Manifest, problem: Invalid | None, namespaces: Map
 
 def where(template: Manifest, namespaces: Mapping[str, Manifest]) -> list[str]:
     """The names of the namespaces that a sound global template selects, sorted; `*` alone for all."""
-    parsed: globalresourcepermittemplate.GlobalResourcePermitTemplate = KINDS[GLOBAL].parse(template)
-    if parsed.spec.namespace_selectors is None:
+    if template["spec"].get("namespaceSelectors") is None:
         return [EVERYWHERE]
-    selectors = [selector.lower() for selector in parsed.spec.namespace_selectors]
-    labels = {name: manifest["metadata"].get("labels") or {} for name, manifest in namespaces.items()}
-    return sorted(name for name, has in labels.items() if any(selector.matches(has) for selector in selectors))
+    selected = selects(template)
+    return sorted(name for name, namespace in namespaces.items() if selected(namespace))

@@ -3,10 +3,11 @@
 1. The template's current generation is Ready, and the template may be used in the permit's namespace.
 2. The parameters match the template's schema.
 3. The duration is within the template's limit, and the start time is in the future.
-4. If the template approves automatically, its conditions are true. Conditions on grants are checked later, after rendering.
+4. The permit has the reason that the template demands.
+5. An approval is possible. Whatever depends on the grants is checked later, after rendering.
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from datetime import datetime
 from typing import Any
 
@@ -17,8 +18,11 @@ from apis.problems import Invalid
 from manager.permits.validation.params import validate
 from manager.permits.validation.template import EVERYWHERE, GLOBAL
 from policy.kube.timestamps import parse_time
+from policy.permits.approvable import check_approvable, check_reason
 from policy.permits.approvals import demand, needs_grants
 from policy.permits.errors import Refused
+
+_PUBLIC = ("paramSchema", "defaultDuration", "maxDuration", "keepFor", "approvals")
 
 
 def spec_of(permit: Manifest) -> ResourcePermitSpec:
@@ -37,7 +41,25 @@ def check_creation(permit: Manifest, template: Manifest, now: datetime) -> None:
     _check_params(template, permit["spec"].get("params"))
     _check_duration(spec.duration, offer.get("maxDuration"))
     _check_start(spec.start_time, now)
-    _check_auto(permit, offer.get("approvals") or {}, template["metadata"]["name"])
+    approvals, name = offer.get("approvals") or {}, template["metadata"]["name"]
+    check_reason(approvals, spec.reason, name)
+    if not approvals.get("auto"):
+        check_approvable(approvals, permit | {"status": {}}, name)
+    elif not any(map(needs_grants, approvals.get("conditions") or ())):
+        demand(approvals, permit, None, (), name)
+
+
+def offers(templates: Iterable[Manifest], namespace: str) -> list[Manifest]:
+    """What a requester may see of the templates that permits in a namespace can use: not their targets or other namespaces."""
+    found = []
+    for template in templates:
+        try:
+            check_offered(template, namespace)
+        except Refused:
+            continue  # it cannot be requested here
+        spec = {field: template["spec"][field] for field in _PUBLIC if field in template["spec"]}
+        found.append({"kind": template["kind"], "metadata": {"name": template["metadata"]["name"]}, "spec": spec})
+    return found
 
 
 def check_offered(template: Manifest, namespace: str) -> None:
@@ -84,8 +106,3 @@ def _check_start(start: str | None, now: datetime) -> None:
         raise Refused(422, f"spec.startTime: {error}") from error
     if at <= now:
         raise Refused(422, f"spec.startTime: start time {start} must be in the future: omit it for as soon as it is approved")
-
-
-def _check_auto(permit: Manifest, approvals: Manifest, template: str) -> None:
-    if approvals.get("auto") and not any(map(needs_grants, approvals.get("conditions") or ())):
-        demand(approvals, permit, None, (), template)

@@ -4,8 +4,11 @@ import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 
+from pydantic import ValidationError
+
 from apis.copyhold import globalresourcepermittemplate, resourcepermittemplate
 from apis.copyhold.duration import extended_seconds
+from apis.copyhold.labels import LabelSelector
 from apis.copyhold.permittemplate import PermitTemplateSpec
 from apis.intent import Group
 from apis.kind import Kind
@@ -13,6 +16,7 @@ from apis.meta import Manifest
 from apis.problems import Invalid
 from apis.reasons import Reason
 from manager.permits.validation.params import check_schema
+from policy.cel import CelError, regex
 from policy.permits.approvals import check_conditions
 
 KINDS: dict[str, Kind] = {kind.kind: kind for kind in (resourcepermittemplate.KIND, globalresourcepermittemplate.KIND)}
@@ -29,7 +33,7 @@ TemplateOf = Callable[[str, str, str], Awaitable[Manifest | None]]
 RESERVED = "request"
 """The name under which templates see the permit itself."""
 
-UNNAMED = "spec.approvals.approvers is omitted: whoever may write the status of permits may approve"
+UNNAMED = "spec.approvals.approvers is omitted: every user with the RBAC permission to review permits may approve"
 
 MOST = 10
 """Problems that one message lists; more are counted."""
@@ -54,6 +58,16 @@ def warnings(template: Manifest) -> list[str]:
     """What an author should know of a sound template."""
     approvals = (template.get("spec") or {}).get("approvals") or {}
     return [] if approvals.get("auto") or approvals.get("approvers") is not None else [UNNAMED]
+
+
+def selects(template: Manifest) -> Callable[[Manifest], bool]:
+    """A test of whether a global template selects a Namespace. An invalid selector, which the status reports, selects none."""
+    written = template["spec"].get("namespaceSelectors")
+    try:
+        selectors = [LabelSelector.model_validate(one).lower() for one in written or ()]
+    except ValidationError:
+        selectors = []
+    return lambda namespace: written is None or any(one.matches(namespace["metadata"].get("labels") or {}) for one in selectors)
 
 
 def _said(spec: PermitTemplateSpec) -> list[Invalid]:
@@ -97,6 +111,10 @@ def _approvals(spec: PermitTemplateSpec) -> Iterator[Invalid]:
         check_conditions(spec.approvals.conditions or ())
     except Invalid as problem:
         yield _invalid(f"spec.approvals: {problem}")
+    try:
+        regex.pattern(spec.approvals.reason_pattern or "")
+    except CelError as error:
+        yield _invalid(f"spec.approvals.reasonPattern: {error}: use RE2 syntax, such as INC-[0-9]+")
 
 
 async def _rendered(spec: PermitTemplateSpec, check: Check) -> list[Invalid]:

@@ -13,6 +13,7 @@ from manager.admission.specs import review_parent
 from manager.admission.webhooks import PARENTS, PERMITS, TEMPLATES, path_of
 from manager.kube.interfaces import Cluster, ClusterReader
 from manager.permits.validation.template import TemplateOf
+from manager.permits.webhook.lookups import Lookups
 from manager.permits.webhook.review import PermitAdmission
 from manager.render.pool import Renderer
 from policy.permits.trail import Sign
@@ -31,7 +32,7 @@ def handlers(
     cluster: Cluster, renderer: Renderer, sign: Sign, now: Callable[[], datetime], *, policies: Sequence[AdmissionPolicy] = ()
 ) -> Mapping[str, Handler]:
     """All paths. `now` is the API server's time; `policies` are those that it cannot evaluate itself, if it cannot."""
-    admission = PermitAdmission(template_reader(cluster), renderer.check, sign, now)
+    admission = PermitAdmission(template_reader(cluster), renderer.check, sign, now, Lookups(cluster))
     asked: dict[str, Handler] = {
         PERMITS: admission.review,
         TEMPLATES: admission.template,

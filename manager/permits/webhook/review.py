@@ -1,6 +1,8 @@
 """Handles the AdmissionReviews for permits and permit templates. Any of these requests can be denied. Otherwise:
 
-- CREATE of a permit: `spec.requester` is set to the user that the API server authenticated, and is signed.
+- CREATE of a permit: `spec.requester` is set to the user that the API server authenticated, and is signed. A dry run with
+  the annotation `copyhold.dev/list-templates` returns the templates that the user can request instead.
+- UPDATE of a permit's annotation `copyhold.dev/transition`: the request is authorized and signed (`policy.permits.annotation`).
 - UPDATE of a permit's status: the status becomes the result of `policy.permits.lifecycle.apply_request`. Only the fields that
   `policy.permits.status_patch` reads are taken from the submitted status.
 - CREATE or UPDATE of a template: the response may carry warnings.
@@ -15,16 +17,20 @@ import json
 from collections.abc import Callable
 from datetime import datetime
 from functools import partial
-from typing import Any
 
-from apis.copyhold.resourcepermit import KIND, TemplateReference
+from apis.copyhold.permitstatus import Phase
+from apis.copyhold.resourcepermit import KIND, LIST_TEMPLATES, TRANSITION, TemplateReference
 from apis.meta import GROUP, PARENT_EXTRA, Manifest
 from apis.problems import Invalid, Unavailable
 from manager.admission.specs import needs_check, unchecked
-from manager.permits.validation.permit import check_creation, spec_of
+from manager.permits.validation.permit import check_creation, offers, spec_of
 from manager.permits.validation.template import KINDS, Check, TemplateOf, judge, warnings
+from manager.permits.webhook.lookups import Lookups
+from policy.kube.timestamps import format_time
+from policy.permits import annotation, restore
 from policy.permits.actors import actor_of
 from policy.permits.errors import Refused
+from policy.permits.extension import start_of
 from policy.permits.lifecycle import apply_request
 from policy.permits.trail import Sign, append, seal_text
 
@@ -37,12 +43,21 @@ _LONGEST = 4096  # characters of a message to the client
 class PermitAdmission:
     """Decides about requests; the only writes are the patches that it answers."""
 
-    def __init__(self, template_of: TemplateOf, check: Check, sign: Sign, now: Callable[[], datetime]) -> None:
+    def __init__(
+        self, template_of: TemplateOf, check: Check, sign: Sign, now: Callable[[], datetime], lookups: Lookups | None = None
+    ) -> None:
         """`check` is the renderer's. `now` is the API server's time, in UTC."""
         self._template_of = template_of
         self._check = check
         self._sign = sign
         self._now = now
+        self._given = lookups
+
+    @property
+    def _lookups(self) -> Lookups:
+        if self._given is None:
+            raise Refused(400, "this webhook was built without `lookups`: remove spec.extends and Copyhold's annotations")
+        return self._given
 
     async def review(self, request: Manifest) -> Manifest:
         """The response to a request about a permit. Raises the problems of reading its template."""
@@ -51,7 +66,10 @@ class PermitAdmission:
         try:
             match request.get("operation"), _resource(request):
                 case "CREATE", (KIND.group, KIND.plural, ""):
-                    return await self._create(request)
+                    listing = LIST_TEMPLATES in (request["object"]["metadata"].get("annotations") or {})
+                    return await (self._offers(request) if listing else self._create(request))
+                case "UPDATE", (KIND.group, KIND.plural, ""):
+                    return await self._annotate(request)
                 case "UPDATE", (KIND.group, KIND.plural, "status"):
                     return await self._transition(request)
             raise _strange(request)
@@ -83,13 +101,47 @@ class PermitAdmission:
             "metadata": sent["metadata"] | {"namespace": request["namespace"]},
             "spec": (spec if isinstance(spec, dict) else {}) | {"requester": requester},
         }
-        template = await self._template(spec_of(permit).template, request["namespace"])
-        # Parameters and conditions are other people's CEL: other work goes on meanwhile.
-        await asyncio.to_thread(check_creation, permit, template, self._now())
+        asked, copy = spec_of(permit), restore.arrives_as_copy(sent)
+        patch: Manifest = {}
+        if not copy:  # a copy is admitted unchecked, so that a restore succeeds; the controller ends it at once
+            if asked.extends is not None:
+                start = start_of(permit, await self._lookups.permit(request["namespace"], asked.extends), self._now())
+                permit["spec"]["startTime"] = patch["/spec/startTime"] = start
+            template = await self._template(asked.template, request["namespace"])
+            # Parameters and conditions are other people's CEL: other work goes on meanwhile.
+            await asyncio.to_thread(check_creation, permit, template, self._now())
         if not request.get("dryRun"):
-            key, signature = self._sign(seal_text(permit))
-            requester = requester | {"seal": {"key": key, "signature": signature}}
-        return _allowed(request, "/spec/requester", requester)
+            seal: Manifest = {"time": format_time(self._now())} | ({"restored": True} if copy else {})
+            requester["seal"] = seal
+            seal["key"], seal["signature"] = self._sign(seal_text(permit))
+        return _allowed(request, patch | {"/spec/requester": requester}, said=[restore.MESSAGE] if copy else [])
+
+    async def _offers(self, request: Manifest) -> Manifest:
+        """RBAC cannot grant a user who is bound in one namespace the global templates that select it."""
+        if not request.get("dryRun"):
+            raise Refused(422, f"metadata.annotations[{LIST_TEMPLATES}] is valid only in a dry run: remove it")
+        spec_of(request["object"])
+        found = offers(await self._lookups.templates(request["namespace"]), request["namespace"])
+        return _allowed(request, {"/spec/params": {"templates": found}})
+
+    async def _annotate(self, request: Manifest) -> Manifest:
+        permit, value = request["oldObject"], annotation.value_of(request["object"])
+        if value == annotation.value_of(permit):
+            return _allowed(request)
+        actor, now = actor_of(request.get("userInfo") or {}), self._now()
+        patch = None if value is None else annotation.parse(value, permit)
+        if annotation.pending(permit) is not None and (patch is None or patch["phase"] != Phase.EXPIRED):
+            raise Refused(409, f"metadata.annotations[{TRANSITION}] has a request that is still pending: try again in a moment")
+        if patch is None:
+            return _allowed(request)
+        may_review = await self._lookups.may_review(request["userInfo"], request["namespace"], permit["spec"]["template"]["name"])
+        annotation.authorize(permit, patch, actor, may_review=may_review)
+        change = await asyncio.to_thread(apply_request, permit, patch, actor, now)
+        if change.step is None:
+            raise Refused(422, f"metadata.annotations[{TRANSITION}]: {change.warning}: remove the annotation")
+        value = annotation.signed(permit, patch, actor, now, None if request.get("dryRun") else self._sign)
+        path = f"/metadata/annotations/{TRANSITION.replace('/', '~1')}"
+        return _allowed(request, {path: value}, said=[change.warning] if change.warning else [])
 
     async def _template(self, reference: TemplateReference, namespace: str) -> Manifest:
         """The template that a permit names: of its own namespace, or a global one."""
@@ -110,7 +162,7 @@ class PermitAdmission:
             sign = None if request.get("dryRun") else self._sign
             written = partial(append, status, permit["metadata"]["uid"], change.step, now, sign)
             status = await asyncio.to_thread(written)
-        return _allowed(request, "/status", status, said=[change.warning] if change.warning else [])
+        return _allowed(request, {"/status": status}, said=[change.warning] if change.warning else [])
 
 
 _TEMPLATES = {(kind.group, kind.plural, "") for kind in KINDS.values()}
@@ -137,11 +189,11 @@ def _strange(request: Manifest) -> Refused:
     return Refused(400, f"{what} is not decided here: apply the webhook configurations of {GROUP} as they were installed")
 
 
-def _allowed(request: Manifest, path: str = "", value: Any = None, *, said: list[str] | None = None) -> Manifest:
-    """Yes, with `value` at `path`: JSON Patch's `add` replaces what is there."""
+def _allowed(request: Manifest, values: Manifest | None = None, *, said: list[str] | None = None) -> Manifest:
+    """Allow the request, and set `values` by their paths. JSON Patch's `add` replaces an existing value."""
     response: Manifest = {"uid": request.get("uid", ""), "allowed": True}
-    if path:
-        patch = json.dumps([{"op": "add", "path": path, "value": value}]).encode()
+    if values:
+        patch = json.dumps([{"op": "add", "path": path, "value": value} for path, value in values.items()]).encode()
         response |= {"patchType": "JSONPatch", "patch": base64.b64encode(patch).decode()}
     return response | ({"warnings": said} if said else {})
 

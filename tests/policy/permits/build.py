@@ -77,6 +77,7 @@ def ended(stepped: tuple[Manifest, lifecycle.Transition]) -> Manifest:
     """The status of a step, with a transition as it is in a trail, unsigned."""
     status, step = stepped
     transition: Manifest = {"type": str(step.type), "actor": step.actor, "reason": step.reason, "message": step.message}
+    transition["timestamp"] = "2026-08-31T10:05:00Z"
     if "request" in status:
         transition["digest"] = status["request"]["digest"]
     return status | {"transitions": [*status.get("transitions", ()), transition]}

@@ -237,4 +237,5 @@ def test_only_so_many_different_reviewers_approve(reviewers: list[Manifest], req
 
 def test_created_is_where_every_trail_begins() -> None:
     """The requester is the actor, without the seal."""
-    assert created()["transitions"] == [{"type": "Created", "actor": ALICE, "reason": "CreatedByUser", "message": ""}]
+    [first] = created()["transitions"]
+    assert (first["type"], first["actor"], first["reason"], first["message"]) == ("Created", ALICE, "CreatedByUser", "")

@@ -119,7 +119,8 @@ def test_a_snapshot_that_is_not_what_its_digest_says_is_not_approved() -> None:
     [
         ("duration", "8h", "8h"),
         ("duration", "1m", "1m"),
-        ("keepFor", "2w", "2w"),
+        ("keepFor", "5w", "5w"),
+        ("keepFor", "720h", "720h"),
         ("startTime", "2026-08-31T12:00:00Z", "2026-08-31T12:00:00Z"),
         ("startTime", "2026-08-31T14:00:00+02:00", "2026-08-31T12:00:00Z"),
     ],

@@ -48,6 +48,7 @@ def row(status: Manifest, now: datetime, action: Action, until: datetime | None 
 
 
 FOREVER = snapshot(duration=None, maxDuration=None)
+FOLLOW_UP = snapshot(startTime="2026-08-31T12:00:00Z", extends="earlier")
 LIMITED = rules(deadline="1h")
 BRIEF = rules(validFor="1h")
 
@@ -86,7 +87,11 @@ ROWS = [
     row(active() | {"active": {"until": "soon"}}, NOW, Action.EXPIRE, None, "ExpiredBySystem", id="an end that nobody can read"),
     row(in_phase(Phase.RETRYING), NOW, Action.RETRY, id="retrying"),
     row(in_phase(Phase.FAILED), NOW, Action.TAKE_BACK, id="failed"),
-    row(in_phase(Phase.DENIED), NOW, Action.TAKE_BACK, id="denied"),
+    row(in_phase(Phase.DENIED), NOW, Action.RETAIN, at(5, hours=24 * 30), id="denied, kept"),
+    row(in_phase(Phase.DENIED), at(5, hours=24 * 30), Action.DELETE, id="denied, kept long enough"),
+    row(in_phase(Phase.DENIED, snapshot(keepFor=None)), NOW, Action.DELETE, id="denied, not kept"),
+    row(approved(FOLLOW_UP), at(115) - SECOND, Action.AWAIT_START, at(115), id="a follow-up, before the overlap"),
+    row(approved(FOLLOW_UP), at(115), Action.ACTIVATE, at(120, hours=24), id="a follow-up, five minutes before its start"),
     row(ended(), at(35), Action.TAKE_BACK, id="expired, not yet gone"),
     row(gone(ended()) | {"records": {"count": 3}}, at(35), Action.TAKE_BACK, id="expired, recorded elsewhere"),
     row(gone(ended()), at(36), Action.RETAIN, at(35, hours=24 * 30), id="expired, kept"),
@@ -113,7 +118,7 @@ def test_every_phase_and_every_action_is_in_the_table() -> None:
     ("status", "terminating", "action"),
     [
         pytest.param({}, False, Action.DELETE, id="nobody saw it"),
-        pytest.param(requested(), False, Action.DELETE, id="requested"),
+        pytest.param(requested(), False, Action.EXPIRE, id="requested: the withdrawal is recorded"),
         pytest.param(active(), False, Action.EXPIRE, id="active: that ends, and is written down"),
         pytest.param(active() | {"phase": "Expired"}, False, Action.TAKE_BACK, id="it has ended"),
         pytest.param(gone(active() | {"phase": "Expired"}), False, Action.RETAIN, id="was active: kept as a record"),

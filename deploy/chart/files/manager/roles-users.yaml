@@ -27,8 +27,8 @@ rules:
   resources: [tenantresources]
   verbs: [create, update, patch, delete]
 ---
-# Asking for permits: part of `edit`, or bound by name to those who have less. Approving is writing a permit's status, which is not
-# here. Global templates are read only where this is bound for the whole cluster.
+# Request permits, and end or withdraw one's own. Part of `edit`; bind it by name to users who have less. Reading global templates
+# needs a ClusterRoleBinding; `copyhold permit templates` lists those of a namespace without one.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -43,7 +43,7 @@ rules:
   resources: [resourcepermittemplates, globalresourcepermittemplates]
   verbs: [get, list, watch]
 ---
-# To be bound by name, in a namespace or in all: those who approve, deny and end permits.
+# Approve, deny, end and retry the permits of any template, and read Events. Bind it by name, in a namespace or in all.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -55,8 +55,28 @@ rules:
 - apiGroups: [copyhold.dev]
   resources: [resourcepermits/status]
   verbs: [get, update, patch]
+- apiGroups: ["", events.k8s.io]
+  resources: [events]
+  verbs: [get, list, watch]
 ---
-# A permit template decides who approves what, and lends its account: for those who may give rights in the namespace.
+# The same for the permits of local templates only. A namespace admin has these permissions, and so can bind this role to others.
+# Copyhold's webhook checks the verb `review`. The role must not write the status, which would also cover global templates.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: copyhold-permit-local-reviewer
+rules:
+- apiGroups: [copyhold.dev]
+  resources: [resourcepermits]
+  verbs: [get, list, watch, patch]
+- apiGroups: [copyhold.dev]
+  resources: [resourcepermittemplates]
+  verbs: [get, list, watch, review]
+- apiGroups: [""]
+  resources: [events]
+  verbs: [get, list, watch]
+---
+# Write local templates, review their permits and appoint their reviewers. Part of `admin`.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -66,7 +86,10 @@ metadata:
 rules:
 - apiGroups: [copyhold.dev]
   resources: [resourcepermittemplates]
-  verbs: [get, list, watch, create, update, patch, delete]
+  verbs: [get, list, watch, create, update, patch, delete, review]
+- apiGroups: [copyhold.dev]
+  resources: [resourcepermits]
+  verbs: [get, list, watch, patch]
 ---
 # To be bound by name: a platform team. `assign` is the right to give a namespace to a Tenant by its label.
 apiVersion: rbac.authorization.k8s.io/v1

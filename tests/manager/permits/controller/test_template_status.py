@@ -17,7 +17,7 @@ from manager.controller.cache import Cache
 from manager.election.elector import NoElection
 from manager.kube.interfaces import Cluster, Resource
 from manager.permits.controller import template_status as templates
-from manager.permits.controller.template_status import PermitTemplateLoop, template_status, where
+from manager.permits.controller.template_status import LOCAL_CAVEAT, PermitTemplateLoop, template_status, where
 from manager.permits.validation.template import KINDS, UNNAMED, judge, warnings
 from manager.render.pool import Renderer
 from tests.manager.permits.templates import GLOBAL, LOCAL, TARGET, everywhere, local
@@ -175,12 +175,12 @@ def test_a_local_template_has_no_namespaces() -> None:
     """Permits name it in its own namespace only."""
     status = template_status(local(), None, NAMESPACES, "now")
     assert "namespaces" not in status
-    assert (status["conditions"][0]["reason"], status["conditions"][0]["message"]) == ("Succeeded", "reconciled")
+    assert (status["conditions"][0]["reason"], status["conditions"][0]["message"]) == ("Succeeded", f"reconciled; {LOCAL_CAVEAT}")
 
 
 def test_a_template_without_approvers_says_who_may_approve() -> None:
     """The warning stands where everybody sees it."""
-    assert template_status(local(approvals={}), None, {}, "now")["conditions"][0]["message"] == f"reconciled; {UNNAMED}"
+    assert template_status(everywhere(approvals={}), None, {}, "now")["conditions"][0]["message"] == f"reconciled; {UNNAMED}"
 
 
 @given(st.booleans(), st.booleans())

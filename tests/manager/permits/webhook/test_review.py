@@ -551,7 +551,7 @@ async def test_the_extra_of_another_parent_proves_nothing() -> None:
     "more",
     [
         {"operation": "DELETE"},
-        {"operation": "UPDATE"},
+        {"operation": "UPDATE", "subResource": "scale"},
         {"subResource": "status"},
         {"resource": {"group": "", "resource": "secrets"}},
         {"resource": None},

@@ -1,0 +1,43 @@
+"""The rules for a follow-up permit, which continues the access of the permit in its `spec.extends`."""
+
+from datetime import datetime, timedelta
+
+from apis.copyhold.permitstatus import Phase
+from apis.meta import Manifest
+from policy.kube.timestamps import parse_time
+from policy.permits.actors import requester_of, same
+from policy.permits.errors import Refused
+
+OVERLAP = timedelta(minutes=5)
+"""How long before its start a follow-up is activated. A restart of the controller in that time causes no gap."""
+
+_CLOCK_TOLERANCE = timedelta(seconds=3)  # another replica may have ended the extended permit by its own estimate of the time
+
+
+def start_of(permit: Manifest, extended: Manifest | None, now: datetime) -> str:
+    """The start of a new follow-up: the end of the extended permit. Raises Refused (403, 409, 422) if it cannot follow it."""
+    spec = permit["spec"]
+    what, remedy = f"spec.extends: ResourcePermit {spec['extends']}", "request a new permit instead"
+    if extended is None:
+        raise Refused(422, f"{what} does not exist in namespace {permit['metadata']['namespace']}: {remedy}")
+    if not same(requester_of(permit), requester_of(extended)):
+        raise Refused(403, f"{what} was requested by another user: {remedy}")
+    status = extended.get("status") or {}
+    until: str | None = (status.get("active") or {}).get("until")
+    if status.get("phase") != Phase.ACTIVE or (until and parse_time(until) <= now):
+        raise Refused(409, f"{what} is not Active: {remedy}")
+    if not until:
+        raise Refused(422, f"{what} has no end, so it needs no extension")
+    for field in ("template", "params"):
+        if (spec.get(field) or {}) != (extended["spec"].get(field) or {}):
+            raise Refused(422, f"{what} has another spec.{field}: copy that field, or {remedy}")
+    if spec.get("startTime") not in (None, until):
+        raise Refused(422, f"spec.startTime: a follow-up starts at {until}, when the extended permit ends: remove the field")
+    return until
+
+
+def ended_early(request: Manifest, extended: Manifest | None, now: datetime) -> bool:
+    """Whether the extended permit was ended before its time. The follow-up must then not bring the access back."""
+    status = (extended or {}).get("status") or {}
+    running = status.get("phase") == Phase.ACTIVE and (status.get("active") or {}).get("until") == request["startTime"]
+    return not running and now < parse_time(request["startTime"]) - _CLOCK_TOLERANCE

@@ -1,0 +1,36 @@
+"""Decides whether a permit grants access to a user by name. Membership of a group does not count."""
+
+from collections.abc import Iterator
+from typing import Any
+
+from apis.meta import Manifest, Ref
+from policy.permits.grants import RBAC
+from policy.permits.roles import BINDINGS, Binding, subject
+
+
+def is_grantee(status: Manifest, name: str) -> bool:
+    """Whether the grants or the targets of the snapshot name this user or ServiceAccount."""
+    own = subject({"kind": "User", "name": name}, "")
+    groups = (status.get("request") or {}).get("resources") or ()
+    return any(row["subject"] == own for row in status.get("grants") or ()) or any(
+        _names(target, own, name) for group in groups for target in group["targets"]
+    )
+
+
+def _names(target: Manifest, own: str, name: str) -> bool:
+    ref = Ref.of(target)
+    if ref.group == RBAC:
+        # A binding to a role without rules has no grants yet, and a long list of grants is cut off.
+        return ref.kind in BINDINGS and own in Binding.of(target).subjects
+    if "." not in ref.group or ref.group.endswith(".k8s.io"):
+        return False
+    # Any field of a custom resource may name the user, as `users` does in an OpenShift Group.
+    return name in _strings({field: value for field, value in target.items() if field not in ("apiVersion", "kind", "metadata")})
+
+
+def _strings(value: Any) -> Iterator[str]:
+    if isinstance(value, str):
+        yield value
+    elif isinstance(value, dict | list):
+        for inner in value.values() if isinstance(value, dict) else value:
+            yield from _strings(inner)
