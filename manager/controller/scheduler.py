@@ -4,7 +4,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from apis.kind import Parent
-from apis.meta import Key
+from apis.meta import Key, older
 from apis.reasons import Reason
 from manager.controller.informers import Informers
 from manager.controller.triggers import Triggers
@@ -43,7 +43,15 @@ class ReplicaScheduler:
 
         cache = self.triggers.cache
         known = cache.tenancy, self.accounts, self.triggers.index, cache.exists, self._created_by
-        return PlanContext(self.cluster, self.renderer, self.schemas, *known, note=note, instances=self.instances)
+        return PlanContext(
+            self.cluster, self.renderer, self.schemas, *known, note=note, instances=self.instances, parent_of=self._parent_of
+        )
+
+    def _parent_of(self, uid: str) -> Parent | None:
+        """The cached parent, or the response to this replica's last write if that is newer."""
+        parent, state = self.triggers.cache.parents.get(uid), self.triggers.states.get(uid)
+        outdated = parent is not None and state is not None and older(parent.resource_version, state.parent.resource_version)
+        return state.parent if state is not None and outdated else parent
 
     async def _created_by(self, uid: str, key: Key) -> bool:
         """Whether a parent has recorded that it created a target. Another replica may be reconciling that parent."""

@@ -81,6 +81,7 @@ async def render(
                 trusted=bool(group.rendered) or group.instance is not None,
                 elsewhere=group.instance is not None and group.instance.elsewhere,
                 write_options=replace(document.write_options, secret=True) if group.reads_secrets else document.write_options,
+                immutable=bool(group.rendered),
             )
             documents.append((document, where))
     targets = await _placed(plan_ctx, documents, result, records)

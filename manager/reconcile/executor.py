@@ -310,6 +310,8 @@ async def _release(options: ExecuteOptions, owner: Owner, decision: Decision) ->
             proof=proof_for(owner),
         )
     except Invalid:
+        if decision.item.successor:  # the other permit has not applied the content, so there is no access to continue
+            return await _remove(options, owner, decision)
         # The object would be invalid without the released fields. Keep them, and remove only Copyhold's labels.
         return await _orphan(options, owner, decision)
     return Outcome(decision, None, live=observe(applied.object), wrote=True)

@@ -60,6 +60,7 @@ class PlanContext:
     optimistic: bool = True
     note: Callable[[str], None] = lambda _text: None
     instances: InstanceSource | None = None
+    parent_of: Callable[[str], Parent | None] = lambda _uid: None  # the newest known version of a parent
 
     @property
     def reserved(self) -> frozenset[str]:

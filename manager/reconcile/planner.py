@@ -3,8 +3,9 @@
 import asyncio
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from datetime import datetime
 
-from apis.intent import Identity, Intent
+from apis.intent import Deletion, Identity, Intent
 from apis.kind import EVERY, Parent, parents
 from apis.meta import CONFIRM_PRUNE, Key, Manifest
 from apis.problems import Forbidden, Invalid, Problem
@@ -24,6 +25,7 @@ from policy.plan.hints import Finding, ScopeHints, scope_hints
 from policy.plan.order import Plan, in_apply_order
 from policy.plan.prune_budget import LimitedPlan, is_blocked, limit
 from policy.plan.restore import await_restore, origin_title
+from policy.plan.succession import extends, succeeds
 from policy.ssa.ownership import Live, observe
 from policy.ssa.payload import Desired
 from policy.tenancy import WITH_TENANTS, Selection, Tenancy, Unit, is_outside, select, terminating
@@ -152,8 +154,23 @@ async def propose_nothing(plan_ctx: PlanContext, parent: Parent, records: Mappin
     live_reader = _live_reader(plan_ctx, parent, Actor(identity or Identity("", ""), parent.uid))
     wanted = [record for key, record in records.items() if request.only is None or key in request.only]
     items = await asyncio.gather(*(_leaving(live_reader, parent, record, known=True, request=request) for record in wanted))
+    if owner.temporary:
+        items = [await with_successor(plan_ctx, parent, item, request.now) for item in items]
     decisions = in_apply_order((decide(item, owner) for item in items), temporary=owner.temporary)
     return Proposal(Plan(owner, decisions), identity)
+
+
+async def with_successor(plan_ctx: PlanContext, permit: Parent, item: Item, now: datetime) -> Item:
+    """Note whether another permit continues a target. A user can forge managedFields, so that permit's record must agree.
+
+    Two permits that end together may each see the other as Active. A release is pinned to the resourceVersion, so the second
+    release fails, and its permit deletes the target.
+    """
+    for hold in item.held:
+        other = plan_ctx.parent_of(hold.parent)
+        if other is not None and succeeds(other, permit, now) and await plan_ctx.created_by(hold.parent, item.key):
+            return replace(item, successor=True)
+    return item
 
 
 async def propose_outside(plan_ctx: PlanContext, parent: Parent, records: Mapping[Key, Record], request: PlanRequest) -> Proposal:
@@ -284,7 +301,17 @@ async def _staying(
             for target in asked_for
         )
     )
-    return [*at_once.values(), *read]
+    return [*at_once.values(), *(_continued(plan_ctx, parent, item) for item in read)]
+
+
+def _continued(plan_ctx: PlanContext, parent: Parent, item: Item) -> Item:
+    """A follow-up permit joins the targets of its predecessor whatever their condition says, or they would be deleted."""
+    if item.condition is not False or item.desired is None or item.desired.policy.deletion == Deletion.ORPHAN:
+        return item
+    if not parent.kind.gated or item.live is None or item.live.held_by(parent.manager) is not None:
+        return item
+    others = (plan_ctx.parent_of(hold.parent) for hold in item.held)
+    return replace(item, condition=any(other is not None and extends(parent, other) for other in others))
 
 
 def _cached_item(

@@ -68,10 +68,11 @@ TRIED = frozenset({Reason.FIELD_TAKEN, Reason.CONTROLLER_TAKEN})
 class Owner:
     """The parent that a decision is made for: its field manager, its UID and its ServiceAccount ("namespace/name").
 
-    `temporary`: targets that the parent created are deleted when it ends, even if other parents have joined them. `itself`: the
+    `temporary`: targets that the parent created are deleted when it ends, unless a successor has joined them. `itself`: the
     controller uses its own permissions, only to revoke targets when the ServiceAccount no longer can. `finalizer` is set on each
     target until the target is removed. `final`: a target that counts as done may never be reconciled again. With a
-    `title` (`<Kind>/<namespace>/<name>`), the parent takes over restored targets.
+    `title` (`<Kind>/<namespace>/<name>`), the parent writes the origin annotation, and takes over restored targets unless it is
+    `temporary`.
     """
 
     manager: str
@@ -98,6 +99,7 @@ class Item:
     kin: bool = False  # an existing kin parent created it, according to that parent's record and the object's managedFields
     held: tuple[Holding, ...] = ()  # other existing parents that manage it, proven by managedFields
     namespace_terminating: bool = False
+    successor: bool = False  # one of `held` is a permit that continues the access, and deletes the target at its own end
 
 
 @dataclass(frozen=True, slots=True)
@@ -195,8 +197,11 @@ def _hold(item: Item, desired: Desired, owner: Owner) -> Decision:
 
 
 def _origin_differs(mine: Holding, desired: Desired, owner: Owner) -> bool:
-    """Whether the origin annotation is missing, as on targets of release 0.1.0, or states another `policy.protection`."""
-    return bool(owner.title) and mine.protection != desired.policy.protection
+    """Whether the origin annotation is missing, as on targets of release 0.1.0, or states another `policy.protection`.
+
+    A permit's policy never changes, and an upgrade does not rewrite the targets of an Active permit.
+    """
+    return bool(owner.title) and not owner.temporary and mine.protection != desired.policy.protection
 
 
 def _claim(item: Item, desired: Desired, live: Live) -> Decision:
@@ -222,7 +227,7 @@ def _let_go(item: Item, owner: Owner) -> Decision:
     created = _created(item, owner)
     if record is not None and record.policy.deletion == Deletion.ORPHAN:
         return Decision(item, Verb.ORPHAN, Reason.NOT_WANTED, created=created)
-    if created and item.held and not owner.temporary:
+    if created and item.held and (item.successor or not owner.temporary):
         return Decision(item, Verb.RELEASE, Reason.HELD_BY_ANOTHER, created=created)
     if created and belongs_to_cluster(item.key, owner.controller_namespace):
         return Decision(item, Verb.RELEASE, Reason.CLUSTER_OBJECT, created=True)
@@ -262,7 +267,7 @@ def _restored(item: Item, owner: Owner) -> Origin | None:
     Two parents cannot have one title at the same time, so an origin with another UID is that of a deleted predecessor.
     """
     live, record = item.live, item.record
-    if live is None or not live.origins or not owner.title or live.held_by(owner.manager) is not None:
+    if live is None or not live.origins or not owner.title or owner.temporary or live.held_by(owner.manager) is not None:
         return None
     if record is not None and record.uid == live.uid:
         return None

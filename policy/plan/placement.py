@@ -9,6 +9,7 @@ from apis.meta import Manifest, Ref
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from policy.ssa.fields import at, steps
+from policy.ssa.masking import is_secret
 from policy.ssa.payload import PLAIN, Desired, digest_of, normalise, nulls
 from policy.ssa.placeholders import required_placeholders, without_placeholders
 from policy.tenancy import Unit
@@ -39,6 +40,7 @@ class Place:
     trusted: bool = False  # a namespaced parent may have cluster-scoped targets: it is a reviewed permit or a Template instance
     elsewhere: bool = False  # a document may name a namespace other than the unit's
     write_options: WriteOptions = PLAIN
+    immutable: bool = False  # the document is part of a permit's snapshot, and never changes
 
 
 def check_document(manifest: Manifest, source: str) -> Ref:
@@ -124,13 +126,18 @@ def place(
         tenant=where.unit.tenant,
         policy=where.policy,
         manifest=clean,
-        digest=digest_of([clean, where.policy.protect, where.account, *_further(where, gone)]),
+        digest=digest_of([_digested(clean, where), where.policy.protect, where.account, *_further(where, gone)]),
         sources=(where.source,),
         until=where.until,
         write_options=where.write_options,
         nulls=gone,
         own_unit=(ref.group, ref.kind, ref.name) == ("", "Namespace", where.unit.namespace),
     )
+
+
+def _digested(manifest: Manifest, where: Place) -> Manifest:
+    """The digest is shown in the status, where it would confirm a guess of Secret values. It omits those that cannot change."""
+    return manifest | {"data": None} if where.immutable and is_secret(manifest) else manifest
 
 
 def _further(where: Place, gone: tuple[tuple[str, ...], ...]) -> list[object]:

@@ -1,27 +1,30 @@
-"""Masks the Secret values in a snapshot as SHA-256 digests, so that readers of the permit see only the keys.
+"""Masks Secret values as digests, so that a reader sees only the keys.
 
-A reviewer can still see whether two values are equal. Anyone who can guess a value can also confirm the guess.
+A keyed digest is an HMAC-SHA256 of the value and its place. Without the key it confirms no guess, and does not show that a value
+equals a known one elsewhere. A plain SHA-256, as in permits that an earlier release stored, does both.
 """
 
 import base64
 import binascii
+import hmac
 from collections.abc import Callable, Sequence
+from functools import partial
 from hashlib import sha256
 from typing import Any
 
-from apis.meta import Manifest
+from apis.meta import Manifest, Ref
 from policy.kube.canonical import canonical
 from policy.ssa.payload import LAST_APPLIED
 
 
-def mask_targets(targets: Sequence[Manifest]) -> list[Manifest]:
-    """The targets, with the values of Secrets as `sha256:<hex>` of what they decode to."""
-    return [_masked(target) if is_secret(target) else target for target in targets]
+def mask_targets(targets: Sequence[Manifest], key: bytes = b"") -> list[Manifest]:
+    """The targets, with each Secret value as `hmac-sha256:<hex>`, or without a key as `sha256:<hex>`."""
+    return [_masked(target, key) if is_secret(target) else target for target in targets]
 
 
-def matches(shown: Sequence[Manifest], clear: Sequence[Manifest]) -> bool:
+def matches(shown: Sequence[Manifest], clear: Sequence[Manifest], key: bytes = b"") -> bool:
     """Are these the clear targets behind the masked ones?"""
-    return canonical(mask_targets(clear)) == canonical(list(shown))
+    return canonical(mask_targets(clear, key)) == canonical(list(shown))
 
 
 def is_secret(target: Manifest) -> bool:
@@ -29,20 +32,23 @@ def is_secret(target: Manifest) -> bool:
     return target.get("apiVersion") == "v1" and target.get("kind") == "Secret"
 
 
-def _masked(secret: Manifest) -> Manifest:
-    shown = _without_last_applied(secret)
-    return {field: value if field in _OPEN or value is None else _hidden(field, value) for field, value in shown.items()}
+def _masked(secret: Manifest, key: bytes) -> Manifest:
+    shown, digest = _without_last_applied(secret), partial(_digest, key, Ref.of(secret))
+    return {field: value if field in _OPEN or value is None else _hidden(field, value, digest) for field, value in shown.items()}
 
 
-def _hidden(field: str, values: Any) -> Any:
+def _hidden(field: str, values: Any, digest: Callable[[str, bytes], str]) -> Any:
     read = _READ.get(field)
     if read is None or not isinstance(values, dict):
-        return _hash(canonical(values))  # the server will refuse it; what it holds is hidden all the same
-    return {key: _hash(read(value)) for key, value in values.items()}
+        return digest(field, canonical(values))  # the server will refuse it; what it holds is hidden all the same
+    return {name: digest(f"{field}.{name}", read(value)) for name, value in values.items()}
 
 
-def _hash(value: bytes) -> str:
-    return f"sha256:{sha256(value).hexdigest()}"
+def _digest(key: bytes, secret: Ref, path: str, value: bytes) -> str:
+    if not key:
+        return f"sha256:{sha256(value).hexdigest()}"
+    place = canonical([secret.namespace, secret.name, path])
+    return f"hmac-sha256:{hmac.new(key, place + value, sha256).hexdigest()}"
 
 
 def _decoded(value: Any) -> bytes:

@@ -3,6 +3,7 @@
 | Obstacle | Response |
 | --- | --- |
 | the ServiceAccount is deleted or lacks permissions | the controller removes what the permit provably owns (RemovedByManager) |
+| another permit of the same template continues a target | the permit releases its fields, and the last permit deletes it |
 | a finalizer blocks the deletion of a role or binding | the role or binding is emptied, so that it grants nothing |
 | the API server does not respond | the removal is retried, and the permit is overdue until then |
 """
@@ -13,11 +14,12 @@ from apis.meta import Key, Manifest
 from apis.problems import Gone, Problem, Stale
 from apis.reasons import Reason
 from apis.record import Record
-from manager.kube.interfaces import Resource
+from manager.kube.interfaces import Cluster, Resource
 from manager.reconcile.apply import Save, prune_all, settle_outcome
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.executor import ExecuteOptions, execute_one
 from manager.reconcile.live import read_metadata, resource_of
+from manager.reconcile.planner import with_successor
 from manager.reconcile.state import WHOLE, ParentState
 from policy.plan.decide import Item, Owner, decide
 from policy.plan.order import RBAC
@@ -48,16 +50,19 @@ async def revoke(ctx: ReconcileContext, state: ParentState, write: Save) -> Resu
 
 async def _remove_as_controller(ctx: ReconcileContext, state: ParentState, record: Record) -> Result:
     """Remove a target with the controller's own permissions, if the permit's field manager provably owns it."""
-    parent, key = state.parent, record.key
+    parent, key, plan_ctx = state.parent, record.key, ctx.scheduler.plan_context(state.parent)
     owner = Owner(parent.manager, parent.uid, record.account, temporary=True, itself=True)
     try:
         found = await _metadata(ctx, record)
         live = None if found is None else observe(found)
-        decision = decide(Item(key, None, live, record), owner)
+        held = () if live is None else live.others(parent.manager)
+        decision = decide(
+            await with_successor(plan_ctx, parent, Item(key, None, live, record, held=held), ctx.clock.now()), owner
+        )
         options = ExecuteOptions(
             ctx.cluster,
             ctx.clock.now,
-            exists=ctx.scheduler.plan_context(parent).exists,
+            exists=plan_ctx.exists,
             holds=lambda: ctx.scheduler.holds(parent.uid),
         )
         outcome = await execute_one(options, owner, decision)
@@ -73,22 +78,24 @@ async def _remove_as_controller(ctx: ReconcileContext, state: ParentState, recor
 
 
 async def _empty(ctx: ReconcileContext, state: ParentState, record: Record) -> None:
-    """A role or binding that cannot go yet gives nothing any more: its content is taken out."""
-    field = _CONTENT.get(record.key.kind) if record.key.group == RBAC else None
-    if field is None:
-        return
     try:
-        found = await ctx.cluster.get(resource_of(record), record.key.namespace, record.key.name)
-        if found is None or found["metadata"]["uid"] != record.uid or _is_empty(found, field):
-            return
-        await ctx.cluster.json_patch(
-            resource_of(record), record.key.namespace, record.key.name, _emptying(found, field), proof=state.parent.uid
-        )
+        await empty(ctx.cluster, record, state.parent.uid)
     except (Gone, Stale):
         return  # it went, or changed: the next look tells
     except Problem as problem:
         message = f"waiting until the object is gone; it could not be emptied meanwhile ({problem})"
         state.put(record.key, replace(record, message=message))
+
+
+async def empty(cluster: Cluster, record: Record, permit: str) -> None:
+    """Remove the rules of a terminating role or the subjects of a binding, so that it grants nothing. `permit` is a UID."""
+    key = record.key
+    field = _CONTENT.get(key.kind) if key.group == RBAC else None
+    if field is None:
+        return
+    found = await cluster.get(resource_of(record), key.namespace, key.name)
+    if found is not None and found["metadata"]["uid"] == record.uid and not _is_empty(found, field):
+        await cluster.json_patch(resource_of(record), key.namespace, key.name, _emptying(found, field), proof=permit)
 
 
 def _emptying(found: Manifest, field: str) -> list[Manifest]:

@@ -9,7 +9,7 @@ Nothing is written here. The caller stores the Secret values (`secrets.py`) and 
 
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 
 from apis.copyhold.resourcepermit import KIND
@@ -23,7 +23,8 @@ from manager.kube.resources import SERVICE_ACCOUNTS
 from manager.permits.snapshot import grants as permissions
 from manager.permits.snapshot import secrets
 from manager.permits.snapshot.dryrun import DryRunResult, dry_run, preview_again
-from manager.permits.snapshot.layout import Rendered, check_size, has_secrets, resources
+from manager.permits.snapshot.follow_up import find_predecessor
+from manager.permits.snapshot.layout import Rendered, check_size, has_secrets, stored_groups, with_targets
 from manager.permits.snapshot.placement import check_secrecy, place_targets
 from manager.permits.snapshot.request import PermitRequest
 from manager.permits.snapshot.sources import GroupContext, SourceReader
@@ -57,7 +58,7 @@ class Prepared:
     """What was found. `clear` are the targets with the values of Secrets; `failure` is why the preflight failed, or empty."""
 
     snapshot: Snapshot
-    clear: tuple[Manifest, ...] = field(repr=False)  # nobody prints it by accident
+    clear: Sequence[Manifest] = field(repr=False)  # nobody prints it by accident
     failure: str = ""
 
 
@@ -78,18 +79,24 @@ async def prepare(cluster: Cluster, plan_ctx: PlanContext, template: Manifest, p
         readings = await reader.readings()
     with _step(Reason.TEMPLATE_RENDERING_FAILED, reader.sources):
         groups = await _rendered(plan_ctx, case, identity, readings, now)
-    clear = tuple(whole(target.manifest) for group in groups for target in group.targets)
-    wanted = _intent(groups, clear, identity)
+    targets: Sequence[Manifest] = [whole(target.manifest) for group in groups for target in group.targets]
+    wanted = _intent(groups, targets, identity)
+    parent, home = Parent(KIND, permit | {"status": {"request": terms}}), plan_ctx.accounts.manager_namespace
     with _step(Reason.TEMPLATE_RENDERING_FAILED):
-        trial = await dry_run(cluster, plan_ctx, case.parent, wanted, now)
+        before = await find_predecessor(cluster, home, parent, targets)
+        if before is not None:
+            targets = before.clear
+            wanted = replace(wanted, groups=with_targets(before.permit.intent(), targets).groups)
+        trial = await dry_run(cluster, plan_ctx, parent, wanted, now)
+        clear = await secrets.with_key(cluster, home, permit, targets)
     grants, roles = await permissions.resolve(plan_ctx.reader, clear, case.actor(identity))
     request = terms | {
         "impersonation": {"namespace": identity.namespace, "name": identity.name},
-        "resources": resources(groups, mask_targets(clear)),
+        "resources": stored_groups(wanted.groups, mask_targets(clear, clear.key)),
     }
     if has_secrets(clear):
         request["secret"] = secrets.name_of(permit)
-    snapshot = Snapshot(request, trial.rows, grants, roles)
+    snapshot = Snapshot(request, trial.rows if before is None else before.preview(trial.rows), grants, roles)
     with _step(Reason.SNAPSHOT_TOO_LARGE):
         check_size([snapshot.request, *snapshot.preview, *snapshot.grants, *snapshot.roles])
     return Prepared(snapshot, clear, trial.failure)

@@ -13,18 +13,18 @@ def describe_growth(before: Sequence[Manifest], after: Sequence[Manifest]) -> st
 
     Both are lists of rows as `status.preview` has them.
     """
-    seen = {_key(row): row for row in before}
-    return "; ".join(filter(None, (_grown(seen.get(_key(row)), row) for row in after)))
+    seen = {key_of(row): row for row in before}
+    return "; ".join(filter(None, (_grown(seen.get(key_of(row)), row) for row in after)))
 
 
 def _grown(before: Manifest | None, after: Manifest) -> str:
     if before is None:
-        return f"{_key(after)}: was not in the preview"
+        return f"{key_of(after)}: was not in the preview"
     return next(_reasons(before, after), "")
 
 
 def _reasons(before: Manifest, after: Manifest) -> Iterator[str]:
-    key, was, now = _key(after), before["verb"], after["verb"]
+    key, was, now = key_of(after), before["verb"], after["verb"]
     if now == "Conflict" and was != "Conflict":
         yield f"{key}: has a conflict now"
     if now == "Adopt" and was == "Create":
@@ -40,5 +40,6 @@ def _listed(paths: Sequence[str]) -> str:
     return ", ".join(paths[:5]) + (f" and {len(paths) - 5} more" if len(paths) > 5 else "")
 
 
-def _key(row: Manifest) -> Key:
+def key_of(row: Manifest) -> Key:
+    """The target of a preview row."""
     return Key(row.get("group") or "", row["kind"], row.get("namespace") or "", row["name"])

@@ -31,13 +31,14 @@ def has_secrets(targets: Iterable[Manifest]) -> bool:
 
 
 def resources(groups: Iterable[Rendered], targets: Sequence[Manifest]) -> list[Manifest]:
+    """Like `stored_groups`, for groups that are not yet part of an intent."""
+    return stored_groups((replace(one.group, rendered=tuple(each.manifest for each in one.targets)) for one in groups), targets)
+
+
+def stored_groups(groups: Iterable[Group], targets: Sequence[Manifest]) -> list[Manifest]:
     """`status.request.resources`: each group with its policy and, of `targets`, as many as it rendered."""
-    shown = iter(targets)
-    return [
-        {"name": one.group.name, "policy": _written(one.group.policy), "targets": [next(shown) for _ in one.targets]}
-        for one in groups
-        if one.targets
-    ]
+    filled = _filled(groups, iter(targets))
+    return [{"name": one.name, "policy": _written(one.policy), "targets": list(one.rendered)} for one in filled if one.rendered]
 
 
 def _written(policy: Policy) -> Manifest:

@@ -1,10 +1,12 @@
 """Stores the Secret values of a permit's snapshot in an immutable Secret in the controller's namespace, while the permit exists.
 
-Only a snapshot with a Secret among its targets needs one. The status shows `sha256:...` instead of each value.
+Only a snapshot with a Secret among its targets needs one. The status shows a keyed digest instead of each value, and the random
+key is stored beside the values. Permits of earlier releases have no key, and show a plain SHA-256.
 """
 
 import base64
-from collections.abc import Collection, Sequence
+import os
+from collections.abc import Collection, Iterable, Sequence
 
 import orjson
 
@@ -21,8 +23,24 @@ PERMIT_LABEL = f"{GROUP}/permit"
 """On the Secret, as a label: the UID of the permit whose values it holds; as an annotation: `namespace/name` of that permit."""
 
 FIELD = "targets"
+KEY_FIELD = "key"
+KEY_BYTES = 32
 
 _PERMIT = Resource(KIND.group, KIND.version, KIND.kind, KIND.plural, KIND.namespaced)
+
+
+class ClearTargets(list[Manifest]):
+    """Targets with their Secret values, and the key for the digests of these values."""
+
+    def __init__(self, targets: Iterable[Manifest], key: bytes) -> None:
+        super().__init__(targets)
+        self.key = key
+
+
+async def with_key(reader: ClusterReader, namespace: str, permit: Manifest, targets: Sequence[Manifest]) -> ClearTargets:
+    """Add a random key, or the key that an interrupted attempt has stored: that attempt's status may still be written."""
+    there = await reader.get(SECRETS, namespace, name_of(permit)) if has_secrets(targets) else None
+    return ClearTargets(targets, _key(there or {}) or os.urandom(KEY_BYTES))
 
 
 def name_of(permit: Manifest) -> str:
@@ -39,6 +57,8 @@ async def keep(cluster: Cluster, namespace: str, permit: Manifest, targets: Sequ
     if not has_secrets(targets):
         return ""
     name, wanted = name_of(permit), list(targets)
+    key = targets.key if isinstance(targets, ClearTargets) else b""
+    data = {FIELD: orjson.dumps(wanted), KEY_FIELD: key}
     manifest = {
         "apiVersion": "v1",
         "kind": "Secret",
@@ -50,10 +70,10 @@ async def keep(cluster: Cluster, namespace: str, permit: Manifest, targets: Sequ
         },
         "type": f"{GROUP}/permit",
         "immutable": True,
-        "data": {FIELD: base64.b64encode(orjson.dumps(wanted)).decode()},
+        "data": {field: base64.b64encode(value).decode() for field, value in data.items() if value},
     }
     there = await cluster.get(SECRETS, namespace, name)
-    if there is not None and _content(there) == wanted and there.get("immutable") is True:
+    if there is not None and (_content(there), _key(there)) == (wanted, key) and there.get("immutable") is True:
         return name
     if there is not None:
         await _check_unused(cluster, permit)
@@ -75,7 +95,7 @@ async def read(reader: ClusterReader, namespace: str, permit: Manifest) -> list[
     if secret is None:
         raise _broken(permit, f"Secret {namespace}/{name}, which holds the clear values of its snapshot, is not there")
     targets = _content(secret)
-    if not matches(shown, targets):
+    if not matches(shown, targets, _key(secret)):
         raise _broken(permit, f"Secret {namespace}/{name} does not hold what its snapshot shows")
     return targets
 
@@ -123,6 +143,10 @@ def _content(secret: Manifest) -> list[Manifest]:
     except ValueError:  # not base64, or not JSON
         return []
     return found if isinstance(found, list) and all(isinstance(one, dict) for one in found) else []
+
+
+def _key(secret: Manifest) -> bytes:
+    return base64.b64decode((secret.get("data") or {}).get(KEY_FIELD) or "")
 
 
 def _broken(permit: Manifest, why: str) -> Blocked:

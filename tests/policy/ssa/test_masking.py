@@ -40,6 +40,22 @@ def test_a_value_is_shown_as_the_hash_of_its_bytes() -> None:
     assert clear == before
 
 
+def test_a_keyed_digest_confirms_no_guess() -> None:
+    """The same value looks different with another key, under another name, and in another Secret."""
+    same = encoded(b"hunter2")
+    clear = [secret(data={"p": same, "q": same}), secret(data={"p": same}, metadata={"name": "t"})]
+    digests = [value for key in (b"", b"one", b"two") for each in mask_targets(clear, key) for value in each["data"].values()]
+    assert digests[:3] == [shown(b"hunter2")] * 3
+    assert len({each.partition(":")[2] for each in digests}) == 7
+
+
+@pytest.mark.parametrize(("masked", "tried"), [(b"one", b"one"), (b"one", b"two"), (b"one", b""), (b"", b"one"), (b"", b"")])
+def test_masked_targets_match_only_with_their_own_key(masked: bytes, tried: bytes) -> None:
+    """Snapshots of earlier releases have no key."""
+    clear = [secret(data={"p": encoded(b"hunter2")})]
+    assert matches(mask_targets(clear, masked), clear, tried) == (masked == tried)
+
+
 @pytest.mark.parametrize(
     "fields",
     [

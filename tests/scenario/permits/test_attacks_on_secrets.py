@@ -159,7 +159,7 @@ def test_a_secret_that_is_given_is_shown_nowhere(permits: Permits, logged: io.St
     live = permits.reaches(permit, "Active")
     assert stage.read(target(permits))["data"] == {"key": ENCODED}
     shown = next(one for group in live["status"]["request"]["resources"] for one in group["targets"] if one["kind"] == "Secret")
-    assert shown["data"]["key"].startswith("sha256:")
+    assert shown["data"]["key"].startswith("hmac-sha256:")
     assert stage.read(vault(permit))["immutable"] is True
     said += [_command(config, permit, word) for word in ("show", "list", "verify", "export")]
     permits.patch(permit, phase="Expired").expect(200)

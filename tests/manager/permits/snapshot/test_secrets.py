@@ -59,6 +59,18 @@ async def test_clear_values_are_kept_read_and_dropped(api: Api, server: Access, 
     kept(api, namespace, permit).expect(404)
 
 
+async def test_a_second_attempt_keeps_the_stored_key(api: Api, server: Access, namespace: str, permit: Manifest) -> None:
+    """The status of the first attempt may still be written, and must match the stored values."""
+    async with bench(server) as at:
+        first = await secrets.with_key(at.cluster, namespace, permit, [secret()])
+        await secrets.keep(at.cluster, namespace, permit, first)
+        before = kept(api, namespace, permit).body
+        await secrets.keep(at.cluster, namespace, permit, await secrets.with_key(at.cluster, namespace, permit, [secret()]))
+        stored = permit | {"status": {"request": {"resources": [{"targets": mask_targets(first, first.key)}]}}}
+        assert await secrets.read(at.cluster, namespace, stored) == [secret()]
+    assert kept(api, namespace, permit).body == before
+
+
 async def test_a_snapshot_without_secrets_needs_no_vault(api: Api, server: Access, namespace: str, permit: Manifest) -> None:
     """What it shows is what is applied."""
     targets = [config_map("a", {"k": "v"}, "solar")]

@@ -1,0 +1,78 @@
+"""Lets a follow-up permit continue the snapshot of its predecessor.
+
+A template with fixed names may render different content each time, such as a random password or the name of the permit. The two
+permits would then conflict on their shared targets. The follow-up therefore applies the same objects with the same values.
+"""
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+
+import structlog
+
+from apis.copyhold.resourcepermit import KIND
+from apis.kind import Parent
+from apis.meta import Key, Manifest, Ref
+from apis.problems import Blocked
+from manager.kube.interfaces import ClusterReader
+from manager.kube.resources import CONFIG_MAPS
+from manager.permits.signing import keys, verify
+from manager.permits.snapshot import secrets
+from manager.permits.snapshot.compare import CHANGES, key_of
+from manager.permits.snapshot.layout import targets_of
+from policy.plan.succession import extends
+
+log = structlog.get_logger("copyhold")
+
+
+@dataclass(frozen=True, slots=True)
+class Predecessor:
+    """The permit whose snapshot a follow-up continues, and its targets with the values of Secrets."""
+
+    permit: Parent
+    clear: Sequence[Manifest] = field(repr=False)
+
+    def preview(self, rows: Sequence[Manifest]) -> tuple[Manifest, ...]:
+        """Add the fields that the predecessor changed in adopted objects. The follow-up sets them again if it starts late."""
+        before = {key_of(row): row for row in self.permit.status.get("preview") or () if row["verb"] in CHANGES}
+        return tuple(_with_fields(row, before.get(key_of(row), {})) if row["verb"] in CHANGES else row for row in rows)
+
+
+async def find_predecessor(
+    reader: ClusterReader, namespace: str, permit: Parent, rendered: Sequence[Manifest]
+) -> Predecessor | None:
+    """The predecessor, if it shares a target with the new rendering, was rendered from the same inputs, and verifies.
+
+    `namespace` is the controller's. Raises the problems of reading.
+    """
+    name = permit.status["request"].get("extends")
+    found = await reader.get(await reader.resource(KIND.api_version, KIND.kind), permit.namespace, name) if name else None
+    if found is None:
+        return None
+    other = Parent(KIND, found)
+    if not (extends(permit, other) and other.status.get("active") and _inputs(other) == _inputs(permit)):
+        return None
+    if _keys(targets_of(other.status["request"])).isdisjoint(_keys(rendered)):
+        return None
+    published = await reader.get(CONFIG_MAPS, namespace, keys.NAME)
+    try:
+        if not (findings := verify.check(found, keys.public_keys(published or {}))):
+            return Predecessor(other, await secrets.read(reader, namespace, found))
+        cause = str(findings[0])
+    except Blocked as problem:
+        cause = str(problem)
+    log.warning("snapshot of the extended permit not reused", permit=str(permit), extends=name, message=cause)
+    return None
+
+
+def _inputs(permit: Parent) -> tuple[object, ...]:
+    spec = permit.object["spec"]
+    requester = spec.get("requester") or {}
+    return requester.get("name"), set(requester.get("groups") or ()), spec.get("params") or {}
+
+
+def _keys(targets: Sequence[Manifest]) -> set[Key]:
+    return {Ref.of(target).key for target in targets}
+
+
+def _with_fields(row: Manifest, before: Manifest) -> Manifest:
+    return row | {name: sorted({*row.get(name, ()), *before[name]}) for name in ("paths", "taken") if before.get(name)}

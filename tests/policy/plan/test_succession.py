@@ -1,0 +1,52 @@
+"""Which permit may keep the targets of another one."""
+
+from datetime import UTC, datetime
+from typing import Any
+
+import pytest
+
+from apis.copyhold.resourcepermit import KIND
+from apis.kind import Parent
+from policy.plan.succession import extends, succeeds
+
+NOW = datetime(2026, 3, 1, 12, tzinfo=UTC)
+
+
+def permit(
+    *, template: str = "t", generation: int = 1, follows: str = "", metadata: dict[str, str] | None = None, **status: Any
+) -> Parent:
+    """An Active permit that ends in a second, unless `status` differs."""
+    request = {"template": {"uid": template, "generation": generation}, "extends": follows}
+    active = {"phase": "Active", "request": request, "active": {"until": "2026-03-01T12:00:01Z"}}
+    return Parent(KIND, {"metadata": {"name": "first", "namespace": "shop"} | (metadata or {}), "status": active | status})
+
+
+@pytest.mark.parametrize(
+    ("other", "expected"),
+    [
+        pytest.param(permit(), True, id="active"),
+        pytest.param(permit(phase="Approved"), True, id="being activated"),
+        pytest.param(permit(active={"from": "2026-03-01T11:00:00Z"}), True, id="without an end"),
+        pytest.param(permit(generation=2), True, id="an edited template"),
+        pytest.param(permit(phase="Approved", active=None), False, id="not begun"),
+        pytest.param(permit(phase="Expired"), False, id="ended early"),
+        pytest.param(permit(active={"until": "2026-03-01T12:00:00Z"}), False, id="at its end"),
+        pytest.param(permit(active={"until": "soon"}), False, id="an unreadable end"),
+        pytest.param(permit(metadata={"deletionTimestamp": "2026-03-01T11:00:00Z"}), False, id="being deleted"),
+        pytest.param(permit(template="u"), False, id="another template"),
+        pytest.param(permit(metadata={"namespace": "bank"}), False, id="another namespace"),
+        pytest.param(permit(request=None), False, id="no snapshot"),
+    ],
+)
+def test_only_a_permit_of_the_same_template_that_grants_access_is_a_successor(other: Parent, expected: bool) -> None:
+    """Any other permit does not keep a target alive."""
+    assert succeeds(other, permit(), NOW) is expected
+
+
+@pytest.mark.parametrize(
+    ("follow_up", "expected"),
+    [(permit(follows="first"), True), (permit(follows="other"), False), (permit(follows="first", generation=2), False)],
+)
+def test_a_follow_up_continues_only_the_named_permit_of_the_same_template_version(follow_up: Parent, expected: bool) -> None:
+    """After an edit of the template, its new rendering and its conditions apply."""
+    assert extends(follow_up, permit()) is expected
