@@ -2,24 +2,52 @@
 
 It sees the objects with the label `copyhold.dev/managed`. On any other object the annotation proves nothing, and the controller
 removes it before it adds that label. An annotation that names another object, as a copied one does, is not guarded either.
+
+The policy also guards the metadata by which the controller revokes the target of a deleted permit (`policy/ssa/permit_marks.py`).
+A user may remove that metadata, but neither add nor change it. The same holds for a system component, which copies the metadata
+of a user's pod template or volume claim template.
 """
 
-from apis.meta import MANAGED, ORIGIN_PREFIX, PARENT_EXTRA
+from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, GROUP, MANAGED, ORIGIN_PREFIX, PARENT_EXTRA, PARENT_PREFIX
 from manager.admission.policies import IS_MANAGER, MAY_WRITE_RECORDS, NOT_SYSTEM, AdmissionPolicy, ResourceRule, Validation
 from manager.admission.protection import RESTORE_REMEDY, labelled
+from policy.ssa.origin import PERMIT_MANAGER, PERMIT_TITLE
 
 NAME = "copyhold-origin"
 
+_CHANGES_ANNOTATIONS = (
+    f"object.metadata.?annotations.orValue({{}}).exists(k, k.contains('.{GROUP}/') && (oldObject == null"
+    " || oldObject.metadata.?annotations.orValue({})[?k] != optional.of(object.metadata.annotations[k])))"
+)
+
+
+def _is_permit(thing: str, annotations: str) -> str:
+    """CEL: `thing`, whose guarded annotations are given, names the permit `uid`."""
+    origin = f"{annotations}['{ORIGIN_PREFIX}' + uid]"
+    return (
+        f"('{ACCOUNT_PREFIX}' + uid) in {annotations} && (('{ORIGIN_PREFIX}' + uid) in {annotations}"
+        f" ? {origin}.startsWith(variables.self) && {origin}.contains(' {PERMIT_TITLE}')"
+        f" : ('{ACTIVE_UNTIL_PREFIX}' + uid) in {annotations}"
+        f" || {thing}.metadata.?managedFields.orValue([]).exists(e, e.?manager.orValue('') == '{PERMIT_MANAGER}' + uid))"
+    )
+
+
+_PERMIT_KEPT = (
+    f"{_is_permit('oldObject', 'variables.old')}"
+    f" && oldObject.metadata.labels[?('{PARENT_PREFIX}' + uid)] == object.metadata.labels[?('{PARENT_PREFIX}' + uid)]"
+    f" && {[ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, ORIGIN_PREFIX]}.all(p, variables.old[?(p + uid)] == variables.new[?(p + uid)])"
+)
+
 
 def origin() -> AdmissionPolicy:
-    """Only the controller, for its own parent, and an administrator may add or change an origin annotation."""
+    """Only the controller, for its own parent, and an administrator may add or change an origin, or the metadata of a permit."""
     guarded = f"(oldObject != null && {labelled('oldObject', MANAGED)})"
     return AdmissionPolicy(
         name=NAME,
         label=MANAGED,
         rules=(ResourceRule(("*",), ("*",), ("CREATE", "UPDATE")), ResourceRule(("*",), ("*/*",), ("UPDATE",))),
         conditions={
-            "not-a-system-component": NOT_SYSTEM,
+            "not-a-system-component": f"{NOT_SYSTEM} || {_CHANGES_ANNOTATIONS}",
             "not-the-manager": f"!{IS_MANAGER} || (request.operation == 'UPDATE' && !{guarded})",
         },
         variables={
@@ -34,6 +62,11 @@ def origin() -> AdmissionPolicy:
                 f"variables.new.filter(k, k.startsWith('{ORIGIN_PREFIX}') && k != variables.own"
                 " && variables.new[k].startsWith(variables.self) && variables.old[?k] != optional.of(variables.new[k]))"
             ),
+            "permits": (
+                f"object.metadata.?labels.orValue({{}}).filter(k, k.startsWith('{PARENT_PREFIX}'))"
+                f".map(k, k.substring({len(PARENT_PREFIX)})).filter(uid, '{ORIGIN_PREFIX}' + uid != variables.own"
+                f" && {_is_permit('object', 'variables.new')} && !({_PERMIT_KEPT}))"
+            ),
         },
         validations=(
             Validation(
@@ -42,6 +75,15 @@ def origin() -> AdmissionPolicy:
                 explain=(
                     "request.kind.kind + ' ' + object.metadata.?name.orValue('') + ': only Copyhold sets the annotation '"
                     f" + variables.added[0] + ': remove it{RESTORE_REMEDY}'"
+                ),
+            ),
+            Validation(
+                expression=f"variables.permits.size() == 0 || (!{IS_MANAGER} && {MAY_WRITE_RECORDS})",
+                message="only Copyhold sets the labels and annotations of a permit",
+                explain=(
+                    "request.kind.kind + ' ' + object.metadata.?name.orValue('') + ': only Copyhold sets the metadata of'"
+                    " + ' a permit: keep the labels and annotations that end in /' + variables.permits[0]"
+                    f" + ' unchanged, or remove them all{RESTORE_REMEDY}'"
                 ),
             ),
         ),

@@ -14,6 +14,7 @@ from manager.reconcile.index import TargetIndex
 from manager.reconcile.inventory import sweep as sweep_shards
 from policy.plan.restore import was_restored
 from policy.ssa.ownership import applied_by, orphan_patch
+from policy.ssa.permit_marks import permit_marks
 
 log = structlog.get_logger("copyhold")
 
@@ -76,11 +77,13 @@ async def release(cluster: Cluster, resource: Resource, key: Key, exists: Callab
         found = await cluster.get(resource, key.namespace, key.name, metadata=True)
         if found is None or was_restored(found):
             return done
+        if not all(exists(permit.uid) for permit in permit_marks(key, found["metadata"])):
+            return done  # without its labels, the target of a deleted permit would never be revoked
         dead = next((holder for holder in applied_by(found) if not exists(holder.rpartition("/")[2])), None)
         if dead is None:
             return done
         parent = dead.rpartition("/")[2]
-        account = _account((found["metadata"].get("annotations") or {}).get(f"{ACCOUNT_PREFIX}{parent}", ""))
+        account = account_of((found["metadata"].get("annotations") or {}).get(f"{ACCOUNT_PREFIX}{parent}", ""))
         actor = Actor(account, parent) if account is not None else None
         operations = orphan_patch(found, dead, exists=exists)
         await cluster.json_patch(resource, key.namespace, key.name, operations, actor=actor)
@@ -88,6 +91,7 @@ async def release(cluster: Cluster, resource: Resource, key: Key, exists: Callab
     return done
 
 
-def _account(user: str) -> Identity | None:
+def account_of(user: str) -> Identity | None:
+    """The ServiceAccount that a user name stands for, if any."""
     parts = user.split(":")
     return Identity(parts[2], parts[3]) if len(parts) == 4 and parts[:2] == ["system", "serviceaccount"] else None

@@ -267,6 +267,7 @@ class Informers:
         def handle(event: Event) -> None:
             metadata = event.object["metadata"]
             key = Key(group, kind, metadata.get("namespace", ""), metadata["name"])
+            self._triggers.target_changed(resource, key, event)
             if event.type == "DELETED":
                 before = self._index.remove(key, metadata["uid"])
                 self._triggers.target(key, before, None)

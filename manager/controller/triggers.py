@@ -10,6 +10,7 @@ from apis.meta import Key, Manifest
 from apis.reasons import Reason
 from manager.controller.cache import Cache, is_ready, visible_change
 from manager.controller.queue import Queue
+from manager.kube.interfaces import Event, Resource
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.plan_context import NO_UNIT
 from manager.reconcile.sources import Source
@@ -28,6 +29,7 @@ class Listeners(TypedDict, total=False):
     template_changed: Callable[[str], None]
     spaces_changed: Callable[[], None]
     library_changed: Callable[[Key], None]
+    target_changed: Callable[[Resource, Key, Event], None]
 
 
 @dataclass(slots=True)
@@ -45,6 +47,7 @@ class Triggers:
     library_changed: Callable[[Key], None] = lambda _key: None  # a Template changed, or its set of instances
     young: Callable[[str], float] = lambda _uid: 0.0  # seconds for which a write of the previous replica may still arrive
     sources: dict[Source, dict[str, frozenset[str]]] = field(default_factory=dict)
+    target_changed: Callable[[Resource, Key, Event], None] = lambda _resource, _key, _event: None
 
     def resync(self) -> None:
         """Queue every cached parent, Tenant and template."""

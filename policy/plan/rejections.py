@@ -61,7 +61,12 @@ def may_recreate(decision: Decision, owner: Owner) -> bool:
     """Whether `policy.recreate` can apply: the parent created the object, and neither another parent nor the cluster needs it."""
     item = decision.item
     shared = bool(item.held) or belongs_to_cluster(item.key, owner.controller_namespace)
-    return bool(owner.title) and item.live is not None and decision.created and not shared
+    return _can_recreate(owner) and item.live is not None and decision.created and not shared
+
+
+def _can_recreate(owner: Owner) -> bool:
+    """Whether the kind of parent has `policy.recreate`."""
+    return bool(owner.title) and not owner.temporary
 
 
 def recreates(decision: Decision, owner: Owner, problem: Rejected) -> bool:
@@ -78,7 +83,8 @@ def with_remedy(decision: Decision, owner: Owner, problem: Rejected) -> Rejected
     if may_recreate(decision, owner):
         remedy = ", or set policy.recreate: true to delete and create it"
     elif desired.policy.protect or decision.item.held:
-        remedy = "; policy.recreate applies only to an object that this parent created and manages alone" if owner.title else ""
+        remedy = "; policy.recreate applies only to an object that this parent created and manages alone"
+        remedy = remedy if _can_recreate(owner) else ""
     else:
         remedy = ", or delete the object, and Copyhold creates it again"
     return Rejected(f"{problem}{remedy}", problem.fields, immutable=True)

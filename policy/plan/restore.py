@@ -27,19 +27,15 @@ VELERO_LABEL = "velero.io/restore-name"
 
 
 def origin_title(parent: Parent) -> str:
-    """How the origin annotation names a parent. Template instances adopt any object, and permits must not: they have no title."""
-    return (
-        ""
-        if parent.kind.gated or parent.kind.family is not Family.NATIVE
-        else f"{parent.kind.kind}/{parent.namespace}/{parent.name}"
-    )
+    """How the origin annotation names a parent. Template instances adopt any object, so they need no title."""
+    return f"{parent.kind.kind}/{parent.namespace}/{parent.name}" if parent.kind.family is Family.NATIVE else ""
 
 
 def await_restore(
     decisions: Iterable[Decision], parent: Parent, namespaces: Mapping[str, Manifest], now: datetime
 ) -> tuple[list[Decision], float | None]:
     """Turn the creates that must wait into Skip AwaitingRestore. Also returns the seconds until the first wait ends."""
-    if not origin_title(parent):
+    if parent.kind.gated or not origin_title(parent):
         return list(decisions), None
     parent_age = _age(parent.object, now) if is_restored(parent) else None
     result: list[Decision] = []

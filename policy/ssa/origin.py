@@ -4,12 +4,30 @@
 
 The value names the object itself, so that a copy on another object means nothing. On an object with the label
 `copyhold.dev/managed`, admission lets only the controller and an administrator set it (`manager/admission/origin.py`).
+
+A permit never takes over a restored target. Its origin tells the controller how to revoke the target without the permit, and has
+the word `orphan` in place of `created` or `adopted` for `deletion: Orphan`.
 """
 
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from apis.meta import ACCOUNT_PREFIX, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX, PROTECTED, TARGET_PREFIX, Key, Manifest
+from apis.meta import (
+    ACCOUNT_PREFIX,
+    ACTIVE_UNTIL_PREFIX,
+    GROUP,
+    MANAGED,
+    ORIGIN_PREFIX,
+    PARENT_PREFIX,
+    PROTECTED,
+    TARGET_PREFIX,
+    Key,
+    Manifest,
+)
+
+PERMIT_TITLE = "ResourcePermit/"
+PERMIT_MANAGER = f"{GROUP}/resourcepermit/"
+"""The prefixes of a permit's title and of its field manager."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -21,6 +39,7 @@ class Origin:
     created: bool
     title: str = ""  # `<Kind>/<namespace>/<name>` of the parent
     user: str = ""  # the user name of the parent's ServiceAccount, if there is no title
+    orphan: bool = False
 
     def names(self, key: Key, title: str, user: str) -> bool:
         """Whether it is about this object, and about a parent with this title or, lacking one, with this ServiceAccount."""
@@ -29,9 +48,10 @@ class Origin:
         return (self.target, self.user) == (f"{key.kind}.{key.group}/{key.name}", user)
 
 
-def origin_value(key: Key, title: str, protection: str, *, created: bool) -> str:
+def origin_value(key: Key, title: str, protection: str, *, created: bool, orphan: bool = False) -> str:
     """The value of the annotation."""
-    return f"{_target(key)} {'created' if created else 'adopted'} {protection} {title}"
+    word = "orphan" if orphan and title.startswith(PERMIT_TITLE) else "created" if created else "adopted"
+    return f"{_target(key)} {word} {protection} {title}"
 
 
 def protection_in(value: str) -> str:
@@ -47,7 +67,9 @@ def origins(metadata: Manifest) -> Iterator[Origin]:
         return
     for key, value in annotations.items():
         if key.startswith(ORIGIN_PREFIX) and (parts := _parts(value)):
-            yield Origin(key.removeprefix(ORIGIN_PREFIX), parts[0], parts[1] == "created", title=parts[3])
+            yield Origin(
+                key.removeprefix(ORIGIN_PREFIX), parts[0], parts[1] == "created", title=parts[3], orphan=parts[1] == "orphan"
+            )
         elif key.startswith(TARGET_PREFIX) and PROTECTED in labels:
             uid = key.removeprefix(TARGET_PREFIX)
             if f"{ORIGIN_PREFIX}{uid}" not in annotations:
@@ -56,10 +78,19 @@ def origins(metadata: Manifest) -> Iterator[Origin]:
 
 
 def unguarded(metadata: Manifest) -> list[str]:
-    """The origin annotations of an object that admission does not see. Any user may have written them."""
+    """The annotations that name a parent, on an object that admission does not see. Any user may have written them."""
     if MANAGED in (metadata.get("labels") or {}):
         return []
-    return [key for key in metadata.get("annotations") or {} if key.startswith(ORIGIN_PREFIX)]
+    accounts = {f"{ACCOUNT_PREFIX}{uid}" for uid in unnamed_permits(metadata)}
+    return [key for key in metadata.get("annotations") or {} if key.startswith(ORIGIN_PREFIX) or key in accounts]
+
+
+def unnamed_permits(metadata: Manifest) -> list[str]:
+    """The UIDs of the permits that an object shows without an origin, as in earlier releases: by an end or a field manager."""
+    keys = [key for key in metadata.get("annotations") or () if key.startswith(ACTIVE_UNTIL_PREFIX)]
+    managers = (entry.get("manager", "") for entry in metadata.get("managedFields") or ())
+    uids = [name.removeprefix(PERMIT_MANAGER) for name in managers if name.startswith(PERMIT_MANAGER)]
+    return sorted({*uids, *(key.removeprefix(ACTIVE_UNTIL_PREFIX) for key in keys)})
 
 
 def _target(key: Key) -> str:

@@ -11,7 +11,7 @@ from typing import Any
 
 import orjson
 
-from apis.intent import Policy, WriteOptions
+from apis.intent import Deletion, Policy, WriteOptions
 from apis.meta import (
     ACCOUNT_PREFIX,
     ACTIVE_UNTIL_PREFIX,
@@ -164,7 +164,8 @@ def marks(
     labels = {MANAGED: "true", f"{PARENT_PREFIX}{parent}": "created" if created else "adopted"}
     annotations = {f"{ACCOUNT_PREFIX}{parent}": f"system:serviceaccount:{account.replace('/', ':')}"}
     if title:
-        annotations[f"{ORIGIN_PREFIX}{parent}"] = origin_value(desired.key, title, desired.policy.protection, created=created)
+        protection, orphan = desired.policy.protection, desired.policy.deletion == Deletion.ORPHAN
+        annotations[f"{ORIGIN_PREFIX}{parent}"] = origin_value(desired.key, title, protection, created=created, orphan=orphan)
     if desired.until:
         annotations[f"{ACTIVE_UNTIL_PREFIX}{parent}"] = desired.until
     if desired.policy.protect:

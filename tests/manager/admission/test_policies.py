@@ -79,7 +79,7 @@ def test_parts_that_a_policy_lacks_are_left_out() -> None:
 
 def test_the_system_condition_is_shared() -> None:
     """Controllers pass where they would otherwise be held up, by one rule."""
-    users = {policy.name for policy in policies(manager_namespace="x") if NOT_SYSTEM in policy.conditions.values()}
+    users = {policy.name for policy in policies(manager_namespace="x") if NOT_SYSTEM in " ".join(policy.conditions.values())}
     assert users == {
         "copyhold-protection",
         "copyhold-origin",

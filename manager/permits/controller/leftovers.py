@@ -1,0 +1,217 @@
+"""Finds the targets of permits that no longer exist, counts those permits as overdue, and revokes the targets at their end.
+
+Roles and bindings are always watched. Another kind is watched if a parent uses it, or if a periodic list finds a target.
+"""
+
+import asyncio
+from collections.abc import Awaitable, Callable, Iterable
+from dataclasses import dataclass, field
+from datetime import datetime
+from functools import partial
+from time import monotonic
+
+import structlog
+
+from apis.copyhold.resourcepermit import KIND
+from apis.meta import MANAGED, Key, Manifest, Ref
+from apis.problems import Blocked, Forbidden, Gone, Problem, Stale
+from apis.record import Record
+from manager.controller.controller import Controller
+from manager.controller.gc import account_of
+from manager.election.elector import Elector
+from manager.kube.interfaces import Event, Resource
+from manager.permits.controller.context import PermitObserver
+from manager.permits.controller.revoke import empty
+from manager.reconcile.context import ReconcileContext
+from manager.reconcile.executor import ExecuteOptions, execute_one
+from manager.reconcile.plan_context import PlanContext
+from policy.account import resolve_account
+from policy.permits.roles import BINDINGS, ROLES
+from policy.plan.decide import Decision, Item, Owner, Verb
+from policy.plan.left_behind import release_command
+from policy.plan.leftovers import decide_leftover, has_ended
+from policy.plan.order import RBAC
+from policy.plan.succession import grants_access
+from policy.ssa.ownership import Live, observe
+from policy.ssa.permit_marks import PermitMarks, permit_marks
+
+log = structlog.get_logger("copyhold")
+
+LEFTOVERS = "leftovers"
+"""Stands for a parent's UID in the choice of the one replica that does this work."""
+
+TICK = 1.0
+"""Seconds between two comparisons of the known targets with the time. A comparison sends no request unless one is due."""
+
+RETRY_DELAY = 10.0
+"""Seconds until a target that is still there is tried again, unless it changes earlier."""
+
+LIST_PERIOD = 60.0
+"""Seconds between two lists of the kinds that are not watched."""
+
+REFUSED_PERIOD = 600.0
+"""Seconds until a kind that the controller may not list is tried again."""
+
+RBAC_KINDS = tuple(Resource(RBAC, "v1", kind, f"{kind.lower()}s", not kind.startswith("Cluster")) for kind in (*ROLES, *BINDINGS))
+
+
+@dataclass(slots=True)
+class _Target:
+    resource: Resource
+    permits: tuple[PermitMarks, ...]
+    retry_at: float = 0.0  # monotonic seconds
+    problem: str = ""  # the last one that was logged
+
+
+@dataclass(slots=True)
+class LeftoverLoop:
+    """The state of the search. The controller passes the watch events of all targets to `changed`."""
+
+    elector: Elector
+    observer: PermitObserver
+    _targets: dict[Key, _Target] = field(default_factory=dict)  # the targets of all permits, existing or not
+    _deleted: set[str] = field(default_factory=set)  # the permits whose absence the API server has confirmed
+    _overdue: set[str] = field(default_factory=set)
+    _refused: dict[Resource, float] = field(default_factory=dict)  # until when, in monotonic seconds
+
+    def changed(self, resource: Resource, key: Key, event: Event) -> None:
+        """Take note of a watch event of a managed object."""
+        permits = () if event.type == "DELETED" else tuple(permit_marks(key, event.object["metadata"]))
+        if permits:
+            self._targets[key] = _Target(resource, permits)
+        else:
+            self._targets.pop(key, None)
+
+    async def run(self, controller: Controller) -> None:
+        """Work until cancelled."""
+        await asyncio.gather(
+            self._repeat(partial(self.revoke, controller), TICK), self._repeat(partial(self.search, controller), LIST_PERIOD)
+        )
+
+    async def _repeat(self, step: Callable[[], Awaitable[None]], period: float) -> None:
+        while True:
+            await asyncio.sleep(period)
+            if not self.elector.holds(LEFTOVERS):
+                self._count(set())
+                continue
+            try:
+                with self.elector.writing(LEFTOVERS):
+                    await step()
+            except Problem as problem:
+                log.warning("targets of deleted permits not checked", reason=str(problem.reason), message=str(problem))
+                await asyncio.sleep(RETRY_DELAY)
+            except Exception:
+                log.exception("check of the targets of deleted permits failed by a defect")
+                await asyncio.sleep(RETRY_DELAY)
+
+    async def search(self, controller: Controller) -> None:
+        """List each kind that is not watched, and start its watch if it has a target of a permit. Raises Unavailable."""
+        index, now = controller.index, monotonic()
+        for resource in await controller.cluster.served():
+            group, kind = resource.group, resource.kind
+            if not {"list", "delete"} <= resource.verbs or index.synced(group, kind) or now < self._refused.get(resource, now):
+                continue
+            try:
+                listing = await controller.cluster.list(resource, labels=f"{MANAGED}=true", metadata=True)
+            except (Forbidden, Gone):  # expected for most kinds: the controller may list only those of its watch roles
+                self._refused[resource] = now + REFUSED_PERIOD
+                continue
+            except Problem as problem:  # one unavailable API must not hide the other kinds
+                log.warning("kind not listed", resource=resource.plural, reason=str(problem.reason), message=str(problem))
+                continue
+            found = (item["metadata"] for item in listing.items)
+            if any(any(permit_marks(Key(group, kind, one.get("namespace", ""), one["name"]), one)) for one in found):
+                controller.informers.begin([resource])
+
+    async def revoke(self, controller: Controller) -> None:
+        """Count the deleted permits that still have targets, and revoke the targets that are due. Raises Unavailable."""
+        controller.informers.begin(RBAC_KINDS)
+        await self._confirm_deleted(controller)
+        left = {key: target for key, target in self._targets.items() if self._of_deleted(target.permits)}
+        self._count({one.uid for target in left.values() for one in self._of_deleted(target.permits) if not one.orphan})
+        for key, target in left.items():
+            due = any(has_ended(one, controller.ctx.clock.now()) for one in self._of_deleted(target.permits))
+            if due and monotonic() >= target.retry_at:
+                await self._attempt(controller, key, target)
+
+    async def _confirm_deleted(self, controller: Controller) -> None:
+        """A permit that is not in the cache may just be new, so the permits are listed before one counts as deleted."""
+        exists = controller.cache.exists
+        missing = {one.uid for target in self._targets.values() for one in target.permits if not exists(one.uid)}
+        if missing - self._deleted:
+            listing = await controller.cluster.list(await controller.cluster.resource(KIND.api_version, KIND.kind), metadata=True)
+            missing -= {item["metadata"]["uid"] for item in listing.items}
+        self._deleted = missing
+
+    def _of_deleted(self, permits: Iterable[PermitMarks]) -> list[PermitMarks]:
+        return [one for one in permits if one.uid in self._deleted]
+
+    def _count(self, overdue: set[str]) -> None:
+        """Report a deleted permit under its UID, because a restored permit may have its name."""
+        for uid in overdue ^ self._overdue:
+            permit: Manifest = {"apiVersion": KIND.api_version, "kind": KIND.kind, "metadata": {"name": uid, "uid": uid}}
+            self.observer.stands(permit, "", uid in overdue)
+        for key, target in self._targets.items() if overdue - self._overdue else ():
+            for one in target.permits:
+                if one.uid in overdue - self._overdue:
+                    log.warning("target of a deleted permit found", target=str(key), permit=one.title or one.uid, until=one.until)
+        self._overdue = overdue
+
+    async def _attempt(self, controller: Controller, key: Key, target: _Target) -> None:
+        target.retry_at = monotonic() + RETRY_DELAY
+        try:
+            await self._revoke_target(controller, key, target.resource)
+        except Stale:
+            target.retry_at = 0.0  # it changed concurrently: the next comparison decides again
+        except Problem as problem:
+            if target.problem != str(problem):
+                target.problem = str(problem)
+                log.warning("target of a deleted permit not revoked", target=str(key), message=target.problem)
+
+    async def _revoke_target(self, controller: Controller, key: Key, resource: Resource) -> None:
+        """Decide on the live object, and make at most one change. Its watch event leads to the next one."""
+        found = await controller.cluster.get(resource, key.namespace, key.name, metadata=True)
+        if found is None:
+            return
+        plan_ctx, live, now = controller.scheduler.plan_context(), observe(found), controller.ctx.clock.now()
+        deleted = self._of_deleted(permit_marks(key, found["metadata"]))
+        ref = Ref(key.group, resource.version, key.kind, key.namespace, key.name)
+        record = Record(ref, resource.plural, not resource.namespaced, "", "", uid=live.uid)
+        item = Item(key, None, live, record, successor=await _is_continued(plan_ctx, key, live, now))
+        decisions = {one: decide_leftover(item, one, deleted, now, plan_ctx.accounts.manager_namespace) for one in deleted}
+        for permit, decision in decisions.items():
+            if decision.writes:
+                await _execute(controller.ctx, plan_ctx, permit, decision)
+                log.info("target of a deleted permit revoked", target=str(key), permit=permit.uid, verb=str(decision.verb))
+                return
+        if deleted and live.terminating and all(one.created and has_ended(one, now) for one in deleted):
+            await empty(controller.cluster, record, deleted[0].uid)
+        for decision in decisions.values():
+            if decision.verb == Verb.CONFLICT:
+                raise Blocked(decision.reason, f"{decision.message} with: {release_command(key)}")
+
+
+async def _is_continued(plan_ctx: PlanContext, key: Key, live: Live, now: datetime) -> bool:
+    """Whether an existing permit that grants access manages the target, and has recorded that it must delete it."""
+    for hold in live.holdings:
+        other = plan_ctx.parent_of(hold.parent)
+        if other is not None and grants_access(other, now) and await plan_ctx.created_by(hold.parent, key):
+            return True
+    return False
+
+
+async def _execute(ctx: ReconcileContext, plan_ctx: PlanContext, permit: PermitMarks, decision: Decision) -> None:
+    """Write as the controller, and if that is forbidden as the permit's ServiceAccount. Raises the problem of the last attempt.
+
+    Without an origin, the annotation of the ServiceAccount may be older than the admission policy that guards it.
+    """
+    options = ExecuteOptions(ctx.cluster, ctx.clock.now, plan_ctx.exists)
+    problem = (await execute_one(options, Owner(permit.manager, permit.uid, "", temporary=True, itself=True), decision)).problem
+    if isinstance(problem, Forbidden) and permit.title and (named := account_of(permit.user)) is not None:
+        account = resolve_account(named, "", plan_ctx.accounts, "spec.impersonation")
+        owner = Owner(permit.manager, permit.uid, f"{account.namespace}/{account.name}", temporary=True)
+        problem = (await execute_one(options, owner, decision)).problem
+    if isinstance(problem, Forbidden):
+        raise Forbidden(f"{problem}: add the kind to the chart value permits.kinds, or delete the object") from problem
+    if problem is not None:
+        raise problem

@@ -1,0 +1,59 @@
+"""Decides what happens to a leftover: a target whose permit no longer exists, after a restore or a forced deletion.
+
+| Leftover | Verb |
+| --- | --- |
+| before its end | Skip; a permit without an end has ended with its deletion |
+| `deletion: Orphan` | Orphan |
+| created, and no existing permit continues it | Remove, at the last end of its deleted permits |
+| adopted, needed by the cluster, or continued by an existing permit | Release |
+| to be released, without the managedFields that name the permit's fields | Conflict; Orphan if a permit continues it |
+| written by a release that did not record `policy.deletion`, unless it is a role or a binding | Conflict |
+
+Conflict means that an administrator must decide.
+"""
+
+from collections.abc import Sequence
+from datetime import datetime
+
+from apis.reasons import Reason
+from policy.kube.cluster_objects import belongs_to_cluster
+from policy.kube.timestamps import parse_time
+from policy.plan.decide import Decision, Item, Verb
+from policy.plan.order import RBAC
+from policy.ssa.permit_marks import PermitMarks
+
+UNKNOWN_POLICY = "an earlier release wrote it, so its policy.deletion is unknown: delete it, or keep it"
+UNKNOWN_FIELDS = "its managedFields do not show which fields the permit applied: remove these fields by hand, then keep it"
+
+
+def has_ended(permit: PermitMarks, now: datetime) -> bool:
+    """Whether the access of a deleted permit is over. An unreadable end has passed."""
+    try:
+        return not permit.until or now >= parse_time(permit.until)
+    except ValueError:
+        return True
+
+
+def decide_leftover(
+    item: Item, permit: PermitMarks, deleted: Sequence[PermitMarks], now: datetime, controller_namespace: str = ""
+) -> Decision:
+    """Choose the verb for one of the `deleted` permits of a live target."""
+    assert item.live is not None  # noqa: S101 - a leftover is found as a live object
+    if not has_ended(permit, now):
+        return Decision(item, Verb.SKIP, Reason.WAITING)
+    if item.live.terminating:
+        return Decision(item, Verb.SKIP, Reason.TERMINATING)
+    if not permit.title and item.key.group != RBAC:
+        return Decision(item, Verb.CONFLICT, Reason.UNRESOLVED, UNKNOWN_POLICY)
+    stays = item.successor or not permit.created or belongs_to_cluster(item.key, controller_namespace)
+    if stays and not permit.orphan and item.live.held_by(permit.manager) is not None:
+        return Decision(item, Verb.RELEASE, Reason.NOT_WANTED)
+    if not all(has_ended(other, now) for other in deleted):  # Remove and Orphan would end the other permits too
+        return Decision(item, Verb.SKIP, Reason.WAITING)
+    if permit.orphan and not all(other.orphan for other in deleted):  # Orphan would remove the annotations of the others
+        return Decision(item, Verb.SKIP, Reason.WAITING)
+    if permit.orphan or item.successor:
+        return Decision(item, Verb.ORPHAN, Reason.NOT_WANTED)
+    if stays:
+        return Decision(item, Verb.CONFLICT, Reason.UNRESOLVED, UNKNOWN_FIELDS)
+    return Decision(item, Verb.REMOVE, Reason.NOT_WANTED, created=True)

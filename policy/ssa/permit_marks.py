@@ -1,0 +1,46 @@
+"""Reads what a target's labels and annotations say about its permits. They are the only record left after a restore.
+
+Admission lets only the controller and an administrator write metadata for which `permit_marks` returns something
+(`manager/admission/origin.py`). Change the two together.
+"""
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX, Key, Manifest
+from policy.ssa.origin import PERMIT_MANAGER, PERMIT_TITLE, origins, unnamed_permits
+
+
+@dataclass(frozen=True, slots=True)
+class PermitMarks:
+    """One permit of a target. Earlier releases wrote no origin: then `title` is empty, and `policy.deletion` is unknown."""
+
+    uid: str
+    user: str  # the user name of its ServiceAccount
+    until: str  # "" if it has no end
+    created: bool
+    orphan: bool = False
+    title: str = ""
+
+    @property
+    def manager(self) -> str:
+        """The permit's field manager."""
+        return f"{PERMIT_MANAGER}{self.uid}"
+
+
+def permit_marks(key: Key, metadata: Manifest) -> Iterator[PermitMarks]:
+    """The permits that an object names. Metadata that was copied from another object names none."""
+    labels, annotations = metadata.get("labels") or {}, metadata.get("annotations") or {}
+    if MANAGED not in labels:
+        return
+    named = {one.parent: one for one in origins(metadata) if one.title.startswith(PERMIT_TITLE) and one.names(key, one.title, "")}
+    unnamed = (uid for uid in unnamed_permits(metadata) if f"{ORIGIN_PREFIX}{uid}" not in annotations)
+    for uid in (*named, *unnamed):
+        label, user = labels.get(f"{PARENT_PREFIX}{uid}"), annotations.get(f"{ACCOUNT_PREFIX}{uid}")
+        if label is None or user is None:
+            continue
+        until, origin = annotations.get(f"{ACTIVE_UNTIL_PREFIX}{uid}", ""), named.get(uid)
+        if origin is None:
+            yield PermitMarks(uid, user, until, label == "created")
+        else:
+            yield PermitMarks(uid, user, until, origin.created, origin.orphan, origin.title)
