@@ -2,11 +2,12 @@
 
 import base64
 import json
+from hashlib import sha256
 from typing import Any
 
 import pytest
 
-from tests.scenario.permits.actions import expire, said, unwritable
+from tests.scenario.permits.actions import expire, given, said, unwritable
 from tests.support.api import Manifest, ref
 from tests.support.permits import Permits
 
@@ -66,6 +67,25 @@ def test_case_103_a_refusal_that_repeats_a_secret_is_seen_nowhere(
     assert live["status"]["failure"]["stage"] == ("Preflight" if trial else "Activation")
     assert "Secret" in live["status"]["failure"]["message"]
     seen_nowhere(live, [str(each) for each in manager.told], manager.transitions, capsys.readouterr())
+
+
+@pytest.mark.essential
+def test_a_user_with_view_cannot_confirm_a_guess_of_a_secret_value(permits: Permits) -> None:
+    """The same value has another digest in each permit, and the payload digest does not depend on the value."""
+    stage = permits.stage
+    stage.manager(permits=True)
+    template = secretive(permits, "guessed", {"password": "{{ context.it[0].data.password }}"})
+    viewer, copy = permits.as_(permits.bound("viewer", "view")), ref("v1", "Secret", "copy", permits.home)
+    seen = []
+    for value in (WAX, WAX, "another value"):
+        stage.api.merge_patch(ref("v1", "Secret", "source", permits.home), {"stringData": {"password": value}}).expect(200)
+        permit = given(permits, template)
+        viewer.get(copy).expect(403)
+        seen.append(viewer.get(permit).expect(200).body["status"])
+        expire(permits, permit)
+    assert sha256(WAX.encode()).hexdigest() not in json.dumps(seen)
+    assert len({each["request"]["resources"][0]["targets"][0]["data"]["password"] for each in seen}) == 3
+    assert len({each["processedItems"][0]["payload"] for each in seen}) == 1
 
 
 def secretive(permits: Permits, word: str, data: Any, **spec: Any) -> Manifest:
