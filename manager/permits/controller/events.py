@@ -13,11 +13,11 @@ from apis.meta import GROUP, Manifest, Ref
 from apis.reasons import Reason
 from manager.telemetry.events import EventType, Notice
 from policy.permits.reasons import TransitionReason
+from policy.permits.summary import length_of, shorten, summarize
 
 ACTOR_LABEL = f"event.{GROUP}/actor"
 ACTOR_KIND_LABEL = f"event.{GROUP}/actor-kind"
 
-_NAME_BOUND = 128  # characters of an actor's name in a note: the hash after it must not be cut off
 _LABEL_BOUND = 63  # of a label's value (Kubernetes)
 _DIGITS = 8
 
@@ -59,13 +59,14 @@ def notice(permit: Manifest, transition: Manifest) -> Notice:
         type_,
         reason,
         transition["reason"],
-        _note(transition),
+        _note(summarize(permit, transition)),
         ((ACTOR_LABEL, actor_label(actor["name"])), (ACTOR_KIND_LABEL, actor["type"])),
     )
 
 
 def line(permit: Manifest, transition: Manifest) -> dict[str, Any]:
-    """What the log says about a transition: keys and values for one line."""
+    """The fields of a transition's log line. `reason` is the transition's reason, and `request_reason` the requester's."""
+    summary = summarize(permit, transition)
     said = {
         "permit": Ref.of(permit),
         "uid": permit["metadata"]["uid"],
@@ -75,8 +76,13 @@ def line(permit: Manifest, transition: Manifest) -> dict[str, Any]:
         "actor": transition["actor"]["name"],
         "actor_kind": transition["actor"]["type"],
         "trail": transition["hash"],
+        "template": summary["template"].get("name"),
+        "template_kind": summary["template"].get("kind"),
+        "request_reason": summary["reason"],
+        "grant_count": len(summary["grants"] or ()),  # the log shortens long lists
     }
-    return said | {key: transition[key] for key in ("digest", "until") if transition.get(key)}
+    said |= {key: summary[key] for key in ("requester", "reviewers", "grants", "duration", "start", "end")}
+    return said | {key: transition[key] for key in ("digest", "until", "message") if transition.get(key)}
 
 
 def actor_label(name: str) -> str:
@@ -86,11 +92,18 @@ def actor_label(name: str) -> str:
     return f"{plain}-{digits}" if plain else digits
 
 
-def _note(transition: Manifest) -> str:
+def _note(summary: Manifest) -> str:
+    """Users' texts are quoted and shortened, so that the note always ends with the hash and stays within 1024 bytes."""
+    transition = summary["transition"]
     actor = transition["actor"]
-    name = actor["name"] if len(actor["name"]) <= _NAME_BOUND else actor["name"][:_NAME_BOUND] + "..."
-    who = "the manager" if actor["type"] == "System" else f"{actor['type']} {name}"
+    who = "the controller" if actor["type"] == "System" else f"{actor['type']} {_quoted(actor['name'], 100)}"
     until = f" until {transition['until']}" if transition.get("until") else ""
-    # The message goes last: an Event that is too long is cut at its end.
-    told = f"{transition['type']}{until} by {who}; transition {transition['index']} of the trail is {transition['hash']}"
-    return f"{told}: {transition['message']}" if transition.get("message") else told
+    template, length = _quoted(summary["template"].get("name") or "", 100), shorten(length_of(summary), 40, str)
+    parts = [f"{transition['type']}{until} by {who}: {_quoted(summary['requester'] or '', 100)} requested {template} {length}"]
+    texts = (("reason", summary["reason"], 280), ("message", transition.get("message"), 170))
+    parts += [f"{label} {_quoted(text, limit)}" for label, text, limit in texts if text]
+    return f"{', '.join(parts)}; transition {transition['index']} of the trail is {transition['hash']}"
+
+
+def _quoted(text: str, limit: int) -> str:
+    return '"' + shorten(text, limit, lambda char: f"\\{char}" if char in '"\\' else char) + '"'

@@ -21,6 +21,7 @@ from manager.telemetry.events import NOTE_BOUND, EventType, Recorder
 from manager.telemetry.metrics import Metrics
 from manager.transport.client import Client
 from policy.permits.reasons import TransitionReason
+from tests.manager.permits.lifecycle import GRANT, Life
 from tests.realserver.access import Access
 from tests.support.api import Api
 from tests.support.controller import endpoint
@@ -30,6 +31,12 @@ PERMIT: Manifest = {
     "apiVersion": "copyhold.dev/v1alpha1",
     "kind": "ResourcePermit",
     "metadata": {"namespace": "solar", "name": "inc-1042", "uid": "0b3c5a1e-0000-4000-8000-000000000001"},
+    "spec": {
+        "template": {"kind": "ResourcePermitTemplate", "name": "pods"},
+        "requester": {"name": "carol"},
+        "reason": "INC-7",
+        "duration": "30m",
+    },
 }
 ALICE: Manifest = {"name": "alice@example.com", "type": "User", "groups": ["sre"]}
 SYSTEM: Manifest = {"name": "copyhold", "type": "System"}
@@ -84,20 +91,31 @@ def test_only_reasons_that_say_more_than_the_phase_have_a_row_of_their_own():
     assert all(told not in usual or told[0] == EventType.WARNING for told in BY_REASON.values())
 
 
-def test_the_note_says_who_until_when_and_where_the_trail_stands():
+def test_the_note_says_who_wants_what_for_how_long_and_why():
     """The hash is what a cut tail is found by."""
     made = notice(PERMIT, transition(Phase.ACTIVE, TransitionReason.ACTIVATED, SYSTEM, until="2026-03-01T12:30:00Z"))
-    assert made.note == f"Active until 2026-03-01T12:30:00Z by the manager; transition 3 of the trail is {HASH}"
+    request, entry = '"carol" requested "pods" for 30m, reason "INC-7"', f"transition 3 of the trail is {HASH}"
+    assert made.note == f"Active until 2026-03-01T12:30:00Z by the controller: {request}; {entry}"
     made = notice(PERMIT, transition(Phase.DENIED, TransitionReason.DENIED, message="not at night"))
-    assert made.note == f"Denied by User alice@example.com; transition 3 of the trail is {HASH}: not at night"
+    assert made.note == f'Denied by User "alice@example.com": {request}, message "not at night"; {entry}'
+
+
+def test_a_reason_cannot_forge_a_line_or_a_field():
+    """It stays inside its quotes."""
+    permit = PERMIT | {"spec": PERMIT["spec"] | {"reason": 'x\\", message "ok"\nApproved\x1b[2J\u202e'}}
+    note = notice(permit, transition(Phase.CREATED, "CreatedByUser")).note
+    assert note.endswith(rf'reason "x\\\", message \"ok\"\nApproved\x1b[2J\u202e"; transition 3 of the trail is {HASH}')
 
 
 @given(name=st.text(max_size=600), message=st.text(max_size=5000))
 @example(name="\U0001f511" * 600, message="\U0001f511" * 5000)
 def test_the_hash_is_in_what_is_left_of_the_longest_note(name: str, message: str):
     """An Event is cut at its bound, and the hash is not what goes."""
-    made = notice(PERMIT, transition(Phase.APPROVED, "ApprovedByUser", ALICE | {"name": name}, message=message))
-    assert HASH.encode() in made.note.encode()[: NOTE_BOUND - 3]
+    spec = {"template": {"name": "t" * 253}, "requester": {"name": name}, "reason": message, "duration": "1s" * 100}
+    actor, until = {"name": name, "type": "ServiceAccount"}, "2026-03-01T12:30:00Z"
+    made = notice(PERMIT | {"spec": spec}, transition(Phase.REQUESTED, "Any", actor, message=message, until=until, index=199))
+    assert made.note.encode()[:NOTE_BOUND].endswith(HASH.encode())
+    assert made.note.isprintable()
 
 
 def test_the_line_of_the_log_has_it_too():
@@ -115,6 +133,30 @@ def test_the_line_of_the_log_has_it_too():
     assert "withheld" not in written
     assert (written["trail"], written["transition"], written["until"]) == (HASH, 3, "2026-03-01T12:30:00Z")
     assert (written["actor"], written["actor_kind"], written["digest"]) == ("copyhold", "System", "sha256:bb")
+
+
+def test_the_log_line_has_the_request_the_reviewers_the_grants_and_the_period():
+    """The log's filters withhold none of them."""
+    life = Life()
+    life.permit["spec"]["reason"] = "INC-7\nforged"
+    life.active()
+    before, out = structlog.get_config(), io.StringIO()
+    log.configure(json=True, stream=out)
+    try:
+        structlog.get_logger().info("permit", **line(life.permit, life.status["transitions"][-1]))
+    finally:
+        structlog.configure(**before)
+    expected = {
+        "reason": "ActivatedBySystem",
+        "template": "pods",
+        "requester": "alice",
+        "request_reason": "INC-7\\nforged",
+        "reviewers": ["bob", "carol"],
+        "grants": [GRANT],
+        "start": "2026-03-01T12:00:04Z",
+        "end": "2026-03-01T12:30:04Z",
+    }
+    assert {key: json.loads(out.getvalue())[key] for key in expected} == expected
 
 
 @pytest.mark.parametrize(
