@@ -284,3 +284,5 @@ class PermitStatus(ResourceStatus):
     """The time until which the ended permit is kept for auditing."""
     transitions: tuple[Transition, ...] = ()
     """The audit trail: the signed transitions of the permit, oldest first."""
+    notify_from: int | None = None
+    """The index of the first transition that is not yet queued for the notification receivers. Absent if all are queued."""

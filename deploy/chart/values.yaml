@@ -69,6 +69,11 @@ permits:
     reviewer: []
     templateAuthor: [admin]
 
+# Outgoing webhooks for the transitions of permits (docs/notifications.md).
+notifications:
+  secrets: []        # one Secret in the release's namespace for each receiver, with the keys url, format and key: [slack, archive]
+  ports: [443]       # the ports of the receivers or their proxy; the NetworkPolicy allows them if there is a receiver
+
 # The API server asks us about permits and their templates.
 admission:
   certManager:

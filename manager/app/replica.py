@@ -38,6 +38,7 @@ from manager.kube.config import load
 from manager.kube.interfaces import Cluster
 from manager.permits.controller import events
 from manager.permits.controller.context import PermitObserver, Permits
+from manager.permits.notifications.notifier import Notifier
 from manager.permits.signing.keys import Keyring
 from manager.permits.webhook.handlers import handlers, template_reader
 from manager.render.coercion import Schemas
@@ -267,7 +268,9 @@ def _permits(cluster: Cluster, settings: Settings, clock: ServerTime, recorder: 
         metrics.permit(Ref.of(permit), phase, overdue=overdue)
 
     observer = PermitObserver(transition, stands, metrics.approved, metrics.removed)
-    return Permits(Keyring(cluster, settings.namespace, clock), settings.namespace, template_reader(cluster), observer)
+    keyring, receivers = Keyring(cluster, settings.namespace, clock), settings.notification_secrets
+    notifier = Notifier(cluster, settings.namespace, receivers, keyring, metrics.notifications, clock) if receivers else None
+    return Permits(keyring, settings.namespace, template_reader(cluster), observer, notifier=notifier)
 
 
 def _utc_now() -> datetime:

@@ -45,6 +45,7 @@ class Settings:
     admission_listen: str = ""
     admission_certificate: str = ""
     account_grace: float = ACCOUNT_GRACE
+    notification_secrets: tuple[str, ...] = ()
 
     @property
     def accounts(self) -> Accounts:

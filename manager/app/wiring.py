@@ -69,6 +69,8 @@ class WiredController(Controller):
             reconcilers[PERMIT] = PermitReconciler(permits, now)
             status_loops.append(templates)
             tasks.append(partial(keeping_keys, permits.keyring))
+            if (notifier := permits.notifier) is not None and (options.kinds is None or PERMIT in options.kinds):
+                tasks.append(lambda: notifier.run(elector.holds, self.queue.add))
             listeners |= {"template_changed": templates.changed, "spaces_changed": templates.moved}
         for loop in status_loops:
             loop.observer = observer

@@ -1,6 +1,7 @@
 """The command `copyhold run`."""
 
 import os
+import re
 import socket
 from typing import Any
 
@@ -42,6 +43,13 @@ def _listen(context: click.Context, param: click.Parameter, text: str) -> str:
     if text and not (host and port.isdigit() and int(port) < 1 << 16):
         raise click.BadParameter(f"{text!r} is not ADDRESS:PORT", context, param)
     return text
+
+
+def _secret_names(context: click.Context, param: click.Parameter, names: tuple[str, ...]) -> tuple[str, ...]:
+    """Each name is also the value of a label. The error does not repeat it, because it may be a URL with a token."""
+    if not all(len(name) <= 63 and re.fullmatch(r"[a-z0-9]+((-+|\.)[a-z0-9]+)*", name) for name in names):
+        raise click.BadParameter("give the name of a Secret, without a namespace and with at most 63 characters", context, param)
+    return names
 
 
 def _address() -> str:
@@ -112,6 +120,15 @@ def _address() -> str:
     default="",
     metavar="DIR",
     help="A folder with tls.crt, tls.key and ca.crt for admission, read again when they change. Default: own certificates.",
+)
+@click.option(
+    "--notification-secret",
+    "notification_secrets",
+    multiple=True,
+    callback=_secret_names,
+    metavar="NAME",
+    help="Send each transition of a permit to the webhook that this Secret in the controller's namespace describes"
+    " (keys: url, format, key, ca.crt, proxy). Repeat the flag for more receivers.",
 )
 @click.option("--single-replica", is_flag=True, help="Take no Leases: nothing else may run against the cluster.")
 @click.option("--workers", type=click.IntRange(min=1), default=4, show_default=True, help="Parents at the same time.")

@@ -23,6 +23,7 @@ from prometheus_client import (
 )
 
 from apis.meta import GROUP, Ref
+from manager.telemetry.notifications import NotificationMetrics
 
 CONTENT_TYPE = CONTENT_TYPE_LATEST
 KINDS_BOUND = 100
@@ -166,6 +167,7 @@ class Metrics:
             registry=registry,
         )
 
+        self.notifications = NotificationMetrics(registry)
         self._events = Counter("copyhold_events", "Kubernetes Events by what became of them", ["result"], registry=registry)
         Info("copyhold_build", "What is running", registry=registry).info(
             {"version": _version(), "python": platform.python_version()}

@@ -173,6 +173,7 @@ def test_definitions_stay_when_the_release_goes(helm: Helm) -> None:
         pytest.param({"replicas": 0}, ("replicas",), id="no replica"),
         pytest.param({"permits": {"roles": {"reviewer": ["cluster-admin"]}}}, ("reviewer",), id="a role of others"),
         pytest.param({"allowServiceAccounts": ["distributor"]}, ("allowServiceAccounts",), id="an account without namespace"),
+        pytest.param({"notifications": {"secrets": ["team/slack"]}}, ("notifications",), id="a Secret of another namespace"),
         pytest.param({"families": ["stakater-v3"]}, ("families",), id="a family that there is not"),
         pytest.param({"uninstall": {"targets": "forget"}}, ("uninstall", "targets"), id="a third way to leave"),
     ],
@@ -422,6 +423,15 @@ def test_a_certificate_of_cert_manager_is_made_for_the_service_and_mounted_where
     assert f"--admission-certificate={mount['mountPath']}" in args(rendered)
     issuer = {"admission": {"certManager": {"enabled": True, "issuerRef": {"name": "ours", "kind": "ClusterIssuer"}}}}
     assert "Issuer" not in kinds_of(helm.rendered(issuer))
+
+
+@pytest.mark.parametrize(("secrets", "ports"), [([], [443, 6443]), (["slack", "archive"], [443, 6443, 3128])])
+def test_receivers_get_a_flag_and_open_ports(helm: Helm, secrets: list[str], ports: list[int]) -> None:
+    """Without a receiver, the NetworkPolicy opens no additional port."""
+    rendered = helm.rendered({"notifications": {"secrets": secrets, "ports": [443, 3128]}})
+    flags = [each.removeprefix("--notification-secret=") for each in args(rendered) if "notification" in each]
+    egress = named(rendered, "NetworkPolicy", "copyhold")["spec"]["egress"][-1]
+    assert (flags, [port["port"] for port in egress["ports"]]) == (secrets, ports)
 
 
 def test_alerts_speak_of_metrics_that_there_are(helm: Helm) -> None:

@@ -38,6 +38,7 @@ EVERYTHING: Manifest = {
     "admission": {"certManager": {"enabled": True}},
     "uninstall": {"targets": "remove", "timeout": 60},
     "serviceAccountGracePeriod": 300,
+    "notifications": {"secrets": ["slack", "archive"], "ports": [443, 8443]},
     "log": {"level": "debug"},
     "extraArgs": ["--workers=8"],
     "extraEnv": [{"name": "TZ", "value": "UTC"}],

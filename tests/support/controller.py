@@ -22,11 +22,13 @@ from manager.election.elector import NoElection
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Cluster
 from manager.permits.controller.context import PermitObserver, Permits
+from manager.permits.notifications.notifier import SENDER, Notifier
 from manager.permits.signing.keys import Keyring
 from manager.permits.webhook.handlers import template_reader
 from manager.reconcile.context import Observer
 from manager.render.coercion import Schemas
 from manager.render.helm.charts import Charts
+from manager.telemetry.metrics import Metrics
 from manager.transport.client import Client
 from manager.transport.endpoint import Bearer, Endpoint
 from policy.account import Accounts
@@ -83,7 +85,9 @@ class OwnParentsElector(NoElection):
         self.controller: Controller | None = None
 
     def holds(self, uid: str) -> bool:
-        """True for a parent, a Tenant or a template of the test."""
+        """True for a parent, a Tenant or a template of the test, and for sending to the test's own receivers."""
+        if uid == SENDER:
+            return True
         assert self.controller is not None
         state = self.controller.cache
         parent = state.parents.get(uid)
@@ -111,6 +115,8 @@ class RunningController:
     permits: bool = False
     charts: Callable[[], Charts | None] = lambda: None  # called in the manager's loop, and closed with it
     transitions: list[Manifest] = field(default_factory=list)
+    receivers: tuple[str, ...] = ()  # the names of notification Secrets
+    metrics: Metrics = field(default_factory=Metrics)
 
     def __post_init__(self) -> None:
         self._thread: threading.Thread | None = None
@@ -195,7 +201,8 @@ class RunningController:
         keyring = Keyring(cluster, "copyhold-system", self.clock)
         await keyring.refresh()
         ears = PermitObserver(transition=lambda _permit, made: self.transitions.append(made))
-        return Permits(keyring, "copyhold-system", template_reader(cluster), ears)
+        notifier = Notifier(cluster, "copyhold-system", self.receivers, keyring, self.metrics.notifications, self.clock)
+        return Permits(keyring, "copyhold-system", template_reader(cluster), ears, notifier=notifier if self.receivers else None)
 
     def _observe(self, method: str, path: str, status: int, _seconds: float) -> None:
         self.sent.append(Sent(method, path, status))

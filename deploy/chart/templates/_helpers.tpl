@@ -118,6 +118,9 @@ The arguments of the manager, as a JSON list.
 {{- if ne (int .Values.serviceAccountGracePeriod) 60 -}}
 {{- $args = append $args (printf "--service-account-grace-period=%d" (int .Values.serviceAccountGracePeriod)) -}}
 {{- end -}}
+{{- range .Values.notifications.secrets -}}
+{{- $args = append $args (printf "--notification-secret=%s" .) -}}
+{{- end -}}
 {{- if ne .Values.log.level "info" -}}
 {{- $args = append $args (printf "--log-level=%s" .Values.log.level) -}}
 {{- end -}}

@@ -71,6 +71,27 @@ spec:
       annotations:
         summary: Removals wait for a confirmation.
         description: More would go than the delete budget allows; the condition of the parent says how to confirm.
+    - alert: CopyholdNotificationsDelayed
+      expr: >-
+        max by (receiver) (copyhold_notification_delay_seconds) > 300
+        or min by (receiver) (copyhold_notification_secret_valid) == 0
+        or sum by (receiver) (rate(copyhold_notifications_total{result="not_stored"}[3m])) > 0
+      for: 5m
+      labels:
+        severity: warning
+      annotations:
+        summary: {{ "Notifications about permits do not reach the receiver {{ $labels.receiver }}." | quote }}
+        description: Check the receiver and its Secret. The controller's log names the cause.
+    - alert: CopyholdNotificationsUndelivered
+      expr: >-
+        max by (receiver) (copyhold_notifications_rejected) > 0
+        or sum by (receiver) (increase(copyhold_notifications_total{result=~"dropped|unverified"}[1h])) > 0
+      labels:
+        severity: warning
+      annotations:
+        summary: {{ "Copyhold has stopped sending some notifications to the receiver {{ $labels.receiver }}." | quote }}
+        description: >-
+          The receiver rejected a message, the outbox was full, or a permit failed verification. The controller's log names the permit.
     - alert: CopyholdClockSkew
       expr: max(abs(copyhold_clock_skew_seconds)) > 10
       for: 10m

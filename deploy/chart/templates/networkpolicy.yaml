@@ -1,7 +1,11 @@
 {{- if .Values.networkPolicy.enabled }}
 {{- $object := include "copyhold.objects" (list $ "manager/networkpolicy.yaml") | fromJsonArray | first }}
 {{- $ports := list }}
-{{- range .Values.networkPolicy.apiServerPorts }}
+{{- $numbers := .Values.networkPolicy.apiServerPorts }}
+{{- if .Values.notifications.secrets }}
+{{- $numbers = concat $numbers .Values.notifications.ports }}
+{{- end }}
+{{- range $numbers | toJson | fromJsonArray | uniq }}
 {{- $ports = append $ports (dict "protocol" "TCP" "port" .) }}
 {{- end }}
 {{- $_ := set $object.spec "egress" (list (first $object.spec.egress) (dict "ports" $ports)) }}

@@ -4,6 +4,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from apis.meta import Manifest
+from manager.permits.notifications.notifier import Notifier
 from manager.permits.signing.keys import Keyring
 from manager.permits.validation.template import TemplateOf
 
@@ -27,7 +28,10 @@ class Permits:
     template_of: TemplateOf
     observer: PermitObserver = field(default_factory=PermitObserver)
     heads: dict[str, str] = field(default_factory=dict)
+    notifier: Notifier | None = None
 
     def forget(self, uid: str) -> None:
         """A permit is gone, or another replica's."""
         self.heads.pop(uid, None)
+        if self.notifier is not None:
+            self.notifier.forget(uid)

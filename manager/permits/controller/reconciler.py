@@ -21,6 +21,7 @@ from manager.permits.controller.activate import StepOutcome, activate, examine, 
 from manager.permits.controller.context import Permits
 from manager.permits.controller.prepare import PrepareOutcome, prepare_permit, retry
 from manager.permits.controller.revoke import describe_remaining, revoke
+from manager.permits.notifications.notifier import CURSOR
 from manager.permits.signing import verify
 from manager.permits.snapshot import secrets
 from manager.reconcile.apply import finish, retry_delay, set_finalizer
@@ -259,9 +260,11 @@ class _Reconcile:
     async def _delete(self, _: Due, now: datetime) -> bool:
         """Everything is gone, and the record need not be kept any longer."""
         parent, permits = self.state.parent, self.permits
+        if self._untold() or CURSOR in self.status:
+            await self._write(self.status if parent.deleting else manager_steps.retain(self.status, now))
+        if self._awaits_outbox(now):
+            return False
         if not parent.deleting:
-            if self._untold():
-                await self._write(manager_steps.retain(self.status, now))
             version = self.state.parent.resource_version
             await self.ctx.cluster.delete(
                 await self._resource(), parent.namespace, parent.name, uid=parent.uid, resource_version=version, proof=parent.uid
@@ -272,6 +275,16 @@ class _Reconcile:
         permits.forget(parent.uid)
         return False
 
+    def _awaits_outbox(self, now: datetime) -> bool:
+        """Whether the permit is the only copy of a notification. The notifier triggers a reconcile when it is not any more."""
+        parent, notifier = self.state.parent, self.permits.notifier
+        deadline = None if notifier is None else notifier.deadline(parent.uid)
+        if deadline is None or (parent.deleting and now >= deadline):
+            return False
+        if parent.deleting:
+            self._look_at(deadline)
+        return True
+
     async def _remember(self) -> None:
         await self._write(self.status)
 
@@ -280,6 +293,9 @@ class _Reconcile:
         now = self.ctx.clock.now()
         if step is not None:
             status = append(status, self.state.parent.uid, step, at or now, self.permits.keyring.sign)
+        notifier = self.permits.notifier
+        cursor = None if notifier is None else notifier.cursor(self.state.parent.uid, status)
+        status = {key: value for key, value in status.items() if key != CURSOR} | ({} if cursor is None else {CURSOR: cursor})
         untold = [each for each in status.get("transitions") or () if not each.get("eventTime")]
         if untold:
             marked = [each if each.get("eventTime") else each | {"eventTime": format_time(now)} for each in status["transitions"]]
@@ -288,6 +304,8 @@ class _Reconcile:
         if account:
             status = status | {"serviceAccount": account}
         await self.state.save(status)
+        if notifier is not None:
+            notifier.submit(self.permit)
         if step is not None:
             self.permits.heads[self.state.parent.uid] = head(self.status)
         for each in untold:

@@ -208,6 +208,14 @@ def test_run_in_a_pod_knows_its_namespace(started: list[Any], monkeypatch: pytes
     assert started[1] == Settings(identity="me", namespace="tools", listen="0.0.0.0:8080")
 
 
+def test_run_takes_the_names_of_notification_secrets(started: list[Any]) -> None:
+    """A URL is refused, and is not repeated in the error."""
+    assert call("run", "--notification-secret", "slack", "--notification-secret", "archive.v2").exit_code == 0
+    assert started[1].notification_secrets == ("slack", "archive.v2")
+    refused = call("run", "--notification-secret", "https://127.0.0.1/t0ken")
+    assert (refused.exit_code, "t0ken" in refused.output) == (2, False)
+
+
 def test_run_passes_every_option_on(started: list[Any]) -> None:
     """Each by its name."""
     words = (

@@ -875,5 +875,10 @@ spec:
                       description: When the transition was reported as an Event. The hash does not cover this field.
                       type: string
                       format: date-time
+              notifyFrom:
+                description: The index of the first transition that is not yet queued for the notification receivers. Absent
+                  if all are queued.
+                type: integer
+                format: int64
     subresources:
       status: {}

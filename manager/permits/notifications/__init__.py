@@ -1,0 +1,1 @@
+"""Outgoing webhooks for the transitions of permits (docs/notifications.md)."""

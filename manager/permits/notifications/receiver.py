@@ -1,0 +1,108 @@
+"""A receiver of notifications: its settings from a Secret, and the request that it gets for a message."""
+
+import hmac
+import ssl
+from base64 import b64decode, b64encode
+from dataclasses import dataclass
+from enum import StrEnum
+from functools import lru_cache
+from urllib.parse import urlsplit
+
+import orjson
+
+from apis.meta import Manifest
+from apis.problems import Invalid
+from apis.reasons import Reason
+from policy.permits.slack import slack_message
+
+KEY_PREFIX = "whsec_"
+MIN_KEY_BYTES = 24
+"""The form of a key in the Standard Webhooks specification."""
+
+FIELDS = ("url", "format", "key", "ca.crt", "proxy")
+
+
+class Format(StrEnum):
+    """The format of the request body."""
+
+    JSON = "json"
+    SLACK = "slack"
+
+
+@dataclass(frozen=True, slots=True, repr=False)
+class Receiver:
+    """Where and how messages are sent. The URLs and the key are credentials."""
+
+    url: str
+    format: Format
+    key: bytes
+    tls: ssl.SSLContext
+    proxy: str
+
+    def request(self, summary: Manifest, timestamp: int) -> tuple[bytes, dict[str, str]]:
+        """The body and the headers for a message, signed as Standard Webhooks specifies. `timestamp` is the Unix time."""
+        transition = summary["transition"]
+        event = {"type": f"permit.{transition['type'].lower()}", "timestamp": transition["timestamp"], "data": summary}
+        body = orjson.dumps(slack_message(summary) if self.format is Format.SLACK else event)
+        headers = {
+            "Content-Type": "application/json",
+            "User-Agent": "copyhold",
+            "webhook-id": transition["hash"],
+            "webhook-timestamp": str(timestamp),
+        }
+        if self.key:
+            signature = hmac.digest(self.key, f"{transition['hash']}.{timestamp}.".encode() + body, "sha256")
+            headers["webhook-signature"] = f"v1,{b64encode(signature).decode()}"
+        return body, headers
+
+
+def parse_receiver(secret: Manifest | None, place: str) -> Receiver:
+    """The receiver that the Secret `place` (namespace/name) describes. Raises Invalid, without any value of the Secret."""
+    if secret is None:
+        raise Invalid(Reason.INVALID, f"Secret {place} does not exist: create it with the keys `url`, `format` and `key`")
+    data = secret.get("data") or {}
+    url, form, key, authority, proxy = (b64decode(data.get(field, "")).decode(errors="replace").strip() for field in FIELDS)
+
+    def invalid(field: str, remedy: str) -> Invalid:
+        return Invalid(Reason.INVALID, f"Secret {place}: `{field}` is {'invalid' if data.get(field) else 'missing'}: {remedy}")
+
+    if not _is_url(url):
+        raise invalid("url", "set it to a percent-encoded URL that starts with https:// or http://")
+    if proxy and not _is_url(proxy):
+        raise invalid("proxy", "set it to a URL such as http://proxy.example.com:3128")
+    if form not in ("", *Format):
+        raise invalid("format", "set it to `json` or `slack`")
+    decoded = _decode_key(key)
+    if len(decoded) < MIN_KEY_BYTES and (key or form != Format.SLACK):
+        raise invalid("key", f"set it to the output of `echo {KEY_PREFIX}$(openssl rand -base64 32)`, or set `format` to `slack`")
+    try:
+        tls = _tls(authority)
+    except (ssl.SSLError, TypeError, ValueError):
+        raise invalid("ca.crt", "set it to PEM-encoded certificates") from None
+    return Receiver(url, Format(form or Format.JSON), decoded, tls, proxy)
+
+
+def _is_url(text: str) -> bool:
+    try:
+        parts = urlsplit(text)
+        complete = parts.scheme in ("http", "https") and bool(parts.hostname) and parts.port != 0
+    except ValueError:  # a malformed host or port
+        return False
+    return complete and text.isascii() and text.isprintable() and " " not in text
+
+
+def _decode_key(text: str) -> bytes:
+    try:
+        return b64decode("".join(text.removeprefix(KEY_PREFIX).split()), validate=True)
+    except ValueError:  # the caller reports a key that is too short
+        return b""
+
+
+@lru_cache(maxsize=16)
+def _tls(authority: str) -> ssl.SSLContext:
+    """Trusts the system's CAs and `authority`. It is cached, because loading them blocks the event loop."""
+    context = ssl.create_default_context()
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT  # Python 3.13 would refuse private CAs that Go and curl accept
+    if authority:
+        context.load_verify_locations(cadata=authority)
+    return context

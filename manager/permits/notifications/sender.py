@@ -1,0 +1,150 @@
+"""Sends the messages of one outbox to its receiver, one at a time. A message is deleted only after a 2xx response."""
+
+import asyncio
+import contextlib
+import time
+from collections import Counter
+from collections.abc import Callable
+from datetime import datetime
+
+import structlog
+
+from apis.problems import Invalid, Problem, Unavailable
+from manager.kube.resources import SECRETS
+from manager.permits.notifications.outbox import REJECTED_LABEL, Outbox
+from manager.permits.notifications.receiver import Receiver, parse_receiver
+from manager.telemetry.notifications import NotificationMetrics
+from manager.transport.webhook import post
+from policy.kube.timestamps import EARLIEST, later
+from policy.permits.delivery import MAX_BACKOFF, DeliveryResult, Entry, backoff, overflow, result_of, retry_after, sending_order
+
+log = structlog.get_logger("copyhold")
+
+POLL_PERIOD = 5.0
+"""Seconds between two lists of an outbox. They find the messages of other replicas."""
+
+BATCH = 50
+"""Messages that are sent before the outbox and the receiver's Secret are read again."""
+
+
+class Sender:
+    """The delivery to one receiver."""
+
+    def __init__(self, outbox: Outbox, metrics: NotificationMetrics, now: Callable[[], datetime]) -> None:
+        self.outbox = outbox
+        self.wake = asyncio.Event()
+        self._metrics = metrics
+        self._now = now
+        self._name = outbox.receiver
+        self._failures = 0  # in a row
+        self._failures_by_permit: Counter[str] = Counter()
+        self._not_before = EARLIEST
+        self._delivered: set[str] = set()  # UIDs of entries, so that a failed delete does not repeat a message
+
+    async def run(self, leads: Callable[[], bool]) -> None:
+        """Send while `leads` is true, until cancelled. `wake` ends an idle wait, but not a back-off."""
+        while True:
+            self.wake.clear()
+            if pause := await self.deliver(leads):
+                await asyncio.sleep(pause)
+                continue
+            with contextlib.suppress(TimeoutError):  # it is time to list the outbox
+                await asyncio.wait_for(self.wake.wait(), POLL_PERIOD)
+
+    async def deliver(self, leads: Callable[[], bool]) -> float:
+        """Send a batch of messages, up to the first failure. Returns the seconds to wait; 0 if nothing failed."""
+        if not leads():
+            self._metrics.forget(self._name)
+            return 0.0
+        try:
+            await self._send_batch(leads)
+        except Problem as problem:
+            self._failures += 1
+            log.warning("notifications are delayed", receiver=self._name, message=str(problem), failures=self._failures)
+        except Exception:
+            self._failures += 1
+            log.exception("notifications are delayed by a defect", receiver=self._name)
+        else:
+            self._failures = 0
+        asked = (self._not_before - self._now()).total_seconds()
+        return min(max(asked, backoff(self._failures) if self._failures else 0.0), MAX_BACKOFF)
+
+    async def _send_batch(self, leads: Callable[[], bool]) -> None:
+        entries = await self._entries()
+        pending = sending_order(entries, self._failures_by_permit)
+        delay = max(((self._now() - entry.created).total_seconds() for entry in pending), default=0.0)
+        self._metrics.outbox(self._name, pending=len(pending), rejected=len(entries) - len(pending), delay=max(delay, 0.0))
+        receiver = await self._receiver()
+        self._not_before = max([self._not_before, *(entry.not_before for entry in pending if entry.not_before)])
+        for entry in pending[:BATCH]:
+            if not leads() or self._now() < self._not_before:
+                return
+            self._failures_by_permit[entry.permit] += 1
+            await self._send(receiver, entry)
+            del self._failures_by_permit[entry.permit]
+            self._failures = 0
+            self.wake.set()  # for the next batch, and for the metrics
+
+    async def _entries(self) -> list[Entry]:
+        """The messages that remain after a full outbox has been cut to its limits."""
+        entries = await self.outbox.entries()
+        self._delivered &= {entry.uid for entry in entries}
+        self._failures_by_permit = Counter({entry.permit: self._failures_by_permit[entry.permit] for entry in entries})
+        dropped = set(overflow(entries))
+        for entry in dropped:
+            await self.outbox.remove(entry)
+            self._metrics.count(self._name, DeliveryResult.DROPPED)
+            log.error("notification dropped: the outbox is full", receiver=self._name, uid=entry.permit, transition=entry.index)
+        return [entry for entry in entries if entry not in dropped]
+
+    async def _receiver(self) -> Receiver:
+        secret = await self.outbox.cluster.get(SECRETS, self.outbox.namespace, self._name)
+        try:
+            receiver = parse_receiver(secret, f"{self.outbox.namespace}/{self._name}")
+        except Invalid:
+            self._metrics.configured(self._name, valid=False)
+            raise
+        self._metrics.configured(self._name, valid=True)
+        return receiver
+
+    async def _send(self, receiver: Receiver, entry: Entry) -> None:
+        if entry.uid not in self._delivered:
+            try:
+                summary = await self.outbox.read(entry)
+                if summary is None:
+                    return
+                body, headers = receiver.request(summary, int(time.time()))
+            except (KeyError, ValueError):
+                await self._reject(entry, "damaged")
+                return
+            status = await self._post(receiver, entry, body, headers)
+            if result_of(status) is DeliveryResult.REJECTED:
+                await self._reject(entry, str(status))
+                return
+            self._metrics.count(self._name, DeliveryResult.DELIVERED)
+            self._delivered.add(entry.uid)
+        await self.outbox.remove(entry)
+
+    async def _post(self, receiver: Receiver, entry: Entry, body: bytes, headers: dict[str, str]) -> int:
+        """Return the status of a final response. Raises Unavailable if the message must be sent again."""
+        try:
+            status, header = await post(receiver.url, body, headers, tls=receiver.tls, proxy=receiver.proxy)
+        except Unavailable:
+            self._metrics.count(self._name, DeliveryResult.FAILED)
+            raise
+        if result_of(status) is not DeliveryResult.FAILED:
+            return status
+        self._metrics.count(self._name, DeliveryResult.FAILED)
+        if seconds := retry_after(header, self._now()):
+            self._not_before = later(self._now(), seconds)
+            await self.outbox.postpone(entry, self._not_before)
+        remedy = "check `url` and `key` in its Secret" if status < 500 and status != 429 else "the message is sent again"
+        raise Unavailable(f"the receiver responded with status {status}: {remedy}")
+
+    async def _reject(self, entry: Entry, why: str) -> None:
+        await self.outbox.reject(entry, why)
+        self._metrics.count(self._name, DeliveryResult.REJECTED)
+        remedy = f"to send it again, run: kubectl label secret -n {self.outbox.namespace} {entry.name} {REJECTED_LABEL}-"
+        log.error(
+            "notification rejected", receiver=self._name, uid=entry.permit, transition=entry.index, status=why, message=remedy
+        )

@@ -1,0 +1,52 @@
+"""The examples and tables of docs/notifications.md agree with the code."""
+
+import json
+import re
+import time
+from typing import Any
+
+import yaml
+
+from manager.permits.controller.events import line
+from manager.permits.notifications.receiver import FIELDS, parse_receiver
+from manager.telemetry.metrics import Metrics
+from policy.permits.delivery import DeliveryResult
+from policy.permits.summary import summarize
+from tests.docs.pages import DOCS, table
+from tests.manager.permits.lifecycle import Life
+from tests.support.receiver import receiver_secret
+
+TEXT = (DOCS / "notifications.md").read_text()
+PERMIT = Life().active().permit
+TRANSITION = PERMIT["status"]["transitions"][-1]
+
+
+def block(language: str) -> str:
+    """The first code block in a language."""
+    return str(re.findall(rf"^```{language}\n(.*?)^```$", TEXT, re.MULTILINE | re.DOTALL)[0])
+
+
+def named(head: str) -> set[str]:
+    """The names in the first column of a table."""
+    return {name for row in table(TEXT, head) for name in re.findall(r"`(.+?)`", row[0])}
+
+
+def test_the_example_verifies_a_message_for_the_example_secret() -> None:
+    """The message has the fields of the JSON example, and a changed body is refused."""
+    secrets = [each["stringData"] for each in yaml.safe_load_all(block("yaml"))]
+    _, archive = (parse_receiver(receiver_secret("example", **fields), "example") for fields in secrets)
+    body, headers = archive.request(summarize(PERMIT, TRANSITION), int(time.time()))
+    scope: dict[str, Any] = {}
+    exec(block("python"), scope)
+    assert [scope["is_authentic"](secrets[1]["key"], headers, each) for each in (body, body + b" ")] == [True, False]
+    sent, shown = json.loads(body), json.loads(block("json"))
+    assert (sent["type"], list(sent), list(sent["data"])) == (shown["type"], list(shown), list(shown["data"]))
+
+
+def test_the_tables_are_complete() -> None:
+    """They list the keys of the Secret, the fields of the log line, the metrics and their results."""
+    metrics = set(re.findall(r"# TYPE (copyhold_notification\w+)", Metrics().text().decode()))
+    assert named("Key") == set(FIELDS)
+    assert named("Field") == set(line(PERMIT, TRANSITION | {"message": "any"}))
+    assert named("Metric") == metrics
+    assert [result for result in DeliveryResult if f"`{result}`" not in TEXT] == []

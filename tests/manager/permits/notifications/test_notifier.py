@@ -1,0 +1,207 @@
+"""From a stored permit to the receiver, one step at a time and with a clock that the test moves."""
+
+from collections.abc import AsyncIterator
+from dataclasses import dataclass
+from datetime import timedelta
+from email.utils import format_datetime
+from random import Random
+from typing import Any
+
+import pytest
+
+from apis.problems import Unavailable
+from manager.kube.client import ApiCluster
+from manager.permits.notifications.notifier import CURSOR, Notifier
+from manager.permits.notifications.outbox import REJECTED_LABEL, Outbox
+from manager.permits.signing.keys import Keyring
+from manager.telemetry.metrics import Metrics
+from manager.transport.client import Client
+from policy.permits import delivery
+from tests.manager.permits.lifecycle import BOB, Life
+from tests.realserver.access import Access
+from tests.support.api import Api, ref
+from tests.support.controller import Clock, endpoint
+from tests.support.logs import logged
+from tests.support.receiver import TOKEN, Receiver
+
+
+@dataclass
+class Setup:
+    """A notifier with the receiver `hook`, in a namespace of its own."""
+
+    api: Api
+    cluster: ApiCluster
+    namespace: str
+    keyring: Keyring
+    receiver: Receiver
+    clock: Clock
+
+    def restart(self) -> None:
+        """Continue with a notifier that has no memory."""
+        self.metrics = Metrics()
+        self.notifier = Notifier(self.cluster, self.namespace, ["hook"], self.keyring, self.metrics.notifications, self.clock)
+
+    def configure(self, **fields: str) -> None:
+        """Write the receiver's Secret."""
+        secret = self.receiver.secret("hook", **fields) | ref("v1", "Secret", "hook", self.namespace)
+        self.api.apply(secret).expect(200, 201)
+
+    def life(self, uid: str = "a", **spec: Any) -> Life:
+        """A new permit that the keyring signs."""
+        life = Life()
+        life.sign = self.keyring.sign  # type: ignore[method-assign]
+        life.permit["metadata"]["uid"] = uid
+        life.permit["spec"] |= spec
+        del life.permit["spec"]["requester"]["seal"]
+        life.seal()
+        return life
+
+    async def store(self, life: Life) -> list[str]:
+        """Copy all transitions to the outbox. Returns their hashes."""
+        self.notifier.submit(life.permit | {"status": life.status | {CURSOR: 0}})
+        assert await self.notifier.flush(lambda _uid: None)
+        return [each["hash"] for each in life.status["transitions"]]
+
+    async def deliver(self) -> float:
+        """Send one batch. Returns the pause that follows."""
+        return await self.notifier.senders["hook"].deliver(lambda: True)
+
+    def metric(self, name: str, **labels: str) -> float | None:
+        """The value of a series of the receiver."""
+        return self.metrics.registry.get_sample_value(f"copyhold_{name}", {"receiver": "hook", **labels})
+
+
+@pytest.fixture
+async def setup(server: Access, api: Api, namespace: str) -> AsyncIterator[Setup]:
+    """The receiver listens and is configured."""
+    client, clock = Client(endpoint(server)), Clock()
+    cluster = ApiCluster(client)
+    keyring = Keyring(cluster, namespace, clock)
+    await keyring.refresh()
+    with Receiver().listen() as receiver:
+        made = Setup(api, cluster, namespace, keyring, receiver, clock)
+        made.restart()
+        made.configure()
+        yield made
+    await client.close()
+
+
+async def test_a_failing_receiver_gets_every_message_later_and_shows_in_the_metrics(setup: Setup) -> None:
+    """The pause grows, and the log has no URL."""
+    hashes = await setup.store(setup.life().requested())
+    setup.receiver.respond = lambda _request: (500, {})
+    setup.clock.forward(hours=1)
+    with logged() as lines:
+        assert [await setup.deliver() for _ in range(3)] == [1, 2, 4]
+    assert (setup.metric("notifications_pending"), setup.metric("notifications_total", result="failed")) == (2, 3)
+    assert (setup.metric("notification_delay_seconds") or 0) >= 3599
+    assert "status 500" in str(lines)
+    assert TOKEN not in str(lines) + setup.metrics.text().decode()
+    setup.receiver.respond = lambda _request: (204, {})
+    assert [await setup.deliver() for _ in range(2)] == [0, 0]
+    assert ([request.id for request in setup.receiver.accepted], setup.metric("notifications_pending")) == (hashes, 0)
+
+
+@pytest.mark.parametrize("date", [False, True])
+async def test_retry_after_is_obeyed_across_a_restart(setup: Setup, date: bool) -> None:
+    """It also applies to the messages of other permits."""
+    hashes = await setup.store(setup.life().created())
+    header = format_datetime(setup.clock() + timedelta(hours=1), usegmt=True) if date else "3600"
+    setup.receiver.respond = lambda _request: (429, {"Retry-After": header})
+    await setup.deliver()
+    setup.receiver.respond = lambda _request: (200, {})
+    setup.restart()
+    hashes += await setup.store(setup.life("b").created())
+    setup.clock.forward(minutes=50)
+    await setup.deliver()
+    assert len(setup.receiver.requests) == 1
+    setup.clock.forward(minutes=11)
+    await setup.deliver()
+    assert setup.receiver.ids() == hashes
+
+
+async def test_a_rejected_message_is_kept_and_blocks_nothing(setup: Setup) -> None:
+    """The command in the log sends it again."""
+    first, second = await setup.store(setup.life().requested())
+    setup.receiver.respond = lambda request: (400 if request.id == first else 200, {})
+    with logged() as lines:
+        await setup.deliver()
+        await setup.deliver()
+    assert ([request.id for request in setup.receiver.requests], setup.metric("notifications_rejected")) == ([first, second], 1)
+    [(*_, namespace, name, label)] = [line["message"].split() for line in lines if line["event"] == "notification rejected"]
+    setup.api.merge_patch(ref("v1", "Secret", name, namespace), {"metadata": {"labels": {REJECTED_LABEL: None}}}).expect(200)
+    setup.receiver.respond = lambda _request: (200, {})
+    await setup.deliver()
+    assert (label, setup.receiver.ids()) == (f"{REJECTED_LABEL}-", [second, first])
+
+
+async def test_a_message_that_always_fails_blocks_only_its_own_permit(setup: Setup) -> None:
+    """The later messages of that permit wait, so that they stay in order."""
+    poison, _ = await setup.store(setup.life("a").requested())
+    others = await setup.store(setup.life("b").requested())
+    setup.receiver.respond = lambda request: (500 if request.id == poison else 200, {})
+    await setup.deliver()
+    await setup.deliver()
+    assert setup.receiver.ids() == others
+
+
+async def test_messages_wait_for_a_missing_secret(setup: Setup) -> None:
+    """The new Secret takes effect without a restart, with its format."""
+    setup.api.delete(ref("v1", "Secret", "hook", setup.namespace)).expect(200)
+    await setup.store(setup.life().created())
+    with logged() as lines:
+        await setup.deliver()
+    assert f"Secret {setup.namespace}/hook does not exist" in str(lines)
+    assert setup.metric("notification_secret_valid") == 0
+    setup.configure(format="slack")
+    await setup.deliver()
+    assert ["*Created*" in request.json["text"] for request in setup.receiver.accepted] == [True]
+    assert setup.metric("notification_secret_valid") == 1
+
+
+async def test_a_permit_that_fails_verification_is_not_announced(setup: Setup) -> None:
+    """Its cursor is cleared, so that it can be deleted."""
+    life = setup.life().requested()
+    life.status["grants"][0]["verbs"] = ["*"]
+    await setup.store(life)
+    await setup.deliver()
+    assert (setup.receiver.requests, setup.metric("notifications_total", result="unverified")) == ([], 1)
+    assert setup.notifier.cursor("a", life.status | {CURSOR: 0}) is None
+
+
+async def test_a_failed_delete_does_not_repeat_a_message(setup: Setup, monkeypatch: pytest.MonkeyPatch) -> None:
+    """A chat channel would otherwise get it at every attempt."""
+
+    async def fail(*_: object) -> None:
+        raise Unavailable("the API server is busy")
+
+    await setup.store(setup.life().created())
+    monkeypatch.setattr(Outbox, "remove", fail)
+    assert ([await setup.deliver() for _ in range(2)], len(setup.receiver.requests)) == ([1, 2], 1)
+
+
+async def test_a_full_outbox_keeps_the_export(setup: Setup, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The dropped messages are counted."""
+    monkeypatch.setattr(delivery, "MAX_MESSAGES", 1)
+    await setup.store(setup.life().requested().ask("Denied", BOB))
+    await setup.deliver()
+    [request] = setup.receiver.accepted
+    assert (request.json["type"], request.json["data"]["export"]["kind"]) == ("permit.denied", "List")
+    assert setup.metric("notifications_total", result="dropped") == 2
+
+
+@pytest.mark.soak
+async def test_an_export_that_exceeds_a_secret_is_counted_and_blocks_nothing(setup: Setup) -> None:
+    """The other messages omit the large parameters."""
+    life = setup.life(params={"noise": Random(0).randbytes(1_100_000).hex()}).requested().ask("Denied", BOB)
+    hashes = await setup.store(life)
+    await setup.deliver()
+    assert (setup.receiver.ids(), setup.metric("notifications_total", result="dropped")) == (hashes[:2], 1)
+
+
+async def test_only_the_replica_with_the_shard_sends_and_reports(setup: Setup) -> None:
+    """A gauge of the previous owner would keep an alert firing."""
+    await setup.deliver()
+    await setup.store(setup.life().created())
+    await setup.notifier.senders["hook"].deliver(lambda: False)
+    assert (setup.receiver.requests, setup.metric("notifications_pending")) == ([], None)

@@ -1,0 +1,220 @@
+"""Notifications of a running controller with its shipped RBAC, while receivers, the outbox or the controller fail."""
+
+import asyncio
+import json
+import os
+from collections.abc import Iterator
+from itertools import count
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from apis.problems import Forbidden
+from manager.cli.permit.main import permit as permit_command
+from manager.permits.notifications.notifier import CURSOR
+from manager.permits.notifications.outbox import RECEIVER_LABEL
+from tests.scenario.permits.actions import expire, given, pass_time, target
+from tests.support.api import Manifest, eventually, ref
+from tests.support.controller import RunningController
+from tests.support.controller_rbac import NAMESPACE
+from tests.support.faults import Call, Fault, Faulty, Once, Send, fail, kill_after, kill_before
+from tests.support.permits import Permits
+from tests.support.receiver import Receiver, hashes_in
+
+STRIDE = int(os.environ.get("COPYHOLD_STRIDE", "3"))
+
+
+@pytest.fixture
+def archive(permits: Permits) -> Iterator[Receiver]:
+    """A JSON receiver that does not listen yet. Messages that a test leaves in the outboxes are deleted."""
+    with Receiver() as receiver:
+        permits.stage.create(receiver.secret(permits.stage.name("archive")))
+        yield receiver
+    for secret in outbox(permits):
+        permits.stage.api.delete(secret | {"apiVersion": "v1", "kind": "Secret"}).expect(200, 404)
+
+
+def controller(permits: Permits, *receivers: str) -> RunningController:
+    """A controller that sends to these receivers, and is not started yet."""
+    made = permits.stage.stopped_manager(permits=True)
+    made.receivers = tuple(map(permits.stage.name, receivers))
+    permits.stage.stack.callback(made.stop)
+    return made
+
+
+def outbox(permits: Permits) -> list[Manifest]:
+    """The undelivered messages of this test."""
+    items = permits.stage.api.list("v1", "Secret", NAMESPACE, labelSelector=RECEIVER_LABEL).expect(200).body["items"]
+    return [item for item in items if permits.stage.mark in item["metadata"]["name"]]
+
+
+def complete(receiver: Receiver, permit: Manifest) -> Manifest:
+    """Wait for the export of a permit, and check that each of its transitions arrived, in order. Returns the export."""
+
+    def messages() -> list[Manifest]:
+        found = [request.json["data"] for request in receiver.accepted]
+        found = [data for data in found if data["permit"]["uid"] == permit["metadata"]["uid"]]
+        return found if any("export" in data for data in found) else []
+
+    found = eventually(messages)
+    export: Manifest = next(data["export"] for data in found if "export" in data)
+    assert list(dict.fromkeys(data["transition"]["hash"] for data in found)) == hashes_in(export)
+    return export
+
+
+@pytest.mark.essential
+def test_an_archive_and_a_chat_get_each_transition_while_another_receiver_hangs(
+    permits: Permits, archive: Receiver, tmp_path: Path
+) -> None:
+    """The last message verifies after the permit is deleted."""
+    with Receiver().listen() as chat, Receiver().listen() as slow:
+        slow.respond = slow.hang
+        archive.listen()
+        permits.stage.create(chat.secret(permits.stage.name("chat"), format="slack"))
+        permits.stage.create(slow.secret(permits.stage.name("slow")))
+        controller(permits, "slow", "archive", "chat").start()
+        permit = given(permits, permits.template(defaultDuration="1h"), reason="<!channel>")
+        permits.patch(permit, phase="Expired").expect(200)
+        permits.ended(permit)
+        export = complete(archive, permit)
+        eventually(lambda: chat.ids() == hashes_in(export))
+    assert [(request.id, request.signed) for request in archive.accepted] == [(each, True) for each in hashes_in(export)]
+    assert f"--digest {permit['status']['request']['digest']}`" in chat.accepted[1].json["text"]
+    (file := tmp_path / "export.json").write_text(json.dumps(export))
+    verified = CliRunner().invoke(permit_command, ["verify", str(file), "--keys", str(file), "--known", archive.ids()[-1]])
+    assert verified.exit_code == 0, verified.output
+
+
+@pytest.mark.soak
+def test_messages_outlive_the_namespace_and_the_controller(permits: Permits, archive: Receiver) -> None:
+    """The receiver is down until both are gone."""
+    manager = controller(permits, "archive").start()
+    permit = given(permits, permits.template(defaultDuration="1h", keepFor="365d"))
+    namespace = ref("v1", "Namespace", permits.home)
+    permits.stage.api.delete(namespace).expect(200)
+    permits.stage.gone(namespace, timeout=60)
+    manager.stop()
+    archive.listen()
+    manager.start()
+    assert complete(archive, permit)["items"][0]["status"]["phase"] == "Expired"
+    eventually(lambda: not outbox(permits))
+
+
+@pytest.mark.soak
+def test_a_withdrawal_is_announced(permits: Permits, archive: Receiver) -> None:
+    """The requester deletes a permit that waits for its review."""
+    manager = controller(permits, "archive").start()
+    permit = permits.asked(permits.template())
+    permits.as_(permits.alice).delete(permit).expect(200)
+    permits.ended(permit)
+    manager.stop()
+    archive.listen()
+    manager.start()
+    last = complete(archive, permit)["items"][0]["status"]["transitions"][-1]
+    assert (last["reason"], manager.transitions[-1]["hash"]) == ("Withdrawn", last["hash"])
+
+
+@pytest.mark.soak
+def test_enabling_notifications_replays_nothing(permits: Permits, archive: Receiver) -> None:
+    """Without a receiver the controller writes no cursor and no Secret. With one, a restart repeats nothing."""
+    before = controller(permits).start()
+    permit = given(permits, permits.template(defaultDuration="1h", keepFor="1h"))
+    before.stop()
+    assert CURSOR not in permits.stage.read(permit)["status"]
+    assert [sent for sent in before.sent if sent.writes and "/secrets" in sent.path] == []
+    archive.listen()
+    manager = controller(permits, "archive").start()
+    last = expire(permits, permit)["status"]["transitions"][-1]
+    permits.stage.becomes(permit, lambda live: CURSOR not in live["status"])
+    eventually(lambda: not outbox(permits))
+    mark = len(manager.sent)
+    assert manager.restart().writes_since(mark) == []
+    assert [request.id for request in archive.requests] == [last["hash"]]
+
+
+async def hang(_faulty: Faulty, _send: Send) -> None:
+    """The request gets no response."""
+    await asyncio.Event().wait()
+
+
+def with_broken_outbox(permits: Permits, fault: Fault) -> RunningController:
+    """A running controller that cannot create messages."""
+
+    def judge(call: Call) -> Fault | None:
+        return fault if call.verb == "create" and call.resource.plural == "secrets" else None
+
+    manager = controller(permits, "archive")
+    manager.wrap = lambda cluster: Faulty(cluster, judge)
+    return manager.start()
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("fault", [hang, fail(Forbidden("exceeded quota"))], ids=["hangs", "is refused"])
+def test_a_broken_outbox_delays_no_grant_and_no_revocation(permits: Permits, archive: Receiver, fault: Fault) -> None:
+    """Only the deletion of the Expired permit waits, because it is the only copy of the messages."""
+    manager = with_broken_outbox(permits, fault)
+    permit = given(permits, permits.template(defaultDuration="1h"))
+    permits.stage.read(target(permits))
+    pass_time(manager, hours=2)
+    permits.stage.gone(target(permits))
+    assert permits.reaches(permit, "Expired")["status"][CURSOR] == 0
+    manager.idle()
+    manager.stop()
+    archive.listen()
+    controller(permits, "archive").start()
+    complete(archive, permit)
+    permits.ended(permit)
+
+
+@pytest.mark.soak
+@pytest.mark.usefixtures("archive")
+def test_a_broken_outbox_blocks_a_deletion_only_for_a_while(permits: Permits) -> None:
+    """Otherwise it would block the deletion of the namespace too."""
+    manager = with_broken_outbox(permits, fail(Forbidden("exceeded quota")))
+    permit = permits.asked(permits.template())
+    permits.as_(permits.alice).delete(permit).expect(200)
+    permits.reaches(permit, "Expired")
+    manager.idle()
+    permits.stage.read(permit)
+    pass_time(manager, minutes=6)
+    permits.ended(permit)
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize(("fault", "first"), [(kill_before, 1), (kill_after, 2)], ids=["before", "after"])
+def test_no_message_is_lost_when_the_controller_is_killed_at_a_write(
+    permits: Permits, archive: Receiver, fault: Fault, first: int
+) -> None:
+    """Each round kills it at a later write of a permit's life, until the life has fewer writes."""
+    archive.listen()
+    manager = controller(permits, "archive").start()
+    template = permits.template(defaultDuration="1h", approvals={"auto": True})
+    for number in count(min(first, STRIDE), STRIDE):
+        if not _live_with_kill(permits, manager, archive, template, Once(number, fault, writes_only=True)):
+            break
+    assert number > 15
+
+
+def _live_with_kill(permits: Permits, manager: RunningController, archive: Receiver, template: Manifest, once: Once) -> bool:
+    """Take one permit from its request to its deletion. Returns whether the controller was killed."""
+    lives: list[Faulty] = []
+
+    def wrap(cluster: object) -> Faulty:
+        lives.append(Faulty(cluster, once))  # type: ignore[arg-type]
+        return lives[-1]
+
+    def phase() -> str:
+        if lives[-1].killed.is_set():
+            manager.restart()
+        reply = permits.stage.api.get(permit)
+        return "deleted" if reply.status == 404 else str(reply.body["status"]["phase"])
+
+    manager.wrap = wrap
+    manager.restart()
+    permit = permits.ask(template).expect(201).body
+    eventually(lambda: phase() == "Active")
+    permits.patch(permit, phase="Expired").expect(200)
+    eventually(lambda: phase() == "deleted" and not outbox(permits))
+    complete(archive, permit)
+    return once.hit is not None
