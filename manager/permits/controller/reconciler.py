@@ -113,6 +113,8 @@ class _Reconcile:
             self.result.finished = True
             return False
         found = due(self.permit, now, namespace_terminating=self._going())
+        if self.state.records and found.action in (Action.RETAIN, Action.DELETE):
+            found = Due(Action.TAKE_BACK)  # the status was wiped, and the records were recovered from the targets
         self._stands(found, now)
         asked = None if found.action in (Action.CREATE, Action.EXPIRE) else await self._annotated(now)
         needs_proof = found.action not in _NEEDS_NO_PROOF if asked is None else phase_of(asked.status) is not Phase.EXPIRED
