@@ -18,6 +18,7 @@ from manager.controller.triggers import Listeners
 from manager.election.elector import Elector, NoElection
 from manager.kube.interfaces import Cluster
 from manager.permits.controller.context import Permits
+from manager.permits.controller.leftovers import LeftoverLoop
 from manager.permits.controller.reconciler import PermitReconciler
 from manager.permits.controller.revoke import revoke
 from manager.permits.controller.template_status import PermitTemplateLoop
@@ -72,6 +73,9 @@ class WiredController(Controller):
             if (notifier := permits.notifier) is not None and (options.kinds is None or PERMIT in options.kinds):
                 tasks.append(lambda: notifier.run(elector.holds, self.queue.add))
             listeners |= {"template_changed": templates.changed, "spaces_changed": templates.moved}
+            self.leftovers = LeftoverLoop(elector, permits.observer)
+            tasks.append(lambda: self.leftovers.run(self))
+            listeners |= {"target_changed": self.leftovers.changed}
         for loop in status_loops:
             loop.observer = observer
             tasks.append(loop.run)

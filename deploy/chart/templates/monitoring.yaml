@@ -46,7 +46,8 @@ spec:
         summary: Access that a permit gave is still there although its time is over.
         description: >-
           kubectl get resourcepermits -A shows which; the condition of the permit says what keeps it (RevocationIncomplete: a foreign finalizer,
-          or a kind that is missing in permits.kinds).
+          or a kind that is missing in permits.kinds). If no permit is listed, it was deleted and a target remains: search the controller's
+          log for "target of a deleted permit".
     - alert: CopyholdDown
       expr: sum(copyhold_leases_held) < 4 or absent(copyhold_leases_held)
       for: 2m
