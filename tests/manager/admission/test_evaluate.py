@@ -183,6 +183,11 @@ def of_permits(user: User) -> Iterator[AdmissionRequest]:
             yield request(user, kind, PLURAL, None, permit({}, spec=spec))
             yield request(user, kind, PLURAL, permit({}), permit({}, spec=spec))
         yield request(user, kind, PLURAL, permit({}), permit({}, metadata={"name": "p", "namespace": namespace, "uid": "f00d"}))
+        for requester in (user.name, "another"):
+            old = permit({}, spec={"requester": {"name": requester, "type": "User"}})
+            owner = {"apiVersion": "v1", "kind": "ConfigMap", "name": "owner", "uid": "0"}
+            yield request(user, kind, PLURAL, old, None)
+            yield request(user, kind, PLURAL, old, old | {"metadata": old["metadata"] | {"ownerReferences": [owner]}})
 
 
 def of_origin(user: User) -> Iterator[AdmissionRequest]:

@@ -53,7 +53,8 @@ def test_10_4_07_manual_approve_records_the_authenticated_reviewer_and_what_they
 
 def test_10_4_07_manual_deny_gives_nothing_and_is_final(permits: Permits) -> None:
     """The denial records who and why; nobody can approve it afterwards, and who may write the status can end it."""
-    permit = permits.asked(offered(permits))
+    permits.stage.manager(permits=True)
+    permit = permits.asked(permits.template(keepFor="1h"))
     permits.patch(permit, phase="Denied", review={"message": "not today"}).expect(200)
     denied = permits.reaches(permit, "Denied")
     found = denied["status"]["review"]
@@ -64,7 +65,7 @@ def test_10_4_07_manual_deny_gives_nothing_and_is_final(permits: Permits) -> Non
     message = permits.patch(permit, by=carol, phase="Approved").expect(422).message
     assert "invalid ResourcePermit transition: cannot approve a denied request" in message
     permits.patch(permit, by=carol, phase="Expired").expect(200)
-    permits.ended(permit)
+    permits.over(permit)
     permits.stage.api.get(target(permits)).expect(404)
 
 
@@ -139,34 +140,29 @@ def _binding(name: str) -> Manifest:
 
 
 def test_10_4_09_a_condition_sees_name_and_groups_of_who_asked(permits: Permits) -> None:
-    """One who is neither named nor in the group cannot be approved; who is, can."""
+    """One who is neither named nor in the group is refused at once; who is, can be approved."""
     conditions = [f"requester.name == '{permits.alice}'", "'dba' in requester.groups"]
     template = offered(permits, conditions=conditions)
     carol = permits.requester("carol")
-    for asked, code in (
-        (permits.asked(template), 200),
-        (permits.asked(template, by=carol, groups=("dba",)), 200),
-        (permits.asked(template, by=carol, groups=("sre",)), 403),
-    ):
-        reply = permits.as_(permits.bob).merge_patch(asked, {"status": {"phase": "Approved"}}, subresource="status", dryRun="All")
-        assert reply.status == code, reply.message
-        assert code == 200 or "none of the approval conditions were met" in reply.message
+    for asked in (permits.asked(template), permits.asked(template, by=carol, groups=("dba",))):
+        bob = permits.as_(permits.bob)
+        bob.merge_patch(asked, {"status": {"phase": "Approved"}}, subresource="status", dryRun="All").expect(200)
+    assert "no reviewer could approve" in permits.ask(template, by=carol, groups=("sre",)).expect(403).message
 
 
 def test_10_4_09_a_forged_requester_is_overwritten_and_refused(permits: Permits) -> None:
     """Neither name nor groups that the client writes count, at creation or later."""
     conditions = ["requester.name == 'root'", "'dba' in requester.groups"]
     template = offered(permits, auto=True, conditions=conditions)
-    forged = {"name": "root", "type": "User", "groups": ["dba"], "uid": "1", "seal": {"key": "x", "signature": "y"}}
+    forged = {"name": "root", "type": "User", "groups": ["dba"], "uid": "1"}
     assert "none of the approval conditions were met" in permits.ask(template, requester=forged).expect(403).message
     byhand = permits.template("byhand", impersonation=template["spec"]["impersonation"], approvals={"conditions": conditions})
-    permit = permits.asked(byhand, requester=forged)
+    assert "no reviewer could approve" in permits.ask(byhand, requester=forged).expect(403).message
+    permit = permits.asked(permits.template("open"), requester=forged)
     requester = permit["spec"]["requester"]
     assert (requester["name"], requester["type"]) == (permits.alice, "User")
     assert "dba" not in requester["groups"]
-    assert requester["seal"]["signature"] != "y"
     assert permit["status"]["transitions"][0]["actor"]["name"] == permits.alice
-    assert "none of the approval conditions were met" in permits.patch(permit, phase="Approved").expect(403).message
     permits.stage.grant_user(permits.alice, [RULES[0] | {"verbs": ["patch"]}], permits.home)
     alice = permits.as_(permits.alice)
     assert "spec cannot be changed" in alice.merge_patch(permit, {"spec": {"requester": forged}}).expect(403).message

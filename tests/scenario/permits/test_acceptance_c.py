@@ -116,17 +116,15 @@ def test_10_4_17_before_a_decision_who_may_deletes_a_permit(permits: Permits) ->
 
 
 def test_10_4_17_a_permit_that_was_decided_about_is_ended_before_it_is_deleted(permits: Permits) -> None:
-    """Approved, Active, Denied and Failed: the refusal names the phase and the remedy."""
+    """Approved, Active and Failed: the refusal names the phase and the remedy."""
     stage = permits.stage
     stage.manager(permits=True)
     stage.service_account("powerless")
     template = permits.template(keepFor="1h")
     fails = permits.template("fails", impersonation={"name": "powerless"})
-    denied, approved = permits.asked(template), permits.asked(permits.template("later", config_map("later")))
-    permits.patch(denied, phase="Denied").expect(200)
+    approved = permits.asked(permits.template("later", config_map("later")))
     permits.approve(approved, request={"startTime": "2099-01-01T00:00:00Z"})
     found = {
-        "Denied": denied,
         "Approved": approved,
         "Failed": permits.asked(fails, phase="Failed"),
         "Active": given(permits, template),

@@ -23,7 +23,6 @@ FORGED_REQUESTERS: Mapping[str, Manifest] = {
     "another user": {"name": "carol", "type": "User"},
     "the manager": {"name": "copyhold", "type": "System"},
     "groups": {"name": "carol", "type": "User", "groups": ["system:masters"]},
-    "a seal": {"name": "carol", "type": "User", "seal": {"key": "k", "signature": "c2lnbmF0dXJl"}},
 }
 
 
@@ -153,7 +152,7 @@ def test_a_status_in_the_permit_itself_counts_for_nothing(permits: Permits) -> N
     template = permits.template()
     other = permits.asked(template)
     spec = {"template": other["spec"]["template"]}
-    approved = other["status"] | {"phase": "Approved"} | a_review(other)
+    approved = other["status"] | {"phase": "Approved"} | a_review(other) | {"transitions": []}
     made = ref(VERSION, "ResourcePermit", permits.stage.name("dressed"), permits.home) | {"spec": spec, "status": approved}
     permit = permits.as_(permits.alice).create(made).expect(201).body
     permits.stage.made.append(permit)

@@ -97,12 +97,11 @@ def vaults(permits: Permits, permit: Manifest) -> list[Manifest]:
 def test_a_permit_is_not_dropped_to_hide_it_and_leaves_nothing_when_it_goes(
     permits: Permits, phase: Callable[[Permits], Manifest]
 ) -> None:
-    """Whoever may delete permits deletes what nobody decided about; an administrator any, and everything goes with it."""
+    """The requester can delete an undecided permit, and an administrator any. All of its objects are deleted with it."""
     stage = permits.stage
     manager = stage.manager(permits=True)
     permit = phase(permits)
-    carol = permits.requester("carol")
-    reply = permits.as_(carol).delete(permit)
+    reply = permits.as_(permits.alice).delete(permit)
     if PHASES[phase]:
         reply.expect(200, 202)
     else:

@@ -122,7 +122,8 @@ def test_case_085_an_account_is_the_same_by_its_token_and_by_its_name(permits: P
     bot = stage.service_account("bot")
     stage.grant(bot, [STATUS], permits.home)
     stage.manager(permits=True)
-    template = permits.template(approvals={"approvers": [{"kind": "ServiceAccount", "name": bot.user}]})
+    approvers = [{"kind": "ServiceAccount", "name": bot.user}, {"kind": "User", "name": permits.bob}]
+    template = permits.template(approvals={"approvers": approvers})
     permit = ref(VERSION, "ResourcePermit", stage.name("by-token"), permits.home)
     permit["spec"] = {"template": {"kind": LOCAL, "name": template["metadata"]["name"]}}
     by_token = stage.api.with_token(token_of(permits, bot.name))
@@ -311,11 +312,12 @@ def test_case_094_who_may_mint_tokens_is_given_everything(permits: Permits) -> N
         "subjects": [{"apiGroup": RBAC, "kind": "User", "name": "{{ request.username }}"}],
     }
     conditions = ["!grants.allow('get', '', 'secrets')"]
-    asked = permits.asked(permits.template("mints", {"targets": [role, bound]}, approvals={"conditions": conditions}))
+    asked = permits.asked(permits.template("mints", {"targets": [role, bound]}, approvals={"conditions": conditions}), "Failed")
     [row] = asked["status"]["grants"]
     assert row["resources"] == ["serviceaccounts/token"]
     assert row["subject"] == f"User/{permits.alice}"
-    assert "none of the approval conditions were met" in permits.patch(asked, phase="Approved").expect(403).message
+    assert asked["status"]["failure"]["reason"] == "NotApprovable"
+    permits.patch(asked, phase="Approved").expect(422)
 
 
 # 95: two at once.
