@@ -6,9 +6,9 @@ import pytest
 import yaml
 from pydantic import BaseModel
 
+from apis.copyhold.globalresourcepermittemplate import GlobalResourcePermitTemplateSpec
 from apis.copyhold.permitstatus import PermitActor, Phase
 from apis.copyhold.permittemplate import Approvals, Approver, PermitTemplateSpec
-from apis.copyhold.resourcepermittemplate import ResourcePermitTemplateSpec
 from apis.meta import Manifest
 from manager.cli.permit.main import permit
 from manager.permits.validation.template import judge, warnings
@@ -31,7 +31,7 @@ def fields(model: type[BaseModel]) -> list[str]:
 @pytest.mark.parametrize(
     ("model", "shown"),
     [
-        pytest.param(ResourcePermitTemplateSpec, TEMPLATE["spec"], id="spec"),
+        pytest.param(GlobalResourcePermitTemplateSpec, TEMPLATE["spec"], id="spec"),
         pytest.param(PermitTemplateSpec, TEMPLATE["spec"], id="both kinds"),
         pytest.param(Approvals, TEMPLATE["spec"]["approvals"], id="approvals"),
         pytest.param(Approver, TEMPLATE["spec"]["approvals"]["approvers"][0], id="approver"),
