@@ -6,6 +6,7 @@ because a message has the parameters of a permit.
 
 import contextlib
 import gzip
+import json
 import zlib
 from base64 import b64decode, b64encode
 from dataclasses import dataclass
@@ -40,7 +41,8 @@ class Outbox:
 
     async def add(self, summary: Manifest) -> bool:
         """Store a message, unless it is stored already. Returns False if it is too large for a Secret."""
-        transition, payload = summary["transition"], gzip.compress(orjson.dumps(summary), compresslevel=6)
+        transition = summary["transition"]
+        payload = gzip.compress(json.dumps(summary).encode(), compresslevel=6)  # orjson refuses deeply nested parameters
         if len(payload) > _MAX_PAYLOAD:
             return False
         entry = {"permit": summary["permit"]["uid"], "index": transition["index"], "size": len(payload)}

@@ -1,14 +1,13 @@
 """A receiver of notifications: its settings from a Secret, and the request that it gets for a message."""
 
 import hmac
+import json
 import ssl
 from base64 import b64decode, b64encode
 from dataclasses import dataclass
 from enum import StrEnum
 from functools import lru_cache
 from urllib.parse import urlsplit
-
-import orjson
 
 from apis.meta import Manifest
 from apis.problems import Invalid
@@ -43,7 +42,7 @@ class Receiver:
         """The body and the headers for a message, signed as Standard Webhooks specifies. `timestamp` is the Unix time."""
         transition = summary["transition"]
         event = {"type": f"permit.{transition['type'].lower()}", "timestamp": transition["timestamp"], "data": summary}
-        body = orjson.dumps(slack_message(summary) if self.format is Format.SLACK else event)
+        body = json.dumps(slack_message(summary) if self.format is Format.SLACK else event, separators=(",", ":")).encode()
         headers = {
             "Content-Type": "application/json",
             "User-Agent": "copyhold",

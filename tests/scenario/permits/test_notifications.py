@@ -3,13 +3,13 @@
 import asyncio
 import json
 import os
-from collections.abc import Iterator
 from itertools import count
 from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
 
+from apis.copyhold.resourcepermit import TRANSITION
 from apis.problems import Forbidden
 from manager.cli.permit.main import permit as permit_command
 from manager.permits.notifications.notifier import CURSOR
@@ -25,14 +25,23 @@ from tests.support.receiver import Receiver, hashes_in
 STRIDE = int(os.environ.get("COPYHOLD_STRIDE", "3"))
 
 
+def add_receiver(permits: Permits, word: str, **fields: str) -> Receiver:
+    """A receiver that does not listen yet. It keeps its port until the controllers have stopped."""
+    receiver = permits.stage.stack.enter_context(Receiver())
+    permits.stage.create(receiver.secret(permits.stage.name(word), **fields))
+    return receiver
+
+
 @pytest.fixture
-def archive(permits: Permits) -> Iterator[Receiver]:
-    """A JSON receiver that does not listen yet. Messages that a test leaves in the outboxes are deleted."""
-    with Receiver() as receiver:
-        permits.stage.create(receiver.secret(permits.stage.name("archive")))
-        yield receiver
-    for secret in outbox(permits):
-        permits.stage.api.delete(secret | {"apiVersion": "v1", "kind": "Secret"}).expect(200, 404)
+def archive(permits: Permits) -> Receiver:
+    """A JSON receiver. Messages that a test leaves in the outboxes are deleted."""
+
+    def clean_up() -> None:
+        for secret in outbox(permits):
+            permits.stage.api.delete(secret | {"apiVersion": "v1", "kind": "Secret"}).expect(200, 404)
+
+    permits.stage.stack.callback(clean_up)
+    return add_receiver(permits, "archive")
 
 
 def controller(permits: Permits, *receivers: str) -> RunningController:
@@ -68,17 +77,15 @@ def test_an_archive_and_a_chat_get_each_transition_while_another_receiver_hangs(
     permits: Permits, archive: Receiver, tmp_path: Path
 ) -> None:
     """The last message verifies after the permit is deleted."""
-    with Receiver().listen() as chat, Receiver().listen() as slow:
-        slow.respond = slow.hang
-        archive.listen()
-        permits.stage.create(chat.secret(permits.stage.name("chat"), format="slack"))
-        permits.stage.create(slow.secret(permits.stage.name("slow")))
-        controller(permits, "slow", "archive", "chat").start()
-        permit = given(permits, permits.template(defaultDuration="1h"), reason="<!channel>")
-        permits.patch(permit, phase="Expired").expect(200)
-        permits.ended(permit)
-        export = complete(archive, permit)
-        eventually(lambda: chat.ids() == hashes_in(export))
+    chat, slow = add_receiver(permits, "chat", format="slack").listen(), add_receiver(permits, "slow").listen()
+    slow.respond = slow.hang
+    archive.listen()
+    controller(permits, "slow", "archive", "chat").start()
+    permit = given(permits, permits.template(defaultDuration="1h"), reason="<!channel>")
+    permits.patch(permit, phase="Expired").expect(200)
+    permits.ended(permit)
+    export = complete(archive, permit)
+    eventually(lambda: chat.ids() == hashes_in(export))
     assert [(request.id, request.signed) for request in archive.accepted] == [(each, True) for each in hashes_in(export)]
     assert f"--digest {permit['status']['request']['digest']}`" in chat.accepted[1].json["text"]
     (file := tmp_path / "export.json").write_text(json.dumps(export))
@@ -113,6 +120,22 @@ def test_a_withdrawal_is_announced(permits: Permits, archive: Receiver) -> None:
     manager.start()
     last = complete(archive, permit)["items"][0]["status"]["transitions"][-1]
     assert (last["reason"], manager.transitions[-1]["hash"]) == ("Withdrawn", last["hash"])
+
+
+@pytest.mark.soak
+def test_an_end_by_the_requester_and_a_restored_copy_are_announced(permits: Permits, archive: Receiver) -> None:
+    """The copy has its own messages, without the transitions of the saved manifest."""
+    archive.listen()
+    controller(permits, "archive").start()
+    saved = given(permits, permits.template(defaultDuration="1h"))
+    rule = {"apiGroups": ["copyhold.dev"], "resources": ["resourcepermits"], "verbs": ["patch"]}
+    permits.stage.grant_user(permits.alice, [rule], permits.home)
+    permits.as_(permits.alice).merge_patch(saved, {"metadata": {"annotations": {TRANSITION: "Expired"}}}).expect(200)
+    permits.ended(saved)
+    metadata = {key: saved["metadata"][key] for key in ("namespace", "name")}
+    restored = permits.stage.api.create(saved | {"metadata": metadata}).expect(201).body
+    trails = [complete(archive, each)["items"][0]["status"]["transitions"] for each in (saved, restored)]
+    assert [(trail[-1]["reason"], len(trail)) for trail in trails] == [("ExpiredByUser", 6), ("Restored", 2)]
 
 
 @pytest.mark.soak

@@ -24,7 +24,7 @@ def receiver(place: Place) -> Iterator[Receiver]:
     place.end()
     with Receiver() as made:
         yield made
-    place.end()
+        place.end()
     _unregister(place)
 
 

@@ -1,5 +1,6 @@
 """From a stored permit to the receiver, one step at a time and with a clock that the test moves."""
 
+import json
 from collections.abc import AsyncIterator
 from dataclasses import dataclass
 from datetime import timedelta
@@ -197,6 +198,13 @@ async def test_an_export_that_exceeds_a_secret_is_counted_and_blocks_nothing(set
     hashes = await setup.store(life)
     await setup.deliver()
     assert (setup.receiver.ids(), setup.metric("notifications_total", result="dropped")) == (hashes[:2], 1)
+
+
+async def test_deeply_nested_parameters_do_not_suppress_a_message(setup: Setup) -> None:
+    """The API server accepts more levels than some JSON encoders."""
+    hashes = await setup.store(setup.life(params={"deep": json.loads("[" * 260 + "]" * 260)}).created())
+    await setup.deliver()
+    assert setup.receiver.ids() == hashes
 
 
 async def test_only_the_replica_with_the_shard_sends_and_reports(setup: Setup) -> None:
