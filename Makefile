@@ -96,13 +96,15 @@ crds: $(READY) ## Write deploy/crds from the models
 	write stakater-v2 templates.v2.stakater.com; \
 	rm -rf deploy/crds; mv "$$new" deploy/crds; chmod 755 deploy/crds; ls deploy/crds deploy/crds/*/
 
-# A chart reads no file outside its own folder, so it has copies of what the other folders of deploy hold.
+# A chart reads no file outside its own folder, so it has copies of what the other folders of deploy hold. The wheel does
+# not contain deploy either, so the examples get a copy of the roles that they bind.
 chart: ## Take deploy/crds, deploy/manager and deploy/families into the Helm chart
 	rm -rf deploy/chart/files
 	mkdir -p deploy/chart/files
 	cp -R deploy/crds deploy/manager deploy/families deploy/chart/files/
 	rm deploy/chart/files/manager/namespace.yaml
 	find deploy/chart/files -name kustomization.yaml -delete
+	cp deploy/manager/roles-users.yaml manager/examples/
 
 docs: $(READY) ## Write docs/reference.md from the models
 	$(BIN)/python -c 'from apis.kind import EVERY, kinds; from apis.reference import reference; print(reference(kinds(EVERY)), end="")' \

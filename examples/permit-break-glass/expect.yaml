@@ -1,13 +1,21 @@
 title: Access in an emergency, without a reviewer
 steps:
 - expect:
-    ready: {kind: ResourcePermitTemplate, namespace: payments, name: break-glass}
+    ready: {kind: GlobalResourcePermitTemplate, name: break-glass}
 - title: an engineer who is not in the group is refused
   as: {user: dave, groups: [engineers]}
   apply: permit.yaml
   refused: condition
-- title: alice is in the group
+- title: a reason without an incident number is refused
   as: &alice {user: alice, groups: [engineers, break-glass]}
+  apply:
+    apiVersion: copyhold.dev/v1alpha1
+    kind: ResourcePermit
+    metadata: {name: no-incident, namespace: payments}
+    spec: {template: {kind: GlobalResourcePermitTemplate, name: break-glass}, reason: just looking}
+  refused: spec.reason
+- title: alice is in the group, and names the incident
+  as: *alice
   apply: permit.yaml
 - title: and restarts things a moment later
   expect:
@@ -19,7 +27,7 @@ steps:
       apiVersion: copyhold.dev/v1alpha1
       kind: ResourcePermit
       metadata: {name: outage-7, namespace: payments}
-      spec: {requester: {name: alice}, reason: nobody can pay}
+      spec: {requester: {name: alice}, reason: "INC-7, nobody can pay"}
       status: {review: {verdict: Approved, reviewer: {type: System}}}
 - as: alice
   edit:
@@ -36,7 +44,7 @@ steps:
     rules: [{apiGroups: ["*"], resources: ["*"], verbs: ["*"]}]
   refused: held by
 
-- title: alice is done before the hour is over
+- title: alice ends her permit early, with the requester role alone
   as: *alice
   expire: {namespace: payments, name: outage-7, message: fixed}
 - title: the access is gone, and the record says who had it, when and why

@@ -1,17 +1,22 @@
 apiVersion: copyhold.dev/v1alpha1
-kind: ResourcePermitTemplate
+kind: GlobalResourcePermitTemplate
 metadata:
   name: break-glass
-  namespace: payments
 spec:
   impersonation:
     name: permit-runner
+    namespace: payments-runners
+  namespaceSelectors:
+  - matchLabels:
+      kubernetes.io/metadata.name: payments
   maxDuration: 1h
   keepFor: 90d
-  # Nobody has to be woken up: whoever is in the group gets it at once, and everybody sees that they did.
+  # No reviewer is needed. A member of the group gets access at once if the reason names an incident.
   approvals:
     auto: true
-    conditions: ["'break-glass' in requester.groups && has(request.spec.reason)"]
+    requireReason: true
+    reasonPattern: "INC-[0-9]+"
+    conditions: ["'break-glass' in requester.groups"]
   resources:
   - name: access
     targets:

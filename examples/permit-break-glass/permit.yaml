@@ -5,6 +5,6 @@ metadata:
   namespace: payments
 spec:
   template:
-    kind: ResourcePermitTemplate
+    kind: GlobalResourcePermitTemplate
     name: break-glass
-  reason: nobody can pay
+  reason: INC-7, nobody can pay

@@ -1,14 +1,14 @@
 title: Access to the custom resources of a team, found when it is asked for
 steps:
 - expect:
-    ready: {kind: ResourcePermitTemplate, namespace: library, name: database-operator}
+    ready: {kind: GlobalResourcePermitTemplate, name: database-operator}
 - title: there is no team of that name
   as: alice
   apply:
     apiVersion: copyhold.dev/v1alpha1
     kind: ResourcePermit
     metadata: {name: gardens, namespace: library}
-    spec: {template: {kind: ResourcePermitTemplate, name: database-operator}, params: {team: gardens}}
+    spec: {template: {kind: GlobalResourcePermitTemplate, name: database-operator}, params: {team: gardens}}
   refused: team
 - as: alice
   apply: permit.yaml

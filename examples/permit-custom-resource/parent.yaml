@@ -1,11 +1,14 @@
 apiVersion: copyhold.dev/v1alpha1
-kind: ResourcePermitTemplate
+kind: GlobalResourcePermitTemplate
 metadata:
   name: database-operator
-  namespace: library
 spec:
   impersonation:
     name: permit-runner
+    namespace: library-runners
+  namespaceSelectors:
+  - matchLabels:
+      kubernetes.io/metadata.name: library
   paramSchema:
     type: object
     required: [team]

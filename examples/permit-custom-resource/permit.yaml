@@ -5,7 +5,7 @@ metadata:
   namespace: library
 spec:
   template:
-    kind: ResourcePermitTemplate
+    kind: GlobalResourcePermitTemplate
     name: database-operator
   params:
     team: lending

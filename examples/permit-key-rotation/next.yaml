@@ -5,7 +5,7 @@ metadata:
   namespace: mint
 spec:
   template:
-    kind: ResourcePermitTemplate
+    kind: GlobalResourcePermitTemplate
     name: rotate
   reason: so that nobody has to remember
   duration: 40d

@@ -1,11 +1,14 @@
 apiVersion: copyhold.dev/v1alpha1
-kind: ResourcePermitTemplate
+kind: GlobalResourcePermitTemplate
 metadata:
   name: rotate
-  namespace: mint
 spec:
   impersonation:
     name: permit-runner
+    namespace: mint-runners
+  namespaceSelectors:
+  - matchLabels:
+      kubernetes.io/metadata.name: mint
   defaultDuration: 1h
   maxDuration: 60d
   keepFor: 365d

@@ -5,6 +5,6 @@ metadata:
   namespace: mint
 spec:
   template:
-    kind: ResourcePermitTemplate
+    kind: GlobalResourcePermitTemplate
     name: rotate
   reason: the yearly audit wants it

@@ -2,7 +2,7 @@ title: An engineer on call reads pods for 30 minutes
 steps:
 - title: alice may not read pods
   expect:
-    ready: {kind: ResourcePermitTemplate, namespace: shop, name: pod-reader}
+    ready: {kind: GlobalResourcePermitTemplate, name: pod-reader}
     cannot: &read {as: alice, verb: get, resource: pods/log, namespace: shop}
 
 - title: alice asks

@@ -1,11 +1,14 @@
 apiVersion: copyhold.dev/v1alpha1
-kind: ResourcePermitTemplate
+kind: GlobalResourcePermitTemplate
 metadata:
   name: pod-reader
-  namespace: shop
 spec:
   impersonation:
     name: permit-runner
+    namespace: shop-runners
+  namespaceSelectors:
+  - matchLabels:
+      kubernetes.io/metadata.name: shop
   paramSchema:
     type: object
     required: [user]

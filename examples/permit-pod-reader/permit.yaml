@@ -5,7 +5,7 @@ metadata:
   namespace: shop
 spec:
   template:
-    kind: ResourcePermitTemplate
+    kind: GlobalResourcePermitTemplate
     name: pod-reader
   params:
     user: alice

@@ -3,15 +3,16 @@ steps:
 - title: alice asks for one Secret, and for all of them
   as: alice
   apply: [permit.yaml, too-much.yaml]
-- expect:
+- title: no reviewer could approve all Secrets, so that request fails
+  expect:
     phases:
     - {namespace: ledger, name: restore-drill, phase: Requested}
-    - {namespace: ledger, name: everything, phase: Requested}
+    - {namespace: ledger, name: everything, phase: Failed, reason: NotApprovable}
 
 - title: who is not in the group cannot approve, whatever RBAC says
-  as: alice
+  as: dave
   approve: {namespace: ledger, name: restore-drill}
-  refused: cannot approve
+  refused: approve
 - title: bob approves
   as: &bob {user: bob, groups: [security]}
   approve: {namespace: ledger, name: restore-drill, message: as every year}
@@ -24,7 +25,7 @@ steps:
   approve: {namespace: ledger, name: restore-drill}
   refused: has approved already
 - title: carol approves too
-  as: &carol {user: carol, groups: [security]}
+  as: {user: carol, groups: [security]}
   approve: {namespace: ledger, name: restore-drill}
 - title: alice reads this Secret, and no other
   expect:
@@ -34,14 +35,20 @@ steps:
     - {as: alice, verb: get, resource: secrets, name: signing-key, namespace: ledger}
     - {as: alice, verb: list, resource: secrets, namespace: ledger}
 
-- title: all Secrets are more than anybody may approve
-  as: *carol
-  approve: {namespace: ledger, name: everything}
-  refused: condition
-- as: *carol
-  deny: {namespace: ledger, name: everything, message: name the one that you need}
+- title: alice asks for the signing key too
+  as: alice
+  apply:
+    apiVersion: copyhold.dev/v1alpha1
+    kind: ResourcePermit
+    metadata: {name: signing-key, namespace: ledger}
+    spec: {template: {kind: GlobalResourcePermitTemplate, name: secret-reader}, params: {secrets: [signing-key]}}
 - expect:
-    phases: {namespace: ledger, name: everything, phase: Denied}
+    phases: {namespace: ledger, name: signing-key, phase: Requested}
+- title: one reviewer is enough to deny it
+  as: *bob
+  deny: {namespace: ledger, name: signing-key, message: the drill does not need it}
+- expect:
+    phases: {namespace: ledger, name: signing-key, phase: Denied}
 
 - advance: 15m
 - title: a quarter of an hour later it is over

@@ -1,11 +1,14 @@
 apiVersion: copyhold.dev/v1alpha1
-kind: ResourcePermitTemplate
+kind: GlobalResourcePermitTemplate
 metadata:
   name: secret-reader
-  namespace: ledger
 spec:
   impersonation:
     name: permit-runner
+    namespace: ledger-runners
+  namespaceSelectors:
+  - matchLabels:
+      kubernetes.io/metadata.name: ledger
   paramSchema:
     type: object
     required: [secrets]

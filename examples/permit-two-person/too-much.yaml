@@ -5,7 +5,7 @@ metadata:
   namespace: ledger
 spec:
   template:
-    kind: ResourcePermitTemplate
+    kind: GlobalResourcePermitTemplate
     name: secret-reader
   params:
     secrets: []

@@ -1,11 +1,14 @@
 apiVersion: copyhold.dev/v1alpha1
-kind: ResourcePermitTemplate
+kind: GlobalResourcePermitTemplate
 metadata:
   name: maintenance
-  namespace: warehouse
 spec:
   impersonation:
     name: permit-runner
+    namespace: warehouse-runners
+  namespaceSelectors:
+  - matchLabels:
+      kubernetes.io/metadata.name: warehouse
   maxDuration: 4h
   keepFor: 30d
   approvals:

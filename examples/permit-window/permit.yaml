@@ -5,7 +5,7 @@ metadata:
   namespace: warehouse
 spec:
   template:
-    kind: ResourcePermitTemplate
+    kind: GlobalResourcePermitTemplate
     name: maintenance
   duration: 2h
   reason: move the stock to the new shelves

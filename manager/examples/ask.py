@@ -1,10 +1,14 @@
-"""Requests a permit transition as a user does: by writing `status.phase` and the digest of the approved snapshot."""
+"""Requests a permit transition as a user does: by writing the status, or the annotation if RBAC forbids that."""
 
+import json
 from datetime import datetime, timedelta
 from typing import Any
 
 from apis.copyhold.duration import extended_seconds
 from apis.copyhold.permitstatus import Phase
+from apis.copyhold.resourcepermit import TRANSITION
+from apis.problems import Forbidden
+from apis.reasons import Reason
 from manager.examples.script import Approve, TransitionRequest
 from manager.kube.dynamic import DynamicClient
 from manager.permits.status import digest_of
@@ -24,5 +28,10 @@ async def ask(editor: DynamicClient, phase: Phase, wanted: TransitionRequest, no
     status = {"phase": str(phase), **({"review": review} if review else {}), **({"request": request} if request else {})}
     ref = wanted.ref
     metadata = {"name": ref.name, "namespace": ref.namespace}
-    patch = {"apiVersion": ref.api_version, "kind": ref.kind, "metadata": metadata, "status": status}
-    await editor.edit(patch, manager=manager, subresource="status")
+    permit = {"apiVersion": ref.api_version, "kind": ref.kind, "metadata": metadata}
+    try:
+        await editor.edit(permit | {"status": status}, manager=manager, subresource="status")
+    except Forbidden as problem:
+        if problem.reason == Reason.REFUSED:
+            raise
+        await editor.edit(permit | {"metadata": metadata | {"annotations": {TRANSITION: json.dumps(status)}}}, manager=manager)

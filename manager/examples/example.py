@@ -23,6 +23,7 @@ from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.stakater import v2template
 from manager.dryrun.folder import Found, read
+from manager.examples.roles import bound_roles
 from manager.examples.script import Script, ScriptStep
 from manager.render.text import Unreadable, document
 from policy.account import by_family
@@ -51,9 +52,14 @@ class Setup:
         return self.folder.resolve().name
 
     @property
+    def roles(self) -> tuple[Manifest, ...]:
+        """Copyhold's ClusterRoles that the folder binds. A cluster on which Copyhold is installed has them already."""
+        return bound_roles(self.cluster)
+
+    @property
     def objects(self) -> tuple[Manifest, ...]:
-        """All of it, in order."""
-        return (*self.cluster, *self.parents)
+        """Everything that an empty cluster needs, in order."""
+        return (*self.roles, *self.cluster, *self.parents)
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,7 +80,8 @@ class Example:
         yield from dict.fromkeys(Ref.of(manifest) for manifest in self._manifests())
 
     def _manifests(self) -> Iterator[Manifest]:
-        yield from self.setup.objects
+        yield from self.setup.cluster
+        yield from self.setup.parents
         for step in self.applied.values():
             yield from step
 

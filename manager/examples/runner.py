@@ -179,6 +179,9 @@ class _Runner:
             in_process(wiring, begun=lambda cache: _tell(elector, cache))
         )
         self.checker = ExampleChecker(self.client, self.example.makes())
+        for role in self.example.setup.roles:
+            if not await self._there(Ref.of(role)):
+                await self._put(role)
         for manifest in self.example.setup.cluster:
             await self._put(manifest)
         if webhook is not None:

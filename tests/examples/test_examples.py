@@ -10,6 +10,7 @@ from manager.examples.example import Example, example
 from manager.examples.runner import RunOptions, run
 from manager.examples.script import ScriptStep
 from tests.realserver.access import Access
+from tests.support.api import Api
 from tests.support.controller import endpoint
 from tests.support.timeouts import scaled
 
@@ -30,8 +31,11 @@ def unhurried(read: Example) -> Example:
 
 
 @each
-async def test_an_example_comes_true(server: Access, family_crds: object, policies: object, folder: Path) -> None:
+async def test_an_example_comes_true(server: Access, api: Api, family_crds: object, policies: object, folder: Path) -> None:
     """Beside whatever else uses that server: an example touches nothing but its own."""
+    # Examples run side by side on the real server, and one that creates a shared role would delete it at its end.
+    for role in example(folder).setup.roles:
+        api.create(role).expect(201, 409)
     result = await run(unhurried(example(folder)), endpoint(server), RunOptions(leaving=scaled(75)))
     assert [f"{step.title}: {step.failure}" for step in result.steps if step.failure] == []
 

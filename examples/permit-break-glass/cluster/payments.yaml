@@ -22,13 +22,19 @@ spec:
       - name: checkout
         image: registry.example.com/checkout:1.4
 ---
-# Who acts for permits. A role can be given only by whom has its rights, so the account has them itself.
+# A user with `edit` can impersonate every ServiceAccount of the namespace, so the runner lives in another namespace.
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: payments-runners
+---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: permit-runner
-  namespace: payments
+  namespace: payments-runners
 ---
+# Kubernetes lets the runner grant only the permissions that it has itself.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -57,4 +63,4 @@ roleRef:
 subjects:
 - kind: ServiceAccount
   name: permit-runner
-  namespace: payments
+  namespace: payments-runners

@@ -1,29 +1,13 @@
-# Engineers may ask for permits, and end them.
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  name: engineers
-  namespace: payments
-rules:
-- apiGroups: [copyhold.dev]
-  resources: [resourcepermits]
-  verbs: [get, list, watch, create, patch]
-- apiGroups: [copyhold.dev]
-  resources: [resourcepermits/status]
-  verbs: [patch]
-- apiGroups: [copyhold.dev]
-  resources: [resourcepermittemplates]
-  verbs: [get, list]
----
+# Requesters can create permits, and end their own.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: engineers
+  name: permit-requesters
   namespace: payments
 roleRef:
   apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: engineers
+  kind: ClusterRole
+  name: copyhold-permit-requester
 subjects:
 - apiGroup: rbac.authorization.k8s.io
   kind: Group

@@ -1,54 +1,28 @@
-# Who may ask for permits.
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  name: requester
-  namespace: library
-rules:
-- apiGroups: [copyhold.dev]
-  resources: [resourcepermits]
-  verbs: [get, list, watch, create, patch]
-- apiGroups: [copyhold.dev]
-  resources: [resourcepermittemplates]
-  verbs: [get, list]
----
+# Requesters can create permits, and end their own.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: requester
+  name: permit-requesters
   namespace: library
 roleRef:
   apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: requester
+  kind: ClusterRole
+  name: copyhold-permit-requester
 subjects:
 - apiGroup: rbac.authorization.k8s.io
   kind: User
   name: alice
 ---
-# Who may approve, deny and end them: that is what writing the status of a permit means.
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  name: reviewer
-  namespace: library
-rules:
-- apiGroups: [copyhold.dev]
-  resources: [resourcepermits]
-  verbs: [get, list, watch]
-- apiGroups: [copyhold.dev]
-  resources: [resourcepermits/status]
-  verbs: [patch]
----
+# Reviewers can approve, deny and end permits.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: reviewer
+  name: permit-reviewers
   namespace: library
 roleRef:
   apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: reviewer
+  kind: ClusterRole
+  name: copyhold-permit-reviewer
 subjects:
 - apiGroup: rbac.authorization.k8s.io
   kind: User

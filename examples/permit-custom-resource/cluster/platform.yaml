@@ -60,13 +60,19 @@ metadata:
 spec:
   size: 1Gi
 ---
-# Who acts for permits: finds the databases, and has what it gives.
+# A user with `edit` can impersonate every ServiceAccount of the namespace, so the runner lives in another namespace.
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: library-runners
+---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: permit-runner
-  namespace: library
+  namespace: library-runners
 ---
+# Kubernetes lets the runner grant only the permissions that it has itself.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -92,4 +98,4 @@ roleRef:
 subjects:
 - kind: ServiceAccount
   name: permit-runner
-  namespace: library
+  namespace: library-runners

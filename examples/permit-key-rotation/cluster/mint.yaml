@@ -13,12 +13,17 @@ metadata:
 stringData:
   key: the-first-of-its-kind
 ---
-# Who acts for permits.
+# A user with `edit` can impersonate every ServiceAccount of the namespace, so the runner lives in another namespace.
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: mint-runners
+---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: permit-runner
-  namespace: mint
+  namespace: mint-runners
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -42,4 +47,4 @@ roleRef:
 subjects:
 - kind: ServiceAccount
   name: permit-runner
-  namespace: mint
+  namespace: mint-runners

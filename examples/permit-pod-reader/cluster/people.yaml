@@ -1,26 +1,13 @@
-# Engineers on call may ask for permits.
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  name: on-call
-  namespace: shop
-rules:
-- apiGroups: [copyhold.dev]
-  resources: [resourcepermits]
-  verbs: [get, list, watch, create, patch]
-- apiGroups: [copyhold.dev]
-  resources: [resourcepermittemplates]
-  verbs: [get, list]
----
+# Requesters can create permits, and end their own.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: on-call
+  name: permit-requesters
   namespace: shop
 roleRef:
   apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: on-call
+  kind: ClusterRole
+  name: copyhold-permit-requester
 subjects:
 - apiGroup: rbac.authorization.k8s.io
   kind: User
@@ -29,29 +16,16 @@ subjects:
   kind: User
   name: bob
 ---
-# Reviewers may ask for transitions of permits: that is what writing their status means.
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  name: reviewer
-  namespace: shop
-rules:
-- apiGroups: [copyhold.dev]
-  resources: [resourcepermits]
-  verbs: [get, list, watch]
-- apiGroups: [copyhold.dev]
-  resources: [resourcepermits/status]
-  verbs: [patch]
----
+# Reviewers can approve, deny and end permits.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: reviewer
+  name: permit-reviewers
   namespace: shop
 roleRef:
   apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: reviewer
+  kind: ClusterRole
+  name: copyhold-permit-reviewer
 subjects:
 - apiGroup: rbac.authorization.k8s.io
   kind: User

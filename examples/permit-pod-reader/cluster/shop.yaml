@@ -3,13 +3,19 @@ kind: Namespace
 metadata:
   name: shop
 ---
-# Who acts for permits. A role can be given only by whom has its rights, so the account may read pods itself.
+# A user with `edit` can impersonate every ServiceAccount of the namespace, so the runner lives in another namespace.
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: shop-runners
+---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: permit-runner
-  namespace: shop
+  namespace: shop-runners
 ---
+# Kubernetes lets the runner grant only the permissions that it has itself.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -35,4 +41,4 @@ roleRef:
 subjects:
 - kind: ServiceAccount
   name: permit-runner
-  namespace: shop
+  namespace: shop-runners

@@ -19,13 +19,19 @@ metadata:
 stringData:
   key: for-nobody
 ---
-# Who acts for permits. A role can be given only by whom has its rights, so the account has them itself.
+# A user with `edit` can impersonate every ServiceAccount of the namespace, so the runner lives in another namespace.
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: ledger-runners
+---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: permit-runner
-  namespace: ledger
+  namespace: ledger-runners
 ---
+# Kubernetes lets the runner grant only the permissions that it has itself.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -51,4 +57,4 @@ roleRef:
 subjects:
 - kind: ServiceAccount
   name: permit-runner
-  namespace: ledger
+  namespace: ledger-runners

@@ -1,33 +1,32 @@
-# Everybody here may ask for permits and write their status: who of them may approve, the template says.
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  name: people
-  namespace: ledger
-rules:
-- apiGroups: [copyhold.dev]
-  resources: [resourcepermits]
-  verbs: [get, list, watch, create, patch]
-- apiGroups: [copyhold.dev]
-  resources: [resourcepermits/status]
-  verbs: [patch]
-- apiGroups: [copyhold.dev]
-  resources: [resourcepermittemplates]
-  verbs: [get, list]
----
+# Requesters can create permits, and end their own.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: people
+  name: permit-requesters
   namespace: ledger
 roleRef:
   apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: people
+  kind: ClusterRole
+  name: copyhold-permit-requester
 subjects:
 - apiGroup: rbac.authorization.k8s.io
   kind: User
   name: alice
+---
+# Reviewers can approve, deny and end permits. The template limits approval to the group security.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: permit-reviewers
+  namespace: ledger
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: copyhold-permit-reviewer
+subjects:
 - apiGroup: rbac.authorization.k8s.io
   kind: Group
   name: security
+- apiGroup: rbac.authorization.k8s.io
+  kind: User
+  name: dave

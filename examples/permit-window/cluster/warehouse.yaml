@@ -3,13 +3,19 @@ kind: Namespace
 metadata:
   name: warehouse
 ---
-# Who acts for permits. A role can be given only by whom has its rights, so the account has them itself.
+# A user with `edit` can impersonate every ServiceAccount of the namespace, so the runner lives in another namespace.
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: warehouse-runners
+---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: permit-runner
-  namespace: warehouse
+  namespace: warehouse-runners
 ---
+# Kubernetes lets the runner grant only the permissions that it has itself.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -35,9 +41,9 @@ roleRef:
 subjects:
 - kind: ServiceAccount
   name: permit-runner
-  namespace: warehouse
+  namespace: warehouse-runners
 ---
-# What maintenance needs; nobody has it all the time.
+# The permissions for maintenance. Only permits bind this Role.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

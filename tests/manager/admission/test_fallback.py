@@ -94,12 +94,13 @@ def test_every_policy_has_a_webhook_that_must_be_answered() -> None:
 class Versioned:
     """A server of which only the version is asked."""
 
-    version: Manifest
+    answer: Manifest
+    version = ApiCluster.version
 
     async def get_raw(self, path: str) -> bytes:
         """The answer of /version."""
         assert path == "/version"
-        return json.dumps(self.version).encode()
+        return json.dumps(self.answer).encode()
 
 
 async def check(version: Manifest, *, served: bool = True) -> None:

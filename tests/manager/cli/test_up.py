@@ -194,7 +194,7 @@ def test_a_permit_outlives_the_process_and_each_of_its_steps_is_told(start: Call
     up.says("export KUBECONFIG")
     permit = ref("copyhold.dev/v1alpha1", "ResourcePermit", "incident-1042", "shop")
     binding = ref("rbac.authorization.k8s.io/v1", "RoleBinding", "incident-1042", "shop")
-    asked = {"template": {"kind": "ResourcePermitTemplate", "name": "pod-reader"}, "params": {"user": "alice"}}
+    asked = {"template": {"kind": "GlobalResourcePermitTemplate", "name": "pod-reader"}, "params": {"user": "alice"}}
     with up.api() as api:
         eventually(lambda: api.as_user("alice").create(permit | {"spec": asked}).expect(201), 30)
         up.says(r"Requested ResourcePermit shop/incident-1042: PendingReview by copyhold \(System\)\n")

@@ -330,12 +330,12 @@ def test_an_approval_names_the_digest_that_was_shown(opened: Open) -> None:
 def test_an_approval_can_change_what_may_be_changed(opened: Open) -> None:
     """Duration, retention and start; the digest is that of what was shown."""
     bureau = opened(requested())
-    words = "--yes --duration 10m --keep-for 1d --start 2026-03-01T13:00:00Z"
+    words = "--yes --duration 10m --keep-for 90d --start 2026-03-01T13:00:00Z"
     result = call("approve", "incident-1042", *words.split())
     assert result.exit_code == 0
-    assert "with duration 10m\nwith keepFor 1d\nwith startTime 2026-03-01T13:00:00Z\n" in result.stdout
+    assert "with duration 10m\nwith keepFor 90d\nwith startTime 2026-03-01T13:00:00Z\n" in result.stdout
     request = bureau.objects[0]["status"]["request"]
-    assert (request["duration"], request["keepFor"], request["startTime"]) == ("10m", "1d", "2026-03-01T13:00:00Z")
+    assert (request["duration"], request["keepFor"], request["startTime"]) == ("10m", "90d", "2026-03-01T13:00:00Z")
     assert bureau.patches[0]["status"]["review"]["digest"] == digest(requested())
 
 

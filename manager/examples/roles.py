@@ -1,0 +1,27 @@
+"""Provides Copyhold's ClusterRoles for users to the examples that bind them. `make chart` copies the file from `deploy`."""
+
+from collections.abc import Sequence
+from pathlib import Path
+
+import yaml
+
+from apis.meta import Manifest
+
+SHIPPED = Path(__file__).with_name("roles-users.yaml")
+
+
+def bound_roles(objects: Sequence[Manifest]) -> tuple[Manifest, ...]:
+    """The shipped ClusterRoles that these objects bind. They have no aggregation labels, so `edit` and `admin` do not change."""
+    references = [each.get("roleRef") for each in objects]
+    return tuple(
+        role | {"metadata": {"name": role["metadata"]["name"]}}
+        for role in yaml.load_all(SHIPPED.read_text(encoding="utf-8"), yaml.CSafeLoader)
+        if any(_refers_to(reference, role) for reference in references)
+    )
+
+
+def _refers_to(reference: object, role: Manifest) -> bool:
+    return isinstance(reference, dict) and (reference.get("kind"), reference.get("name")) == (
+        role["kind"],
+        role["metadata"]["name"],
+    )
