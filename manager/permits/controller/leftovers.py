@@ -8,18 +8,19 @@ from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import dataclass, field
 from datetime import datetime
 from functools import partial
+from itertools import chain, repeat
 from time import monotonic
 
 import structlog
 
 from apis.copyhold.resourcepermit import KIND
 from apis.meta import MANAGED, Key, Manifest, Ref
-from apis.problems import Blocked, Forbidden, Gone, Problem, Stale
+from apis.problems import Blocked, Forbidden, Problem, Stale
 from apis.record import Record
 from manager.controller.controller import Controller
 from manager.controller.gc import account_of
 from manager.election.elector import Elector
-from manager.kube.interfaces import Event, Resource
+from manager.kube.interfaces import Cluster, Event, Resource
 from manager.permits.controller.context import PermitObserver
 from manager.permits.controller.revoke import empty
 from manager.reconcile.context import ReconcileContext
@@ -46,11 +47,14 @@ TICK = 1.0
 RETRY_DELAY = 10.0
 """Seconds until a target that is still there is tried again, unless it changes earlier."""
 
-LIST_PERIOD = 60.0
-"""Seconds between two lists of the kinds that are not watched."""
+FIRST_LIST = 30.0
+LIST_PERIOD = 120.0
+"""Seconds until the first list of the kinds that are not watched, and between two lists."""
 
-REFUSED_PERIOD = 600.0
-"""Seconds until a kind that the controller may not list is tried again."""
+REVIEW_PERIOD = 1800.0
+"""Seconds until the controller asks again whether it may watch a kind."""
+
+ACCESS_REVIEWS = Resource("authorization.k8s.io", "v1", "SelfSubjectAccessReview", "selfsubjectaccessreviews", False)
 
 RBAC_KINDS = tuple(Resource(RBAC, "v1", kind, f"{kind.lower()}s", not kind.startswith("Cluster")) for kind in (*ROLES, *BINDINGS))
 
@@ -72,7 +76,7 @@ class LeftoverLoop:
     _targets: dict[Key, _Target] = field(default_factory=dict)  # the targets of all permits, existing or not
     _deleted: set[str] = field(default_factory=set)  # the permits whose absence the API server has confirmed
     _overdue: set[str] = field(default_factory=set)
-    _refused: dict[Resource, float] = field(default_factory=dict)  # until when, in monotonic seconds
+    _allowed: dict[Resource, tuple[bool, float]] = field(default_factory=dict)  # the answer, and when it was asked for
 
     def changed(self, resource: Resource, key: Key, event: Event) -> None:
         """Take note of a watch event of a managed object."""
@@ -85,12 +89,13 @@ class LeftoverLoop:
     async def run(self, controller: Controller) -> None:
         """Work until cancelled."""
         await asyncio.gather(
-            self._repeat(partial(self.revoke, controller), TICK), self._repeat(partial(self.search, controller), LIST_PERIOD)
+            self._repeat(partial(self.revoke, controller), TICK, TICK),
+            self._repeat(partial(self.search, controller), FIRST_LIST, LIST_PERIOD),
         )
 
-    async def _repeat(self, step: Callable[[], Awaitable[None]], period: float) -> None:
-        while True:
-            await asyncio.sleep(period)
+    async def _repeat(self, step: Callable[[], Awaitable[None]], first: float, period: float) -> None:
+        for delay in chain([first], repeat(period)):
+            await asyncio.sleep(delay)
             if not self.elector.holds(LEFTOVERS):
                 self._count(set())
                 continue
@@ -106,22 +111,28 @@ class LeftoverLoop:
 
     async def search(self, controller: Controller) -> None:
         """List each kind that is not watched, and start its watch if it has a target of a permit. Raises Unavailable."""
-        index, now = controller.index, monotonic()
         for resource in await controller.cluster.served():
             group, kind = resource.group, resource.kind
-            if not {"list", "delete"} <= resource.verbs or index.synced(group, kind) or now < self._refused.get(resource, now):
+            if not {"list", "watch", "delete"} <= resource.verbs or controller.index.synced(group, kind):
                 continue
             try:
+                if not await self._may_watch(controller.cluster, resource):
+                    continue
                 listing = await controller.cluster.list(resource, labels=f"{MANAGED}=true", metadata=True)
-            except (Forbidden, Gone):  # expected for most kinds: the controller may list only those of its watch roles
-                self._refused[resource] = now + REFUSED_PERIOD
-                continue
             except Problem as problem:  # one unavailable API must not hide the other kinds
                 log.warning("kind not listed", resource=resource.plural, reason=str(problem.reason), message=str(problem))
                 continue
             found = (item["metadata"] for item in listing.items)
             if any(any(permit_marks(Key(group, kind, one.get("namespace", ""), one["name"]), one)) for one in found):
                 controller.informers.begin([resource])
+
+    async def _may_watch(self, cluster: Cluster, resource: Resource) -> bool:
+        """Ask first, because a refused list of each kind would raise alerts on the audit log."""
+        known = self._allowed.get(resource)
+        if known is None or monotonic() - known[1] >= REVIEW_PERIOD:
+            allowed = await _may(cluster, "list", resource) and await _may(cluster, "watch", resource)
+            known = self._allowed[resource] = (allowed, monotonic())
+        return known[0]
 
     async def revoke(self, controller: Controller) -> None:
         """Count the deleted permits that still have targets, and revoke the targets that are due. Raises Unavailable."""
@@ -189,6 +200,12 @@ class LeftoverLoop:
         for decision in decisions.values():
             if decision.verb == Verb.CONFLICT:
                 raise Blocked(decision.reason, f"{decision.message} with: {release_command(key)}")
+
+
+async def _may(cluster: Cluster, verb: str, resource: Resource) -> bool:
+    spec = {"resourceAttributes": {"verb": verb, "group": resource.group, "resource": resource.plural}}
+    review = {"apiVersion": ACCESS_REVIEWS.api_version, "kind": ACCESS_REVIEWS.kind, "metadata": {}, "spec": spec}
+    return bool((await cluster.create(ACCESS_REVIEWS, "", review))["status"]["allowed"])
 
 
 async def _is_continued(plan_ctx: PlanContext, key: Key, live: Live, now: datetime) -> bool:

@@ -1,0 +1,273 @@
+"""The targets of a permit that no longer exists are revoked at their end, and the permit is overdue until then."""
+
+from dataclasses import dataclass, field, replace
+from typing import Any
+
+import pytest
+
+from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX, Ref
+from manager.admission.origin import NAME as ORIGIN
+from manager.controller.controller import Controller
+from manager.controller.gc import release
+from manager.permits.controller import leftovers
+from policy.ssa.payload import SERVER_SET
+from policy.ssa.permit_marks import permit_marks
+from tests.scenario.permits.actions import MAPS, clerk, expire, given, strip, target
+from tests.support.api import Manifest, eventually, ref
+from tests.support.controller import RunningController, Sent
+from tests.support.ownership import holders, manager_of, marks
+from tests.support.permits import Permits, config_map
+from tests.support.policies import refused
+from tests.support.rbac import allowed
+from tests.support.stage import RBAC, group
+
+HOUR: dict[str, Any] = {"defaultDuration": "1h"}
+VIEW = {
+    "roleRef": {"apiGroup": RBAC, "kind": "ClusterRole", "name": "view"},
+    "subjects": [{"apiGroup": RBAC, "kind": "User", "name": "carol"}],
+}
+
+
+@dataclass
+class Search:
+    """Lets a test's controller look for leftovers, and records which deleted permits it counts as overdue."""
+
+    overdue: set[str] = field(default_factory=set)
+
+    def start(self, manager: RunningController) -> RunningController:
+        """Restart the controller with an empty cache. It watches no kind of target for a parent."""
+        manager.restart()
+        controller: Any = manager.controller
+        holds = controller.elector.holds
+        controller.leftovers.observer = replace(controller.leftovers.observer, stands=self._stands)
+        controller.elector.holds = lambda uid: uid == leftovers.LEFTOVERS or holds(uid)
+        return manager
+
+    def _stands(self, permit: Manifest, _phase: str, overdue: bool) -> None:
+        (self.overdue.add if overdue else self.overdue.discard)(permit["metadata"]["uid"])
+
+    def counts(self, permit: Manifest, *, overdue: bool = True) -> None:
+        """Wait until a permit is counted, or is not counted any more."""
+        eventually(lambda: (permit["metadata"]["uid"] in self.overdue) is overdue)
+
+
+@pytest.fixture
+def search(monkeypatch: pytest.MonkeyPatch) -> Search:
+    """The search, with short periods."""
+    monkeypatch.setattr(leftovers, "TICK", 0.05)
+    monkeypatch.setattr(leftovers, "FIRST_LIST", 0.5)
+    monkeypatch.setattr(leftovers, "LIST_PERIOD", 0.5)
+    return Search()
+
+
+def binding(permits: Permits, name: str = "temporary") -> Manifest:
+    """A RoleBinding that lets carol view the namespace."""
+    return ref(f"{RBAC}/v1", "RoleBinding", name, permits.home) | VIEW
+
+
+def saved(live: Manifest, *, origin: bool = True) -> Manifest:
+    """An object as a backup has it. Earlier releases wrote no origin on the targets of permits."""
+    metadata = {key: value for key, value in live["metadata"].items() if key not in SERVER_SET}
+    annotations = {key: value for key, value in metadata["annotations"].items() if origin or not key.startswith(ORIGIN_PREFIX)}
+    return live | {"metadata": metadata | {"annotations": annotations}}
+
+
+def backup(permits: Permits, template: Manifest, of: Manifest) -> tuple[Manifest, Manifest]:
+    """A permit that was ended and deleted, and its target while it was Active."""
+    permit = given(permits, template)
+    live = permits.stage.read(of)
+    permits.patch(permit, phase="Expired").expect(200)
+    permits.ended(permit)
+    return permit, live
+
+
+def force_away(permits: Permits, manager: RunningController, permit: Manifest) -> None:
+    """Delete a permit without its finalizer, while no controller runs."""
+    manager.stop()
+    permits.stage.api.merge_patch(permit, {"metadata": {"finalizers": None}}).expect(200)
+    permits.stage.delete(permit)
+
+
+@pytest.mark.parametrize(
+    ("origin", "entries"),
+    [
+        pytest.param(True, False, marks=pytest.mark.essential, id="by kubectl"),
+        pytest.param(True, True, marks=pytest.mark.soak, id="with managedFields"),
+        pytest.param(False, False, marks=pytest.mark.soak, id="of an earlier release"),
+        pytest.param(False, True, marks=pytest.mark.soak, id="of an earlier release, with managedFields"),
+    ],
+)
+def test_a_restored_role_binding_is_deleted_at_its_end(permits: Permits, search: Search, origin: bool, entries: bool) -> None:
+    """The permit's ServiceAccount is deleted too. Until the end, the binding stays and its permit counts as overdue."""
+    stage = permits.stage
+    manager = stage.manager(permits=True)
+    template = permits.template("viewer", group(binding(permits), policy={"protect": False}), **HOUR)
+    permit, live = backup(permits, template, binding(permits))
+    stage.delete(ref("v1", "ServiceAccount", permits.account, permits.home))
+    search.start(manager)
+    stage.api.create(saved(live, origin=origin)).expect(201)
+    if entries:
+        stage.api.merge_patch(live, {"metadata": {"managedFields": live["metadata"]["managedFields"]}}).expect(200)
+    search.counts(permit)
+    eventually(lambda: allowed(stage.api, "carol", verb="get", resource="pods", namespace=permits.home))
+    manager.clock.forward(hours=1)
+    stage.gone(live)
+    search.counts(permit, overdue=False)
+
+
+@pytest.mark.soak
+def test_the_protected_targets_of_a_permit_whose_finalizer_was_removed_are_deleted(permits: Permits, search: Search) -> None:
+    """Garbage collection keeps their labels. The ConfigMap is found by a list, and deleted as the ServiceAccount."""
+    stage = permits.stage
+    manager = stage.manager(permits=True)
+    permit = given(permits, permits.template("two", config_map(), group(binding(permits)), **HOUR))
+    force_away(permits, manager, permit)
+    search.start(manager).watches("", "ConfigMap")
+
+    async def collect(controller: Controller) -> bool:
+        resource = await controller.cluster.resource("v1", "ConfigMap")
+        return await release(controller.cluster, resource, Ref.of(target(permits)).key, lambda _uid: False)
+
+    assert not manager.call(collect)
+    assert not [each for each in manager.sent if each.status == 403 and not each.writes], "only allowed kinds are listed"
+    manager.clock.forward(hours=1)
+    stage.gone(target(permits))
+    stage.gone(binding(permits))
+    search.counts(permit, overdue=False)
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize(("policy", "kept"), [({"creation": "Merge"}, {"theirs"}), ({"deletion": "Orphan"}, {"for"})])
+def test_an_adopted_or_orphaned_leftover_is_not_deleted(
+    permits: Permits, search: Search, policy: dict[str, str], kept: set[str]
+) -> None:
+    """The permit had no end, so its deletion has ended it."""
+    stage = permits.stage
+    manager = stage.manager(permits=True)
+    if "creation" in policy:
+        stage.create(target(permits) | {"data": {"theirs": "1"}})
+    force_away(permits, manager, given(permits, permits.template("kept", config_map(**policy))))
+    search.start(manager)
+    assert set(stage.becomes(target(permits), lambda live: not marks(live))["data"]) == kept
+
+
+@pytest.mark.soak
+def test_a_leftover_that_an_existing_permit_continues_stays_until_that_permit_ends(permits: Permits, search: Search) -> None:
+    """Only the fields of the deleted permit are released."""
+    stage = permits.stage
+    manager = stage.manager(permits=True)
+    template = permits.template("viewer", group(binding(permits)), keepFor="1h")
+    first, second = given(permits, permits.template("first", group(binding(permits)))), given(permits, template)
+    before = stage.read(binding(permits))
+    force_away(permits, manager, first)
+    search.start(manager)
+    after = stage.becomes(before, lambda live: holders(live) == {manager_of(second)})
+    assert after["metadata"]["uid"] == before["metadata"]["uid"]
+    expire(permits, second)
+    stage.api.get(before).expect(404)
+
+
+@pytest.mark.soak
+def test_a_leftover_binding_with_a_finalizer_is_emptied(permits: Permits, search: Search) -> None:
+    """A terminating binding still grants access. Its permit is overdue until it is deleted."""
+    stage = permits.stage
+    manager = stage.manager(permits=True)
+    permit = given(permits, permits.template("viewer", group(binding(permits))))
+    stage.api.merge_patch(binding(permits), {"metadata": {"finalizers": ["example.com/keep"]}}).expect(200)
+    force_away(permits, manager, permit)
+    search.start(manager)
+    stage.becomes(binding(permits), lambda live: not live.get("subjects"))
+    search.counts(permit)
+    stage.api.merge_patch(binding(permits), {"metadata": {"finalizers": None}}).expect(200)
+    search.counts(permit, overdue=False)
+
+
+@pytest.mark.soak
+def test_a_leftover_that_cannot_be_deleted_stays_overdue(permits: Permits, search: Search) -> None:
+    """Neither the controller nor the ServiceAccount may delete the ConfigMap."""
+    stage = permits.stage
+    manager, account = stage.manager(permits=True), clerk(permits)
+    permit = given(permits, permits.template(impersonation={"name": account.name}))
+    force_away(permits, manager, permit)
+    strip(permits, f"system:serviceaccount:{permits.home}:{account.name}")
+    search.start(manager)
+    path = f"/api/v1/namespaces/{permits.home}/configmaps/temporary"
+    eventually(lambda: manager.sent.count(Sent("DELETE", path, 403)) >= 2)
+    assert permit["metadata"]["uid"] in search.overdue
+
+
+@pytest.mark.soak
+def test_metadata_that_was_copied_to_another_object_deletes_nothing(permits: Permits, search: Search) -> None:
+    """An ordinary user may copy it, as a controller would. The copy sorts before the restored binding, and is decided first."""
+    stage = permits.stage
+    manager = stage.manager(permits=True)
+    template = permits.template("viewer", group(binding(permits), policy={"protect": False}))
+    _, live = backup(permits, template, binding(permits))
+    copy = saved(live)
+    copy["metadata"]["name"] = "copy"
+    permits.as_(permits.bound("dana", "admin")).create(copy).expect(201)
+    stage.api.create(saved(live)).expect(201)
+    search.start(manager)
+    stage.gone(live)
+    stage.api.get(copy).expect(200)
+
+
+@pytest.mark.essential
+def test_a_namespace_admin_can_neither_forge_nor_change_the_metadata_of_a_permit(permits: Permits) -> None:
+    """The controller would delete the object, impersonate the ServiceAccount, or believe the later end."""
+    stage = permits.stage
+    stage.manager(permits=True)
+    uid = given(permits, permits.template("open", config_map(protect=False), **HOUR))["metadata"]["uid"]
+    admin, victim = permits.as_(permits.bound("dana", "admin")), stage.create(target(permits, "victim"))
+    labels = {MANAGED: "true", f"{PARENT_PREFIX}f00d": "created"}
+    account = {f"{ACCOUNT_PREFIX}f00d": f"system:serviceaccount:{permits.home}:{permits.account}"}
+    end = account | {f"{ACTIVE_UNTIL_PREFIX}f00d": "2020-01-01T00:00:00Z"}
+    origin = account | {f"{ORIGIN_PREFIX}f00d": f"ConfigMap./{permits.home}/victim created Object ResourcePermit/a/b"}
+    for annotations in (end, origin):
+        refused(admin.merge_patch(victim, {"metadata": {"labels": labels, "annotations": annotations}}), ORIGIN)
+    applied = target(permits, "victim")
+    applied["metadata"] |= {"labels": labels, "annotations": account}
+    refused(admin.apply(applied, manager="copyhold.dev/resourcepermit/f00d"), ORIGIN)
+    admin.merge_patch(victim, {"metadata": {"annotations": end}}).expect(200)  # without the label it means nothing
+    refused(admin.merge_patch(victim, {"metadata": {"labels": labels}}), ORIGIN)
+    for prefix, value in ((ACTIVE_UNTIL_PREFIX, "2099-01-01T00:00:00Z"), (ACCOUNT_PREFIX, "other"), (ORIGIN_PREFIX, None)):
+        refused(admin.merge_patch(target(permits), {"metadata": {"annotations": {f"{prefix}{uid}": value}}}), ORIGIN)
+    admin.merge_patch(target(permits), {"metadata": {"annotations": {"note": "allowed"}}}).expect(200)
+
+
+@pytest.mark.soak
+def test_a_system_component_cannot_copy_forged_metadata_onto_the_object_that_it_names(permits: Permits) -> None:
+    """The Deployment controller takes the labels of a ReplicaSet from the pod template, and annotations from the Deployment."""
+    stage = permits.stage
+    user = f"system:serviceaccount:kube-system:{stage.name('copier')}"
+    stage.grant_user(user, [MAPS], permits.home)
+    forged = target(permits, "derived")
+    forged["metadata"] |= {
+        "labels": {MANAGED: "true", f"{PARENT_PREFIX}f00d": "created"},
+        "annotations": {
+            f"{ACCOUNT_PREFIX}f00d": "system:serviceaccount:a:b",
+            f"{ACTIVE_UNTIL_PREFIX}f00d": "2020-01-01T00:00:00Z",
+        },
+    }
+    refused(permits.as_(user).create(forged), ORIGIN)
+
+
+@pytest.mark.soak
+def test_adoption_removes_metadata_that_was_forged_on_an_unmanaged_object(permits: Permits) -> None:
+    """Admission does not see the object until a parent labels it."""
+    stage = permits.stage
+    stage.manager(permits=True)
+    forged = target(permits)
+    forged["metadata"] |= {
+        "labels": {f"{PARENT_PREFIX}f00d": "created"},
+        "annotations": {
+            f"{ACCOUNT_PREFIX}f00d": "system:serviceaccount:a:b",
+            f"{ACTIVE_UNTIL_PREFIX}f00d": "2020-01-01T00:00:00Z",
+        },
+    }
+    permits.as_(permits.bound("erin", "edit")).create(forged).expect(201)
+    adopts = group(target(permits), policy={"creation": "Merge"})
+    stage.ready(stage.global_resource("adopts", adopts, scope="None"))
+    adopted = stage.read(forged)["metadata"]
+    assert MANAGED in adopted["labels"]
+    assert not list(permit_marks(Ref.of(forged).key, adopted))
