@@ -265,7 +265,9 @@ class ApiCluster:
 
     async def create(self, resource: Resource, namespace: str, manifest: Manifest, *, dry_run: bool = False) -> Manifest:
         """POST as the manager itself; Stale when the object exists."""
-        request = _request("POST", resource, namespace, (manifest.get("metadata") or {}).get("name") or "")
+        metadata = manifest.get("metadata") or {}
+        generated = f"{metadata['generateName']}*" if metadata.get("generateName") else ""
+        request = _request("POST", resource, namespace, metadata.get("name") or generated)
         path, query = _collection(resource, namespace), "dryRun=All" if dry_run else ""
         response = await self._send(request, path, query=query, headers=_BODY + _JSON, body=orjson.dumps(manifest))
         return _named(resource, _loads(request, response.body))
