@@ -59,7 +59,7 @@ def authorize(permit: Manifest, patch: Manifest, actor: Manifest, *, may_review:
         else "its template is global, so a user with the ClusterRole copyhold-permit-reviewer must do that with `copyhold permit`"
     )
     what = f"set ResourcePermit {permit['metadata']['name']} to {patch['phase']}"
-    raise Refused(403, f'user "{actor["name"]}" cannot {what}: requesters can only end their own permits: {remedy}')
+    raise Refused(403, f'user "{actor["name"]}" cannot {what}: {remedy} (requesters can only end their own permits)')
 
 
 def signed(permit: Manifest, patch: Manifest, actor: Manifest, now: datetime, sign: Sign | None) -> str:
