@@ -14,11 +14,6 @@ from apis.reasons import Reason
 from manager.cli.common import say
 from manager.cli.permit import client
 from manager.cli.permit.options import Session, program
-from manager.permits.status import status_of
-from policy.permits.conditions import ready_of
-
-FIELDS = ("paramSchema", "defaultDuration", "maxDuration", "keepFor", "approvals")
-"""The fields of a template's spec that the webhook lists."""
 
 
 async def offered(connection: Session) -> list[Manifest]:
@@ -41,6 +36,8 @@ async def offered(connection: Session) -> list[Manifest]:
 
 async def readable(connection: Session) -> list[Manifest]:
     """The templates of the namespace that the user may list, in the form of `offered`. Raises Forbidden if that is no kind."""
+    from manager.permits.validation.permit import offers  # it loads the schema validator, which `request` does not need
+
     found: list[Manifest] = []
     refusals = []
     for kind in client.TEMPLATES.values():
@@ -52,18 +49,7 @@ async def readable(connection: Session) -> list[Manifest]:
             say(f"copyhold: you may not list {kind.plural}, so they are not shown")
     if len(refusals) == len(client.TEMPLATES):
         raise refusals[0]
-    return [_summary(template) for template in found if _is_usable(template, connection.namespace)]
-
-
-def _is_usable(template: Manifest, namespace: str) -> bool:
-    status = status_of(template)
-    selects = template["kind"] == TemplateKind.LOCAL or bool({"*", namespace} & set(status.get("namespaces") or ()))
-    return selects and ready_of(status).get("status") == "True"
-
-
-def _summary(template: Manifest) -> Manifest:
-    spec = {field: template["spec"][field] for field in FIELDS if field in template["spec"]}
-    return {"kind": template["kind"], "metadata": {"name": template["metadata"]["name"]}, "spec": spec}
+    return offers(found, connection.namespace)
 
 
 async def find(connection: Session, name: str, *, cluster_wide: bool) -> tuple[str, Mapping[str, Any] | None]:
