@@ -2,7 +2,7 @@
 
 | Phase | Until | Then |
 | --- | --- | --- |
-| none, Created | - | CREATE, PREPARE; EXPIRE Restored for a copy of an earlier permit |
+| none, Created | - | CREATE, PREPARE |
 | Requested, Pending | `approvals.deadline` after the creation | EXPIRE DeadlineExceeded |
 | Approved | `startTime` (AWAIT_START); five minutes earlier for a follow-up | ACTIVATE |
 | Approved, not begun | `approvals.validFor` after the approvals, or after `startTime` | EXPIRE ApprovalLapsed |
@@ -28,7 +28,6 @@ from apis.meta import Manifest
 from policy.kube.timestamps import EARLIEST, later, parse_time
 from policy.permits.extension import OVERLAP
 from policy.permits.reasons import TransitionReason
-from policy.permits.restore import is_copy
 
 _VALID_FOR = Approvals().valid_for
 
@@ -80,7 +79,7 @@ def due(permit: Manifest, now: datetime, *, namespace_terminating: bool = False)
         case None:
             return Due(Action.CREATE)
         case Phase.CREATED:
-            return Due(Action.EXPIRE, None, TransitionReason.RESTORED) if is_copy(permit) else Due(Action.PREPARE)
+            return Due(Action.PREPARE)
         case Phase.REQUESTED | Phase.PENDING:
             return _before(deadline(permit), now, TransitionReason.DEADLINE_EXCEEDED, Action.AWAIT_REVIEW)
         case Phase.APPROVED if not status.get("active"):

@@ -31,6 +31,8 @@ from manager.reconcile.state import ALL_UNITS, WHOLE, ParentState
 from policy.kube.timestamps import format_time, parse_time
 from policy.permits import annotation, manager_steps
 from policy.permits.conditions import PRUNED, with_ready
+from policy.permits.reasons import TransitionReason
+from policy.permits.restore import is_copy
 from policy.permits.schedule import Action, Due, due, ending, phase_of
 from policy.permits.trail import append, head
 from policy.permits.transition import Change, Transition
@@ -166,11 +168,15 @@ class _Reconcile:
 
     async def _create(self, _: Due, now: datetime) -> bool:
         """The finalizer first: from here on there may be something to take back."""
+        copy = is_copy(self.permit)  # before the finalizer is added, which is one of the signs
         if FINALIZER not in self.state.parent.finalizers:
             await set_finalizer(self.ctx, self.state, present=True)
-        born = parse_time(self.permit["metadata"]["creationTimestamp"])
-        status, step = manager_steps.create(self.permit, min(born, now))
-        await self._write(status, step, at=min(born, now))
+        at = min(parse_time(self.permit["metadata"]["creationTimestamp"]), now)
+        status, step = manager_steps.create(self.permit, at)
+        if copy:  # both transitions in one write, so that a crash cannot leave it Created
+            status = append(status, self.state.parent.uid, step, at, self.permits.keyring.sign)
+            status, step = manager_steps.expire(status, TransitionReason.RESTORED, at)
+        await self._write(status, step, at=at)
         return True
 
     async def _prepare(self, _: Due, now: datetime) -> bool:
