@@ -4,10 +4,12 @@ It runs `copyhold up` with `manifests/`, brings one permit into each phase of `P
 `releases/VERSION.tar.xz`. The keys and tokens in that folder belong to no cluster but this one.
 """
 
+import os
 import subprocess
 import sys
 import tarfile
 import tempfile
+from collections.abc import Callable
 from contextlib import closing
 from datetime import UTC, datetime, timedelta
 from functools import partial
@@ -79,26 +81,26 @@ def _fill(api: Api, kubeconfig: Path) -> None:
     eventually(lambda: api.get(permit("Expired")).body["status"]["keepUntil"])
 
 
-def record(version: str, folder: Path) -> None:
-    """Write the archive of this version, with `folder` as scratch space."""
-    data, kubeconfig, ca = folder / "data", folder / "kubeconfig", folder / "ca.crt"
-    # TLS checks the CA against the real time. The ten years that a new cluster gets would give the test an end date.
-    lasting = authority("copyhold-ca", datetime(2020, 1, 1, tzinfo=UTC), timedelta(days=200 * 365))
-    ca.write_text(lasting.certificate)
-    with closing(Journal(data)) as journal:
-        journal.keep("ca", lasting.dump())
-    places = ("--data", str(data), "--kubeconfig", str(kubeconfig), "--load", str(HERE / "manifests"))
-    with subprocess.Popen(tethered(sys.executable, "-m", "manager.cli", "up", *places, *OPTIONS), cwd=ROOT) as process:
-        try:
-            config = eventually(lambda: kubeconfig.exists() and yaml.safe_load(kubeconfig.read_text()))
-            with Api(config["clusters"][0]["cluster"]["server"], ca, config["users"][0]["user"]["token"]) as api:
-                _fill(api, kubeconfig)
-        finally:
-            process.terminate()
-    with tarfile.open(HERE / "releases" / f"{version}.tar.xz", "x:xz") as archive:
-        archive.add(data, "data")
+def record(archive: Path, fill: Callable[[Api, Path], None], *options: str, source: Path = ROOT) -> None:
+    """Run `copyhold up` from the checkout `source`, call `fill` with its API and kubeconfig, and pack its data folder."""
+    with tempfile.TemporaryDirectory() as scratch:
+        data, kubeconfig, ca = (Path(scratch, name) for name in ("data", "kubeconfig", "ca.crt"))
+        # TLS checks the CA against the real time. The ten years that a new cluster gets would give the test an end date.
+        lasting = authority("copyhold-ca", datetime(2020, 1, 1, tzinfo=UTC), timedelta(days=200 * 365))
+        ca.write_text(lasting.certificate)
+        with closing(Journal(data)) as journal:
+            journal.keep("ca", lasting.dump())
+        up = tethered(sys.executable, "-m", "manager.cli", "up", "--data", str(data), "--kubeconfig", str(kubeconfig), *options)
+        with subprocess.Popen(up, cwd=source, env=os.environ | {"PYTHONPATH": str(source)}) as process:
+            try:
+                config = eventually(lambda: kubeconfig.exists() and yaml.safe_load(kubeconfig.read_text()))
+                with Api(config["clusters"][0]["cluster"]["server"], ca, config["users"][0]["user"]["token"]) as api:
+                    fill(api, kubeconfig)
+            finally:
+                process.terminate()
+        with tarfile.open(archive, "x:xz") as packed:
+            packed.add(data, "data")
 
 
 if __name__ == "__main__":
-    with tempfile.TemporaryDirectory() as scratch:
-        record(sys.argv[1], Path(scratch))
+    record(HERE / "releases" / f"{sys.argv[1]}.tar.xz", _fill, "--load", str(HERE / "manifests"), *OPTIONS)

@@ -8,7 +8,7 @@ import json
 import sqlite3
 import tarfile
 from collections.abc import AsyncIterator
-from contextlib import AsyncExitStack, closing
+from contextlib import AsyncExitStack, asynccontextmanager, closing
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from functools import partial
@@ -30,6 +30,7 @@ from manager.controller.controller import Options
 from manager.embedded.cluster import Embedded
 from manager.install.installer import install
 from manager.kube.client import ApiCluster
+from manager.permits.controller.context import PermitObserver
 from manager.transport.client import Client
 from policy.inventory import Shard, decode
 from tests.compatibility.record import HERE, NAMESPACE, PERMITS, binding, is_ready, parents, permit, reaches
@@ -56,15 +57,14 @@ class Opened:
     clock: OffsetClock
     stack: AsyncExitStack
 
-    async def upgrade(self) -> InProcess:
+    async def upgrade(self, observer: PermitObserver | None = None) -> InProcess:
         """Install today's CRDs and policies and start today's controller, as `copyhold up --data` does."""
         where = endpoint(self.cluster.url, self.cluster.ca, self.cluster.token)
         client = Client(where)
         self.stack.push_async_callback(client.close)
         await install(ApiCluster(client), namespace=SETTINGS.namespace, update=True, families=EVERY)
-        wiring = Wiring(
-            where, Options(SETTINGS.accounts, families=EVERY), clock=self.clock, webhook=LocalWebhook(SETTINGS.namespace)
-        )
+        webhook = LocalWebhook(SETTINGS.namespace, observer=observer or PermitObserver())
+        wiring = Wiring(where, Options(SETTINGS.accounts, families=EVERY), clock=self.clock, webhook=webhook)
         controller = await self.stack.enter_async_context(in_process(wiring))
         await rest(controller)
         return controller
@@ -78,11 +78,9 @@ class Opened:
         """The stored objects that Copyhold manages."""
         return [each for each in self.stored if "copyhold.dev/managed" in each["metadata"].get("labels", {})]
 
-    def permit(self, *words: str) -> str:
-        """Run `copyhold permit` as the reviewer, and return its output."""
-        result = CliRunner().invoke(
-            main, ["permit", *words, "-n", NAMESPACE, "--as", "bob", "--kubeconfig", str(self.kubeconfig)]
-        )
+    def permit(self, *words: str, user: str = "bob") -> str:
+        """Run `copyhold permit`, by default as the reviewer, and return its output."""
+        result = CliRunner().invoke(main, ["permit", *words, "-n", NAMESPACE, "--as", user, "--kubeconfig", str(self.kubeconfig)])
         assert result.exit_code == 0, result.output
         return result.output
 
@@ -133,8 +131,15 @@ def _contains(live: Any, stored: Any) -> bool:
 
 @pytest.fixture(params=sorted((HERE / "releases").glob("*.tar.xz")), ids=lambda path: path.name.removesuffix(".tar.xz"))
 async def opened(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterator[Opened]:
-    """A copy of a release's folder, opened with the CA and the token that it contains."""
-    with tarfile.open(request.param) as archive:
+    """The folder of each release."""
+    async with open_archive(request.param, tmp_path) as folder:
+        yield folder
+
+
+@asynccontextmanager
+async def open_archive(path: Path, tmp_path: Path) -> AsyncIterator[Opened]:
+    """A copy of a recorded folder, opened with the CA and the token that it contains."""
+    with tarfile.open(path) as archive:
         # Python has the filter since 3.11.4, and warns since 3.12 if none is set.
         archive.extraction_filter = getattr(tarfile, "data_filter", None)
         archive.extractall(tmp_path)
