@@ -67,7 +67,12 @@ class PermitReconciler:
         return ending(parent.object, self.now())
 
     async def inventory_lost(self, parent: Parent) -> bool:
-        """A status that fails verification cannot prove that the permit has no targets."""
+        """A status that fails verification cannot prove that the permit has no targets.
+
+        Neither can an interrupted activation: after a failed status write, release 0.1.0 created targets without recording them.
+        """
+        if phase_of(parent.status) is Phase.APPROVED and parent.status.get("active"):
+            return True
         return "observedGeneration" not in parent.status or bool(await verification_errors(self.permits, parent.object))
 
 

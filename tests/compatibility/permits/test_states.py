@@ -3,6 +3,7 @@
 import asyncio
 import base64
 import hashlib
+from datetime import timedelta
 from pathlib import Path
 
 import pytest
@@ -57,6 +58,18 @@ async def test_permits_in_every_state_verify_and_continue(tmp_path: Path) -> Non
         await asyncio.to_thread(_check_revoked, opened.api)
         await asyncio.to_thread(_verify, opened, stored)
     assert overdue == set()
+
+
+async def test_access_that_ended_before_the_upgrade_is_revoked(tmp_path: Path) -> None:
+    """That includes the RoleBinding which is missing from the inventory of its permit."""
+    ended = [name for name in GRANTED if name != "endless"]
+    async with open_archive(ARCHIVE, tmp_path) as opened:
+        await asyncio.to_thread(lambda: opened.api.delete(PAUSE).expect(200))
+        opened.clock.passed += timedelta(hours=2)
+        await opened.upgrade()
+        await asyncio.to_thread(_reach, opened.api, "Expired", "begun", *ended)
+        found = await asyncio.to_thread(lambda: {name: opened.api.get(binding(name)).status for name in GRANTED})
+    assert found == dict.fromkeys(ended, 404) | {"endless": 200}
 
 
 async def _check_leftovers(controller: InProcess) -> None:
