@@ -105,7 +105,8 @@ class PermitTemplateSpec(Ruled):
             "FieldValueForbidden",
         ),
         Rule(
-            "self.resources.all(one, one.policy.protection == 'Object' && !one.policy.recreate && !has(one.policy.mergeLists))",
+            "self.resources.all(one, (!has(one.policy.protection) || one.policy.protection == 'Object')"
+            " && (!has(one.policy.recreate) || !one.policy.recreate) && !has(one.policy.mergeLists))",
             "a permit applies exactly what was reviewed: remove protection, recreate and mergeLists from the policy",
             lambda self: all(
                 replace(group.policy.lower(), condition=None) == group.policy.lower().kept for group in self.resources

@@ -748,7 +748,8 @@ spec:
             - fieldPath: .resources
               message: 'a permit applies exactly what was reviewed: remove protection, recreate and mergeLists from the policy'
               reason: FieldValueForbidden
-              rule: self.resources.all(one, one.policy.protection == 'Object' && !one.policy.recreate && !has(one.policy.mergeLists))
+              rule: self.resources.all(one, (!has(one.policy.protection) || one.policy.protection == 'Object') && (!has(one.policy.recreate)
+                || !one.policy.recreate) && !has(one.policy.mergeLists))
             - fieldPath: .resources
               message: 'a permit is rendered once: remove namespaceSelector'
               reason: FieldValueForbidden

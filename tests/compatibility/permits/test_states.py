@@ -42,6 +42,7 @@ async def test_permits_in_every_state_verify_and_continue(tmp_path: Path) -> Non
         await asyncio.to_thread(lambda: opened.api.delete(PAUSE).expect(200))
         controller = await opened.upgrade(PermitObserver(stands=stands))
         await _check_leftovers(controller)
+        await asyncio.to_thread(_check_templates, opened)
         await asyncio.to_thread(_activate, opened)
         await asyncio.to_thread(_check_targets, opened, stored)
         await asyncio.to_thread(_end, opened.api, *(name for name in STATES if name not in (*EXTENDED, "endless")))
@@ -94,6 +95,12 @@ def _verify(opened: Opened, stored: dict[str, Manifest]) -> None:
 
 def _hashes(manifest: Manifest) -> list[str]:
     return [each["hash"] for each in (manifest.get("status") or {}).get("transitions", ())]
+
+
+def _check_templates(opened: Opened) -> None:
+    """The status of a stored template can be written, although its policies lack the fields that were added since."""
+    for template in (each for each in opened.stored if each["kind"] == "ResourcePermitTemplate"):
+        opened.api.merge_patch(template, {"status": {"observedGeneration": 0}}, subresource="status", dryRun="All").expect(200)
 
 
 def _activate(opened: Opened) -> None:
