@@ -52,8 +52,10 @@ class Search:
 
 
 @pytest.fixture
-def search(monkeypatch: pytest.MonkeyPatch) -> Search:
-    """The search, with short periods."""
+def search(monkeypatch: pytest.MonkeyPatch, permits: Permits) -> Search:
+    """The search, with short periods. It ignores the objects of other tests on the same server."""
+    marks, mark = leftovers.permit_marks, permits.stage.mark
+    monkeypatch.setattr(leftovers, "permit_marks", lambda key, metadata: marks(key, metadata) if mark in str(key) else ())
     monkeypatch.setattr(leftovers, "TICK", 0.05)
     monkeypatch.setattr(leftovers, "FIRST_LIST", 0.5)
     monkeypatch.setattr(leftovers, "LIST_PERIOD", 0.5)
