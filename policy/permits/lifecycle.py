@@ -10,7 +10,7 @@
 | Requested, Pending | Requested | reviewer requests Approved | more approvals are needed | ApprovalRecorded |
 | Requested, Pending | Approved | reviewer | this is the last required approval | ApprovedBy<Type> |
 | Requested, Pending | Denied | reviewer | | DeniedByReviewer |
-| Requested, Pending | Expired | controller | the deadline is reached | DeadlineExceeded |
+| Requested, Pending, Failed (NotApprovable) | Expired | controller | the deadline is reached | DeadlineExceeded |
 | Approved | Approved | controller | before the first write, to fix `from` and `until` | ActivationBegun |
 | Approved | Active | controller | every target is applied | ActivatedBySystem |
 | Approved | Failed (Activation) | controller | a target fails; all targets are revoked | that of the failure |

@@ -4,6 +4,9 @@ from collections.abc import Mapping
 from enum import StrEnum
 from typing import Any
 
+NOT_APPROVABLE = "NotApprovable"
+"""The reason of a permit that failed because no reviewer could approve its grants."""
+
 
 class TransitionReason(StrEnum):
     """Reasons that name no actor."""

@@ -8,7 +8,7 @@
 | Approved, not begun | `approvals.validFor` after the approvals, or after `startTime` | EXPIRE ApprovalLapsed |
 | Approved and begun, Active | `active.until` | EXPIRE ExpiredBySystem |
 | Retrying | - | RETRY |
-| Failed | - | TAKE_BACK |
+| Failed | `approvals.deadline` if it is NotApprovable (TAKE_BACK) | EXPIRE DeadlineExceeded |
 | Denied, Expired | all targets are deleted (TAKE_BACK), then `keepUntil` (RETAIN) | DELETE |
 
 Recorded targets that the phase does not allow are revoked before any other action. Deleting a permit that has not ended
@@ -27,7 +27,7 @@ from apis.copyhold.permittemplate import Approvals
 from apis.meta import Manifest
 from policy.kube.timestamps import EARLIEST, later, parse_time
 from policy.permits.extension import OVERLAP
-from policy.permits.reasons import TransitionReason
+from policy.permits.reasons import NOT_APPROVABLE, TransitionReason
 
 _VALID_FOR = Approvals().valid_for
 
@@ -91,7 +91,8 @@ def due(permit: Manifest, now: datetime, *, namespace_terminating: bool = False)
         case Phase.RETRYING:
             return Due(Action.RETRY)
         case _:
-            return Due(Action.TAKE_BACK)
+            undecided = (status.get("failure") or {}).get("reason") == NOT_APPROVABLE
+            return _before(deadline(permit) if undecided else None, now, TransitionReason.DEADLINE_EXCEEDED, Action.TAKE_BACK)
 
 
 def phase_of(status: Manifest) -> Phase | None:
@@ -102,6 +103,11 @@ def phase_of(status: Manifest) -> Phase | None:
 def holds(status: Manifest) -> bool:
     """Is any target recorded? A target is recorded before it is made, and until it is known to be gone."""
     return bool(status.get("processedItems") or (status.get("records") or {}).get("count"))
+
+
+def is_finished(status: Manifest) -> bool:
+    """Whether a permit has ended for good and has revoked all targets that it recorded."""
+    return status.get("phase") in (Phase.EXPIRED, Phase.DENIED) and not holds(status)
 
 
 def ending(permit: Manifest, now: datetime) -> bool:

@@ -1,11 +1,13 @@
 """Finds the targets of permits that no longer exist, counts those permits as overdue, and revokes the targets at their end.
 
+A permit that has ended and is only kept as a record counts as deleted, and its targets are due at once.
+
 Roles and bindings are always watched. Another kind is watched if a parent uses it, or if a periodic list finds a target.
 """
 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 from functools import partial
 from itertools import chain, repeat
@@ -28,6 +30,7 @@ from manager.reconcile.executor import ExecuteOptions, execute_one
 from manager.reconcile.plan_context import PlanContext
 from policy.account import resolve_account
 from policy.permits.roles import BINDINGS, ROLES
+from policy.permits.schedule import is_finished
 from policy.plan.decide import Decision, Item, Owner, Verb
 from policy.plan.left_behind import release_command
 from policy.plan.leftovers import decide_leftover, has_ended
@@ -75,6 +78,7 @@ class LeftoverLoop:
     observer: PermitObserver
     _targets: dict[Key, _Target] = field(default_factory=dict)  # the targets of all permits, existing or not
     _deleted: set[str] = field(default_factory=set)  # the permits whose absence the API server has confirmed
+    _finished: set[str] = field(default_factory=set)  # the permits that are only kept as a record
     _overdue: set[str] = field(default_factory=set)
     _allowed: dict[Resource, tuple[bool, float]] = field(default_factory=dict)  # the answer, and when it was asked for
 
@@ -147,15 +151,19 @@ class LeftoverLoop:
 
     async def _confirm_deleted(self, controller: Controller) -> None:
         """A permit that is not in the cache may just be new, so the permits are listed before one counts as deleted."""
-        exists = controller.cache.exists
-        missing = {one.uid for target in self._targets.values() for one in target.permits if not exists(one.uid)}
+        cache, named = controller.cache, {one.uid for target in self._targets.values() for one in target.permits}
+        self._finished = {uid for uid in named if uid in cache.parents and is_finished(cache.parents[uid].status)}
+        missing = {uid for uid in named if not cache.exists(uid)}
         if missing - self._deleted:
             listing = await controller.cluster.list(await controller.cluster.resource(KIND.api_version, KIND.kind), metadata=True)
             missing -= {item["metadata"]["uid"] for item in listing.items}
         self._deleted = missing
 
     def _of_deleted(self, permits: Iterable[PermitMarks]) -> list[PermitMarks]:
-        return [one for one in permits if one.uid in self._deleted]
+        finished, deleted = self._finished, self._deleted
+        return [
+            replace(one, until="") if one.uid in finished else one for one in permits if one.uid in finished or one.uid in deleted
+        ]
 
     def _count(self, overdue: set[str]) -> None:
         """Report a deleted permit under its UID, because a restored permit may have its name."""

@@ -17,10 +17,10 @@ from policy.permits import manager_steps
 from policy.permits.approvable import check_approvable
 from policy.permits.approvals import demand
 from policy.permits.errors import Refused
+from policy.permits.reasons import NOT_APPROVABLE
 from policy.permits.transition import Transition
 
 CONDITIONS_NOT_MET = "ApprovalConditionsNotMet"
-NOT_APPROVABLE = "NotApprovable"
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from policy.kube.timestamps import LATEST, format_time, parse_time
-from policy.permits.lifecycle import expire
+from policy.permits.lifecycle import expire, fail
 from policy.permits.schedule import Action, Due, due, ending
 from policy.permits.snapshot import Snapshot
 from tests.policy.permits.build import MADE, NOW, TOM, active, approved, at, begun, in_phase, permit, requested, rules, snapshot
@@ -50,6 +50,7 @@ def row(status: Manifest, now: datetime, action: Action, until: datetime | None 
 FOREVER = snapshot(duration=None, maxDuration=None)
 FOLLOW_UP = snapshot(startTime="2026-08-31T12:00:00Z", extends="earlier")
 LIMITED = rules(deadline="1h")
+UNAPPROVABLE = fail(in_phase(Phase.CREATED), "NotApprovable", "no", NOW, snapshot(LIMITED))[0]
 BRIEF = rules(validFor="1h")
 
 ROWS = [
@@ -86,7 +87,9 @@ ROWS = [
     row(active(FOREVER), at(hours=9999), Action.KEEP, id="active, without end"),
     row(active() | {"active": {"until": "soon"}}, NOW, Action.EXPIRE, None, "ExpiredBySystem", id="an end that nobody can read"),
     row(in_phase(Phase.RETRYING), NOW, Action.RETRY, id="retrying"),
-    row(in_phase(Phase.FAILED), NOW, Action.TAKE_BACK, id="failed"),
+    row(in_phase(Phase.FAILED, snapshot(LIMITED)), at(60), Action.TAKE_BACK, id="failed"),
+    row(UNAPPROVABLE, NOW, Action.TAKE_BACK, at(60), id="not approvable"),
+    row(UNAPPROVABLE, at(60), Action.EXPIRE, None, "DeadlineExceeded", id="not approvable, at the deadline"),
     row(in_phase(Phase.DENIED), NOW, Action.RETAIN, at(5, hours=24 * 30), id="denied, kept"),
     row(in_phase(Phase.DENIED), at(5, hours=24 * 30), Action.DELETE, id="denied, kept long enough"),
     row(in_phase(Phase.DENIED, snapshot(keepFor=None)), NOW, Action.DELETE, id="denied, not kept"),

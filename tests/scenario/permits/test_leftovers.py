@@ -117,6 +117,19 @@ def test_a_restored_role_binding_is_deleted_at_its_end(permits: Permits, search:
     search.counts(permit, overdue=False)
 
 
+@pytest.mark.parametrize("limited", [True, pytest.param(False, marks=pytest.mark.soak)], ids=["with an end", "protected, no end"])
+def test_a_restored_target_of_an_ended_permit_is_deleted_at_once(permits: Permits, search: Search, limited: bool) -> None:
+    """The permit was ended early and is still kept as a record, so the annotation on the target has a later end or none."""
+    manager = permits.stage.manager(permits=True)
+    target_group = group(binding(permits), policy={"protect": not limited})
+    permit = given(permits, permits.template("viewer", target_group, keepFor="30d", **(HOUR if limited else {})))
+    live = permits.stage.read(binding(permits))
+    expire(permits, permit)
+    search.start(manager)
+    permits.stage.api.create(saved(live)).expect(201)
+    permits.stage.gone(live)
+
+
 @pytest.mark.soak
 def test_the_protected_targets_of_a_permit_whose_finalizer_was_removed_are_deleted(permits: Permits, search: Search) -> None:
     """Garbage collection keeps their labels. The ConfigMap is found by a list, and deleted as the ServiceAccount."""
