@@ -40,4 +40,6 @@ def ended_early(request: Manifest, extended: Manifest | None, now: datetime) -> 
     """Whether the extended permit was ended before its time. The follow-up must then not bring the access back."""
     status = (extended or {}).get("status") or {}
     running = status.get("phase") == Phase.ACTIVE and (status.get("active") or {}).get("until") == request["startTime"]
-    return not running and now < parse_time(request["startTime"]) - _CLOCK_TOLERANCE
+    last = (status.get("transitions") or [{}])[-1]
+    cut_short = status.get("phase") == Phase.EXPIRED and last.get("timestamp", "") < request["startTime"]
+    return cut_short or (not running and now < parse_time(request["startTime"]) - _CLOCK_TOLERANCE)

@@ -245,7 +245,13 @@ def test_a_follow_up_lasts_for_its_duration_from_the_end_of_the_extended_permit(
 
 @pytest.mark.parametrize(
     ("extended", "minutes", "expected"),
-    [(permit(active()), 30, False), (permit(in_phase(Phase.EXPIRED)), 30, True), (None, 30, True), (None, 35, False)],
+    [
+        (permit(active()), 30, False),
+        (permit(in_phase(Phase.EXPIRED)), 40, True),
+        (permit({"phase": "Expired", "transitions": [{"timestamp": END}]}), 40, False),
+        (None, 30, True),
+        (None, 35, False),
+    ],
 )
 def test_an_early_end_of_the_extended_permit_is_noticed(extended: Manifest | None, minutes: int, expected: bool) -> None:
     """Its regular end is not an early one."""
