@@ -111,7 +111,9 @@ def _unreadable(path: str, why: str) -> Invalid:
 
 
 def _flat(value: Any) -> Iterator[Manifest]:
-    if isinstance(value, dict):
+    if isinstance(value, dict) and "kind" not in value and isinstance(value.get("data"), dict):  # a notification
+        yield from _flat(value["data"].get("export"))
+    elif isinstance(value, dict):
         items = value.get("items") if str(value.get("kind", "")).endswith("List") else None
         yield from (each for item in items for each in _flat(item)) if isinstance(items, list) else (value,)
 

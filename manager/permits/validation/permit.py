@@ -92,9 +92,8 @@ def _check_params(template: Manifest, params: Any) -> None:
 def _check_duration(wanted: str | None, most: str | None) -> None:
     # A duration of 0 has no end.
     if wanted is not None and most is not None and not 0 < extended_seconds(wanted) <= extended_seconds(most):
-        raise Refused(
-            422, f"spec.duration: requested duration {wanted} exceeds template maxDuration {most}: ask for at most {most}"
-        )
+        remedy = f"ask for at most {most}" + ("" if extended_seconds(wanted) else "; a duration of 0 means no end")
+        raise Refused(422, f"spec.duration: requested duration {wanted} exceeds template maxDuration {most}: {remedy}")
 
 
 def _check_start(start: str | None, now: datetime) -> None:

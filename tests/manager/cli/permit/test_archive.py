@@ -55,6 +55,13 @@ def test_since_selects_recent_transitions_and_remaining_access(one: Manifest, da
     assert is_recent(one, 30 * 86400, NOW + timedelta(days=days)) is selected
 
 
+def test_the_last_notification_of_a_permit_is_read_as_its_export(opened: Open) -> None:
+    """An archive can store the request body as it is."""
+    opened(permit(), keys())
+    message = {"type": "permit.expired", "data": {"export": json.loads(call("export", "incident-1042").stdout)}}
+    assert call("verify", "-", "--keys", "-", stdin=json.dumps(message)).exit_code == 0
+
+
 def test_an_export_of_nothing_is_empty_and_proves_nothing(opened: Open) -> None:
     """`--since` leaves out the only permit, which is an hour old."""
     opened(permit(), keys())
