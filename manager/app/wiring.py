@@ -75,7 +75,7 @@ class WiredController(Controller):
             listeners |= {"template_changed": templates.changed, "spaces_changed": templates.moved}
             self.leftovers = LeftoverLoop(elector, permits.observer)
             tasks.append(lambda: self.leftovers.run(self))
-            listeners |= {"target_changed": self.leftovers.changed}
+            listeners |= {"target_changed": self.leftovers.targets.changed}
         for loop in status_loops:
             loop.observer = observer
             tasks.append(loop.run)

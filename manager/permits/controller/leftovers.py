@@ -21,8 +21,9 @@ from apis.problems import Blocked, Forbidden, Problem, Stale
 from apis.record import Record
 from manager.controller.controller import Controller
 from manager.controller.gc import account_of
+from manager.controller.temporary import TemporaryTarget, TemporaryTargets
 from manager.election.elector import Elector
-from manager.kube.interfaces import Cluster, Event, Resource
+from manager.kube.interfaces import Cluster, Resource
 from manager.permits.controller.context import PermitObserver
 from manager.permits.controller.revoke import empty
 from manager.reconcile.context import ReconcileContext
@@ -63,32 +64,16 @@ RBAC_KINDS = tuple(Resource(RBAC, "v1", kind, f"{kind.lower()}s", not kind.start
 
 
 @dataclass(slots=True)
-class _Target:
-    resource: Resource
-    permits: tuple[PermitMarks, ...]
-    retry_at: float = 0.0  # monotonic seconds
-    problem: str = ""  # the last one that was logged
-
-
-@dataclass(slots=True)
 class LeftoverLoop:
-    """The state of the search. The controller passes the watch events of all targets to `changed`."""
+    """The state of the search."""
 
     elector: Elector
     observer: PermitObserver
-    _targets: dict[Key, _Target] = field(default_factory=dict)  # the targets of all permits, existing or not
+    targets: TemporaryTargets = field(default_factory=TemporaryTargets)
     _deleted: set[str] = field(default_factory=set)  # the permits whose absence the API server has confirmed
     _finished: set[str] = field(default_factory=set)  # the permits that are only kept as a record
     _overdue: set[str] = field(default_factory=set)
     _allowed: dict[Resource, tuple[bool, float]] = field(default_factory=dict)  # the answer, and when it was asked for
-
-    def changed(self, resource: Resource, key: Key, event: Event) -> None:
-        """Take note of a watch event of a managed object."""
-        permits = () if event.type == "DELETED" else tuple(permit_marks(key, event.object["metadata"]))
-        if permits:
-            self._targets[key] = _Target(resource, permits)
-        else:
-            self._targets.pop(key, None)
 
     async def run(self, controller: Controller) -> None:
         """Work until cancelled."""
@@ -142,7 +127,7 @@ class LeftoverLoop:
         """Count the deleted permits that still have targets, and revoke the targets that are due. Raises Unavailable."""
         controller.informers.begin(RBAC_KINDS)
         await self._confirm_deleted(controller)
-        left = {key: target for key, target in self._targets.items() if self._of_deleted(target.permits)}
+        left = {key: target for key, target in self.targets.items() if self._of_deleted(target.permits)}
         self._count({one.uid for target in left.values() for one in self._of_deleted(target.permits) if not one.orphan})
         for key, target in left.items():
             due = any(has_ended(one, controller.ctx.clock.now()) for one in self._of_deleted(target.permits))
@@ -151,7 +136,7 @@ class LeftoverLoop:
 
     async def _confirm_deleted(self, controller: Controller) -> None:
         """A permit that is not in the cache may just be new, so the permits are listed before one counts as deleted."""
-        cache, named = controller.cache, {one.uid for target in self._targets.values() for one in target.permits}
+        cache, named = controller.cache, {one.uid for target in self.targets.values() for one in target.permits}
         self._finished = {uid for uid in named if uid in cache.parents and is_finished(cache.parents[uid].status)}
         missing = {uid for uid in named if not cache.exists(uid)}
         if missing - self._deleted:
@@ -170,13 +155,13 @@ class LeftoverLoop:
         for uid in overdue ^ self._overdue:
             permit: Manifest = {"apiVersion": KIND.api_version, "kind": KIND.kind, "metadata": {"name": uid, "uid": uid}}
             self.observer.stands(permit, "", uid in overdue)
-        for key, target in self._targets.items() if overdue - self._overdue else ():
+        for key, target in self.targets.items() if overdue - self._overdue else ():
             for one in target.permits:
                 if one.uid in overdue - self._overdue:
                     log.warning("target of a deleted permit found", target=str(key), permit=one.title or one.uid, until=one.until)
         self._overdue = overdue
 
-    async def _attempt(self, controller: Controller, key: Key, target: _Target) -> None:
+    async def _attempt(self, controller: Controller, key: Key, target: TemporaryTarget) -> None:
         target.retry_at = monotonic() + RETRY_DELAY
         try:
             await self._revoke_target(controller, key, target.resource)

@@ -144,7 +144,7 @@ def test_a_problem_is_one_line_and_debug_shows_where(tmp_path: Path) -> None:
 def test_a_defect_is_one_line_too(monkeypatch: pytest.MonkeyPatch) -> None:
     """Which says how to see more."""
 
-    def broken(_: Any) -> None:
+    def broken(_: Any, **_options: Any) -> None:
         raise RuntimeError("some content")
 
     monkeypatch.setattr(commands, "crd", broken)

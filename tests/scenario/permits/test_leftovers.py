@@ -7,6 +7,7 @@ import pytest
 
 from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX, Ref
 from manager.admission.origin import NAME as ORIGIN
+from manager.controller import temporary
 from manager.controller.controller import Controller
 from manager.controller.gc import release
 from manager.permits.controller import leftovers
@@ -55,7 +56,7 @@ class Search:
 def search(monkeypatch: pytest.MonkeyPatch, permits: Permits) -> Search:
     """The search, with short periods. It ignores the objects of other tests on the same server."""
     marks, mark = leftovers.permit_marks, permits.stage.mark
-    monkeypatch.setattr(leftovers, "permit_marks", lambda key, metadata: marks(key, metadata) if mark in str(key) else ())
+    monkeypatch.setattr(temporary, "permit_marks", lambda key, metadata: marks(key, metadata) if mark in str(key) else ())
     monkeypatch.setattr(leftovers, "TICK", 0.05)
     monkeypatch.setattr(leftovers, "FIRST_LIST", 0.5)
     monkeypatch.setattr(leftovers, "LIST_PERIOD", 0.5)
