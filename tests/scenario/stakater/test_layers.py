@@ -10,6 +10,7 @@ import pytest
 
 from apis.kind import EVERY, kinds
 from manager.controller.controller import Controller
+from manager.permits.controller import leftovers
 from tests.realserver.access import Access
 from tests.support import templates
 from tests.support.crds import install_crds
@@ -26,8 +27,12 @@ def stage(server: Access, tmp_path: Path) -> Iterator[Stage]:
         yield from templates.stage(prepared.api, own.access)
 
 
-def test_the_path_of_a_native_target_enters_neither_permits_nor_template_operator(stage: Stage) -> None:
+def test_the_path_of_a_native_target_enters_neither_permits_nor_template_operator(
+    stage: Stage, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """Trace the controller's thread from the parent's first event to its deletion, with permits and all API groups enabled."""
+    for period in ("TICK", "FIRST_LIST"):  # these timers run in the same thread, whatever the target does
+        monkeypatch.setattr(leftovers, period, 3600.0)
     tenant = stage.tenant(plan=stage.mark)
     target = config_map("hello", namespace=stage.namespace("a", tenant))
     running = stage.manager(permits=True)
