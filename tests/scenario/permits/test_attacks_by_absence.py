@@ -206,6 +206,7 @@ def lonely(place: Place) -> Iterator[Place]:
         eventually(lambda: place.api.list(VERSION, "ResourcePermit").expect(200))
 
 
+@pytest.mark.soak
 def test_a_kind_that_is_deleted_takes_along_what_was_given(lonely: Place) -> None:
     """Whoever deletes the definition of the permits while one is active deletes the access with it."""
     api = lonely.api

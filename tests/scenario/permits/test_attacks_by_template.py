@@ -125,6 +125,7 @@ def _reserved(permits: Permits) -> dict[str, Manifest]:
 
 
 @pytest.mark.parametrize("documents", [_theirs, _reserved], ids=["our kinds and admission", "reserved places"])
+@pytest.mark.soak
 def test_no_permit_gives_what_it_stands_on(permits: Permits, documents: Any) -> None:
     """Not the manager's kinds, admission, its namespace or the system's, though a global template's account may write them."""
     chosen = documents(permits)

@@ -165,6 +165,7 @@ def rights(plural: str) -> Manifest:
 # 107: rights that are given where they do nothing.
 
 
+@pytest.mark.soak
 def test_case_107_a_manager_that_may_act_for_nobody_says_so_and_ends(permits: Permits, tmp_path: Path) -> None:
     """A RoleBinding with the right to impersonate is accepted and gives nothing: the start names the right and the remedy."""
     stage = permits.stage
