@@ -46,17 +46,20 @@ def test_the_path_of_a_native_target_enters_neither_permits_nor_template_operato
         await controller.idle()
         sys.setprofile(note)
 
+    async def stop_tracing(_controller: Controller) -> None:
+        sys.setprofile(None)  # a shutdown resumes every background task, to cancel it
+
     running.call(trace)
     parent = stage.global_resource("hello", group(config_map("hello")), tenantSelector={"matchLabels": {"plan": stage.mark}})
     stage.ready(parent)
     stage.there(target)
     stage.delete(parent)
     stage.gone(parent)
-    running.stop()
+    running.call(stop_tracing)
     assert {
         "manager.controller.handlers",
         "policy.plan.decide",
         "manager.reconcile.executor",
         "manager.reconcile.status",
     } <= entered
-    assert [name for name in entered if {"permits", "stakater"} & set(name.split("."))] == []
+    assert [name for name in entered - {__name__} if {"permits", "stakater"} & set(name.split("."))] == []
