@@ -150,7 +150,8 @@ def test_enabling_notifications_replays_nothing(permits: Permits, archive: Recei
     manager = controller(permits, "archive").start()
     last = expire(permits, permit)["status"]["transitions"][-1]
     permits.stage.becomes(permit, lambda live: CURSOR not in live["status"])
-    eventually(lambda: not outbox(permits))
+    # The controller records a request when its response arrives, which is after the outbox is empty.
+    eventually(lambda: any(sent.method == "DELETE" and "/secrets/notification-" in sent.path for sent in manager.sent))
     mark = len(manager.sent)
     assert manager.restart().writes_since(mark) == []
     assert [request.id for request in archive.requests] == [last["hash"]]
