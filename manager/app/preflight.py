@@ -7,23 +7,22 @@ import structlog
 
 from apis.meta import PARENT_EXTRA, Manifest
 from apis.problems import Forbidden
-from manager.kube.interfaces import Cluster, Resource
+from manager.kube.interfaces import Cluster
+from manager.kube.permissions import is_allowed
 
 log = structlog.get_logger("copyhold")
 
-REVIEW = Resource("authorization.k8s.io", "v1", "SelfSubjectAccessReview", "selfsubjectaccessreviews", False)
 EXTRA: Manifest = {"verb": "impersonate", "group": "authentication.k8s.io", "resource": "userextras", "subresource": PARENT_EXTRA}
 
 
 async def check(cluster: Cluster) -> None:
     """Raise Forbidden, with the remedy, when the manager may act for no parent at all (RBAC, "impersonation")."""
-    spec = {"resourceAttributes": EXTRA}
     try:
-        review = await cluster.create(REVIEW, "", {"apiVersion": REVIEW.api_version, "kind": REVIEW.kind, "spec": spec})
+        allowed = await is_allowed(cluster, EXTRA)
     except Forbidden as problem:  # a cluster may keep its answers to itself: then the first pass tells
         log.info("the manager's own rights could not be looked at", message=str(problem))
         return
-    if not (review.get("status") or {}).get("allowed"):
+    if not allowed:
         raise Forbidden(
             f"the manager may act for no parent: it needs the verb impersonate on userextras/{PARENT_EXTRA} in group "
             "authentication.k8s.io, by a ClusterRoleBinding (a RoleBinding gives it nowhere): apply its roles "

@@ -24,6 +24,7 @@ from manager.controller.gc import account_of
 from manager.controller.temporary import TemporaryTarget, TemporaryTargets
 from manager.election.elector import Elector
 from manager.kube.interfaces import Cluster, Resource
+from manager.kube.permissions import is_allowed
 from manager.permits.controller.context import PermitObserver
 from manager.permits.controller.revoke import empty
 from manager.reconcile.context import ReconcileContext
@@ -57,8 +58,6 @@ LIST_PERIOD = 120.0
 
 REVIEW_PERIOD = 1800.0
 """Seconds until the controller asks again whether it may watch a kind."""
-
-ACCESS_REVIEWS = Resource("authorization.k8s.io", "v1", "SelfSubjectAccessReview", "selfsubjectaccessreviews", False)
 
 RBAC_KINDS = tuple(Resource(RBAC, "v1", kind, f"{kind.lower()}s", not kind.startswith("Cluster")) for kind in (*ROLES, *BINDINGS))
 
@@ -119,7 +118,8 @@ class LeftoverLoop:
         """Ask first, because a refused list of each kind would raise alerts on the audit log."""
         known = self._allowed.get(resource)
         if known is None or monotonic() - known[1] >= REVIEW_PERIOD:
-            allowed = await _may(cluster, "list", resource) and await _may(cluster, "watch", resource)
+            kind = {"group": resource.group, "resource": resource.plural}
+            allowed = await is_allowed(cluster, kind | {"verb": "list"}) and await is_allowed(cluster, kind | {"verb": "watch"})
             known = self._allowed[resource] = (allowed, monotonic())
         return known[0]
 
@@ -193,12 +193,6 @@ class LeftoverLoop:
         for decision in decisions.values():
             if decision.verb == Verb.CONFLICT:
                 raise Blocked(decision.reason, f"{decision.message} with: {release_command(key)}")
-
-
-async def _may(cluster: Cluster, verb: str, resource: Resource) -> bool:
-    spec = {"resourceAttributes": {"verb": verb, "group": resource.group, "resource": resource.plural}}
-    review = {"apiVersion": ACCESS_REVIEWS.api_version, "kind": ACCESS_REVIEWS.kind, "metadata": {}, "spec": spec}
-    return bool((await cluster.create(ACCESS_REVIEWS, "", review))["status"]["allowed"])
 
 
 async def _is_continued(plan_ctx: PlanContext, key: Key, live: Live, now: datetime) -> bool:
