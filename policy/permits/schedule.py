@@ -34,6 +34,9 @@ _VALID_FOR = Approvals().valid_for
 UNDECIDED = frozenset({Phase.REQUESTED, Phase.PENDING})
 """The phases in which a review is awaited."""
 
+ENDED = frozenset({Phase.EXPIRED, Phase.DENIED})
+"""The phases after which a permit never grants access, and is kept only as a record."""
+
 GIVING = frozenset({Phase.APPROVED, Phase.ACTIVE})
 """The phases in which something may be desired. In every other one nothing is."""
 
@@ -68,7 +71,7 @@ def due(permit: Manifest, now: datetime, *, namespace_terminating: bool = False)
     status = permit.get("status") or {}
     phase = phase_of(status)
     deleting = bool(permit["metadata"].get("deletionTimestamp"))
-    if phase in (Phase.EXPIRED, Phase.DENIED) or (deleting and phase is None):
+    if phase in ENDED or (deleting and phase is None):
         return _end(status, now, namespace_terminating=namespace_terminating)
     if deleting:
         undecided = phase in UNDECIDED or phase is Phase.CREATED
@@ -107,7 +110,7 @@ def holds(status: Manifest) -> bool:
 
 def is_finished(status: Manifest) -> bool:
     """Whether a permit has ended for good and has revoked all targets that it recorded."""
-    return status.get("phase") in (Phase.EXPIRED, Phase.DENIED) and not holds(status)
+    return status.get("phase") in ENDED and not holds(status)
 
 
 def ending(permit: Manifest, now: datetime) -> bool:

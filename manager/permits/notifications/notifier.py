@@ -11,7 +11,6 @@ from datetime import datetime, timedelta
 
 import structlog
 
-from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest, Ref
 from apis.problems import Gone, Problem
 from manager.kube.interfaces import Cluster
@@ -22,6 +21,7 @@ from manager.permits.notifications.sender import Sender
 from manager.permits.signing import keys, verify
 from manager.telemetry.notifications import NotificationMetrics
 from policy.permits.delivery import DeliveryResult, backoff
+from policy.permits.schedule import ENDED
 from policy.permits.summary import summarize
 
 log = structlog.get_logger("copyhold")
@@ -137,7 +137,7 @@ class Notifier:
         copied = self._copied.setdefault(uid, dict.fromkeys(self.senders, 0))
         for transition in transitions[max(status[CURSOR], min(copied.values())) :]:
             summary = summarize(permit, transition)
-            if transition["type"] in (Phase.EXPIRED, Phase.DENIED):
+            if transition["type"] in ENDED:
                 summary["export"] = bundle(permit, await self._public_keys())
             for name, sender in self.senders.items():
                 if copied[name] <= transition["index"]:
