@@ -14,13 +14,8 @@ def describe_templates(templates: Sequence[Manifest]) -> Iterator[StyledLine]:
     local = {each["metadata"]["name"] for each in templates if each["kind"] == TemplateKind.LOCAL}
     for template in sorted(templates, key=lambda each: (each["metadata"]["name"], each["kind"] != TemplateKind.LOCAL)):
         name = template["metadata"]["name"]
-        scope = (
-            "local"
-            if template["kind"] == TemplateKind.LOCAL
-            else "global; request it with --global"
-            if name in local
-            else "global"
-        )
+        hint = "; request it with --global" if name in local else ""
+        scope = "local" if template["kind"] == TemplateKind.LOCAL else f"global{hint}"
         yield StyledLine(f"{name} ({scope})", "bold")
         yield from (fact(label, text) for label, text in _facts(template.get("spec") or {}))
 
