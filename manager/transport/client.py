@@ -13,7 +13,6 @@
 import asyncio
 import contextlib
 import re
-import ssl
 from collections import deque
 from collections.abc import AsyncIterator, Callable
 from types import TracebackType
@@ -22,6 +21,7 @@ from typing import Self
 from apis.problems import Invalid, Unavailable
 from apis.reasons import Reason
 from manager.transport.connections import Connection, Dropped, Lines
+from manager.transport.dial import dial
 from manager.transport.endpoint import Endpoint, Response, header
 
 CONNECTIONS = 24
@@ -226,7 +226,7 @@ class Client:
         """Open a connection in a place that the caller has counted. Once made, the connection gives the place back itself."""
         connection = Connection(self, loop)
         try:
-            await self._dial(loop, connection, label, deadline)
+            await dial(self.endpoint, connection, label, deadline)
         except BaseException:
             if connection.made:
                 connection.abort()
@@ -237,20 +237,6 @@ class Client:
         if not connection.alive:
             raise Unavailable(f"{label}: {self.endpoint.authority} closed the new connection at once")
         return connection
-
-    async def _dial(self, loop: asyncio.AbstractEventLoop, protocol: asyncio.Protocol, label: str, deadline: float) -> None:
-        end = self.endpoint
-        name = (end.server_name or end.host) if end.tls is not None else None
-        try:
-            async with asyncio.timeout_at(deadline):
-                await loop.create_connection(lambda: protocol, end.host, end.port, ssl=end.tls, server_hostname=name)
-        except ssl.SSLCertVerificationError as error:
-            why = f"{error.verify_message}; check the certificate authority"
-            raise Unavailable(f"{label}: the certificate of {end.authority} is not trusted: {why}") from error
-        except TimeoutError as error:
-            raise Unavailable(f"{label}: {end.authority} does not accept a connection in time") from error
-        except OSError as error:
-            raise Unavailable(f"{label}: no connection to {end.authority}: {error.strerror or type(error).__name__}") from error
 
     def joined(self, connection: Connection) -> None:
         """A connection is open."""
@@ -383,7 +369,7 @@ class Stream:
             proof = await client._prove(None, self._label, deadline)
         wire = Lines(loop, self._label, self._read_timeout)
         try:
-            await client._dial(loop, wire, self._label, deadline)
+            await dial(client.endpoint, wire, self._label, deadline)
         except BaseException:
             if wire.made:
                 wire.transport.abort()  # the loop's own way to close waits for the server to end TLS
