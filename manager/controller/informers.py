@@ -16,6 +16,7 @@ from collections.abc import Awaitable, Callable, Hashable, Iterable, Mapping
 from dataclasses import dataclass, field
 from functools import partial
 from itertools import islice
+from time import monotonic
 
 import structlog
 
@@ -28,7 +29,7 @@ from manager.controller.handlers import EventHandlers, relevant_fields, resource
 from manager.controller.triggers import Triggers, namespace_of
 from manager.kube.interfaces import Cluster, Event, Listing, Resource
 from manager.kube.resources import CRDS, NAMESPACES
-from manager.kube.watch import Replace, WatchState, follow
+from manager.kube.watch import Outage, Replace, WatchState, follow
 from manager.reconcile.context import Wait
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.sources import Source
@@ -37,6 +38,9 @@ log = structlog.get_logger("copyhold")
 
 SYNC_TIMEOUT = 10.0
 """Seconds that a reconcile waits for the first list of a kind before it continues without the list."""
+
+REPORT_DELAY = 30.0
+"""Seconds for which the watch of a kind of target may be down before the parents report it."""
 
 BATCH_DELAY = 0.005
 """Seconds for which changes of namespaces and Tenants are collected into one batch."""
@@ -64,6 +68,24 @@ class Informer:
     synced: asyncio.Event = field(default_factory=asyncio.Event)
     refused: bool = False
     down: bool = False
+    core: bool = False  # the controller cannot work without it
+    outage: Outage = field(default_factory=Outage)
+    problem: Problem | None = None  # the last failure
+    report: asyncio.TimerHandle | None = None
+    reported: bool = False  # the parents report the outage
+
+
+def _report_outage(stream: Informer, state: WatchState, lost: Callable[[], None]) -> None:
+    """Call `lost` when the watch has been down for `REPORT_DELAY` seconds."""
+
+    def report() -> None:
+        stream.reported = True
+        lost()
+
+    if stream.report is not None:
+        stream.report.cancel()
+    if state is WatchState.UNAVAILABLE:
+        stream.report = asyncio.get_running_loop().call_later(REPORT_DELAY - stream.outage.seconds(monotonic()), report)
 
 
 class Informers:
@@ -104,7 +126,7 @@ class Informers:
         """Watch Copyhold's kinds and namespaces, and wait until they are listed."""
         served = [self._own(kind) for kind in kinds(self._families) if kind.status]
         others = [self._other(kind) for kind in parents(EVERY - self._families)]
-        streams = [*served, *others, self._follow("namespaces", NAMESPACES, self._namespace, metadata=True)]
+        streams = [*served, *others, self._follow("namespaces", NAMESPACES, self._namespace, metadata=True, core=True)]
         self._follow("crds", CRDS, self._crd, metadata=True)
         if self._keep_policies is not None:
             for name, resource in (("policies", POLICIES), ("bindings", BINDINGS)):
@@ -117,6 +139,9 @@ class Informers:
         if self._settling is not None:
             self._settling.cancel()
         tasks = [stream.task for stream in self._streams.values()] + ([self._keeping] if self._keeping else [])
+        for stream in self._streams.values():
+            if stream.report is not None:
+                stream.report.cancel()
         for task in tasks:
             task.cancel()
         await asyncio.gather(*tasks, return_exceptions=True)
@@ -128,9 +153,9 @@ class Informers:
         return len(self._streams)
 
     def refused(self, resource: Resource) -> bool:
-        """Whether the controller may not watch this kind. Its targets are then compared only at the resync."""
+        """Whether the controller cannot watch this kind. Its targets are then compared only at the resync."""
         stream = self._streams.get(("target", resource.group, resource.kind))
-        return stream is not None and stream.refused
+        return stream is not None and (stream.refused or stream.reported)
 
     def hurry(self) -> None:
         """The API server responds again: end the back-off of all failed watches."""
@@ -142,7 +167,23 @@ class Informers:
         """The watches that have not completed their first list."""
         if not self._streams:
             return [NOT_STARTED]
-        return [str(name) for name, stream in self._streams.items() if isinstance(name, str) and not stream.synced.is_set()]
+        return [
+            f"{name}: {stream.problem}" if stream.problem else name
+            for name, stream in self._streams.items()
+            if isinstance(name, str) and not stream.synced.is_set()
+        ]
+
+    def stalled(self, seconds: float) -> list[str]:
+        """One line for each core watch that has been down for longer than `seconds`.
+
+        The core watches are those of namespaces and of the enabled kinds: parents, Tenants and templates.
+        """
+        now = monotonic()
+        return [
+            f"the watch of {name} has been down for {down:.0f} s: {stream.problem}"
+            for name, stream in tuple(self._streams.items())
+            if stream.core and (down := stream.outage.seconds(now)) > seconds
+        ]
 
     def _follow(
         self,
@@ -158,6 +199,7 @@ class Informers:
         lost: Callable[[], None] | None = None,
         listed: Callable[[Listing], None] = lambda _listing: None,
         optional: bool = False,
+        core: bool = False,
     ) -> Informer:
         known = self._streams.get(name)
         if known is not None:
@@ -165,9 +207,15 @@ class Informers:
 
         again = asyncio.Event()
 
+        def on_error(error: Exception) -> None:
+            log.error("watch failed with an internal error", resource=resource.plural, exc_info=error)
+
         def take(change: Replace | Event) -> None:
             for event in [change] if isinstance(change, Event) else [Event("ADDED", item) for item in change.listing.items]:
-                handler(event)
+                try:
+                    handler(event)
+                except Exception as error:  # one object must not block the events of the others
+                    on_error(error)
 
         def on_state(state: WatchState, problem: Problem | None) -> None:
             if problem is not None and not (optional and state is WatchState.GONE):
@@ -178,10 +226,14 @@ class Informers:
                 return
             stream.refused = state in (WatchState.FORBIDDEN, WatchState.GONE)
             stream.down = state in (WatchState.UNAVAILABLE, WatchState.FORBIDDEN)
+            stream.problem = problem or stream.problem
+            stream.outage.note(state, monotonic())
             if state is WatchState.SYNCED and seen is not None:
                 seen()
             if state in (WatchState.FORBIDDEN, WatchState.GONE) and lost is not None:
                 lost()
+            if lost is not None:
+                _report_outage(stream, state, lost)
             if state is not WatchState.UNAVAILABLE:
                 stream.synced.set()
 
@@ -196,9 +248,11 @@ class Informers:
             metadata=metadata,
             on_list=listed,
             again=again,
+            optional=optional,
+            on_error=on_error,
         )
         task: asyncio.Task[None] = asyncio.create_task(coroutine, name=f"watch {resource.plural}")
-        stream = Informer(task, again)
+        stream = Informer(task, again, core=core)
         self._streams[name] = stream
         return stream
 
@@ -210,7 +264,7 @@ class Informers:
     # Copyhold's kinds.
 
     def _own(self, kind: Kind) -> Informer:
-        return self._follow(kind.crd_name, resource_of(kind), self._handlers.handler(kind))
+        return self._follow(kind.crd_name, resource_of(kind), self._handlers.handler(kind), core=True)
 
     def _other(self, kind: Kind) -> Informer:
         """Watch the parents of a disabled API group, so that their targets are not taken for orphans."""
@@ -279,6 +333,10 @@ class Informers:
         def seen() -> None:
             self._index.mark_synced(group, kind)
             self._triggers.kind_seen(group, kind)
+            stream = self._streams["target", group, kind]
+            if stream.reported:
+                stream.reported = False
+                self._triggers.kind_unseen(group, kind)  # queues the parents, which then remove the report
 
         def lost() -> None:
             self._index.mark_synced(group, kind, synced=False)

@@ -145,7 +145,15 @@ class ApiCluster:
                 return Listing(items, metadata.get("resourceVersion") or "")
 
     async def watch(
-        self, resource: Resource, namespace: str = "", *, labels: str = "", fields: str = "", since: str, metadata: bool = False
+        self,
+        resource: Resource,
+        namespace: str = "",
+        *,
+        labels: str = "",
+        fields: str = "",
+        since: str,
+        metadata: bool = False,
+        accepted: Callable[[], None] = lambda: None,
     ) -> AsyncIterator[Event]:
         """One watch request, until the server ends it. Bookmarks come as events of type BOOKMARK.
 
@@ -165,6 +173,7 @@ class ApiCluster:
             self._observe("WATCH", path, stream.status, started)
             if stream.status != 200:
                 raise self._problem(request, stream.status, await stream.read(), stream.header("Retry-After"))
+            accepted()
             async for line in stream:
                 if line:
                     yield _event(request, resource, line)

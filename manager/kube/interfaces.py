@@ -1,6 +1,6 @@
 """The `ClusterReader` and `Cluster` protocols. Their methods raise only `apis.problems` errors, never a library's exceptions."""
 
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Callable
 from dataclasses import dataclass, field
 from typing import Protocol
 
@@ -205,9 +205,17 @@ class Cluster(ClusterReader, Protocol):
         ...
 
     def watch(
-        self, resource: Resource, namespace: str = "", *, labels: str = "", fields: str = "", since: str, metadata: bool = False
+        self,
+        resource: Resource,
+        namespace: str = "",
+        *,
+        labels: str = "",
+        fields: str = "",
+        since: str,
+        metadata: bool = False,
+        accepted: Callable[[], None] = lambda: None,
     ) -> AsyncIterator[Event]:
-        """One watch request, with bookmarks, until the server ends it.
+        """One watch request, with bookmarks, until the server ends it. `accepted` is called when the server has accepted it.
 
         Raises Expired for 410 in either form, Unavailable for a stream that is cut or silent.
         """

@@ -1,7 +1,10 @@
 """Lists and watches one collection, and recovers from closed, dropped or silent watches and expired resourceVersions.
 
-The handler first receives one `Replace` with all objects, then an `Event` for each change. Nothing is polled; only failures are
-retried. DELETED can also mean that an object no longer matches the selector.
+The handler first receives one `Replace` with all objects, then an `Event` for each change. DELETED can also mean that an
+object no longer matches the selector.
+
+Every failure is retried. An established watch that ends, is cut or stays silent has not failed: servers need not send bookmarks,
+and load balancers close idle connections. It is opened again at once, from the last resourceVersion.
 
 After a gap, a new list is compared with the known objects. Several changes to an object become one event, and an object that
 existed only during the gap produces none. A missing object is reported as DELETED, with only its apiVersion, kind, name,
@@ -14,18 +17,22 @@ import time
 from collections.abc import AsyncGenerator, Awaitable, Callable
 from dataclasses import dataclass
 from enum import StrEnum
-from typing import NoReturn
+from typing import Any, NoReturn
 
 from apis.meta import Manifest
 from apis.problems import Expired, Forbidden, Gone, Problem, Unavailable
 from manager.kube.interfaces import Cluster, Event, Listing, Resource
+from manager.transport.connections import Interrupted
 
-FIRST, LAST = 0.5, 30.0
+FIRST, LAST = 0.5, 10.0
 """Seconds between the first two attempts, and at most, after failures: doubled each time, then taken by half to whole."""
 
 FORBIDDEN = 30.0
 """Seconds between attempts while RBAC refuses, after 1, 2, 4 ... at first: there is no event for a new right, and a server that
 has just started refuses everybody for a moment."""
+
+NOT_INSTALLED = 300.0
+"""Seconds between attempts for an optional kind that the server does not serve."""
 
 SHORT = 1.0
 """A watch that ends in fewer seconds than this counts as a failure, so that a server that ends each at once is not hammered."""
@@ -37,7 +44,29 @@ class WatchState(StrEnum):
     SYNCED = "synced"  # the list was delivered, and changes since then are
     UNAVAILABLE = "unavailable"  # tried again soon
     FORBIDDEN = "forbidden"  # tried again, more and more slowly
-    GONE = "gone"  # the kind is not served: tried again when told
+    GONE = "gone"  # the kind is not served: tried again, more and more slowly
+
+
+@dataclass(slots=True)
+class Outage:
+    """How long a watch has been down. A watch that is accepted and fails again within `SHORT` seconds has not recovered."""
+
+    began: float | None = None
+    accepted: float | None = None
+
+    def note(self, state: WatchState, now: float) -> None:
+        """Record a new state. A kind that is not served has no objects, so its watch misses nothing."""
+        if state is WatchState.SYNCED:
+            self.accepted = now
+        elif state is WatchState.GONE:
+            self.began = self.accepted = None
+        else:
+            self.began, self.accepted = now - self.seconds(now), None
+
+    def seconds(self, now: float) -> float:
+        """The time since the first failure, or 0 if the watch works."""
+        recovered = self.accepted is not None and now - self.accepted >= SHORT
+        return 0.0 if self.began is None or recovered else now - self.began
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,7 +77,7 @@ class Replace:
 
 
 Handler = Callable[[Replace | Event], None]
-"""Called for each change, in order, from the event loop: it must be quick. What it raises ends `follow`."""
+"""Called for each change, in order, from the event loop: it must be quick. See `follow` for what it raises."""
 
 OnState = Callable[[WatchState, Problem | None], None]
 """Told about a new state, with the problem that made it."""
@@ -67,6 +96,8 @@ async def follow(
     on_list: Callable[[Listing], None] = lambda _listing: None,
     start: Listing | None = None,
     again: asyncio.Event | None = None,
+    optional: bool = False,
+    on_error: Callable[[Exception], None] | None = None,
     clock: Callable[[], float] = time.monotonic,
     sleep: Callable[[float], Awaitable[None]] = asyncio.sleep,
     jitter: Callable[[], float] = random.random,
@@ -75,30 +106,40 @@ async def follow(
 
     `on_list` sees every list before the handler does: for who knows of objects in other ways, too.
     `start` replaces the first list, so that no change after its resourceVersion is missed.
-    Setting `again` cuts any pause short, and is the only way on when the kind was gone; it is cleared when it was seen.
+    Setting `again` cuts any pause short; it is cleared when it was seen. An `optional` kind that is not served is retried rarely.
+    An unexpected exception ends `follow`. With `on_error`, it is passed to that function and retried like a problem.
     `clock` gives seconds, `jitter` a number from 0 to 1. Problems go to `on_state`, they are not raised.
     """
     view = _View(resource, handler, on_list)
     told = _Told(on_state)
-    pauses = _Pauses(again or asyncio.Event(), sleep, jitter)
+    pauses = _Pauses(again or asyncio.Event(), sleep, jitter, optional)
     since = None if start is None else view.replace(start)
     failures = 0
     while True:
+        attempt = _Attempt(told, clock)
         try:
             if since is None:
                 # No name for the list: it would be held for as long as the watch lasts.
                 since = view.replace(await cluster.list(resource, namespace, labels=labels, fields=fields, metadata=metadata))
-            told.state(WatchState.SYNCED, None)
+            if told.last is None:  # after a failure, only an accepted watch request counts
+                told.state(WatchState.SYNCED, None)
             began = clock()
-            events = cluster.watch(resource, namespace, labels=labels, fields=fields, since=since, metadata=metadata)
+            events = cluster.watch(
+                resource, namespace, labels=labels, fields=fields, since=since, metadata=metadata, accepted=attempt.accept
+            )
             try:
                 async for event in events:
+                    told.state(WatchState.SYNCED, None)
                     failures = 0
                     since = view.event(event) or since
             finally:
+                if attempt.established:
+                    failures = 0
                 if isinstance(events, AsyncGenerator):
                     await events.aclose()  # now, not when the collector comes by: it holds a connection
-            failures = failures + 1 if clock() - began < SHORT else 0
+            failures = failures + 1 if clock() - (attempt.accepted or began) < SHORT else 0
+            if failures > 1:
+                told.state(WatchState.UNAVAILABLE, Unavailable(f"watch {resource.plural}: the server ends every watch at once"))
             if failures:
                 await pauses.back_off(failures)
         except Expired:
@@ -108,11 +149,20 @@ async def follow(
                 await pauses.back_off(failures)
             failures += 1
         except Problem as problem:
+            if isinstance(problem, Interrupted) and attempt.established:
+                continue
             failures += 1
             told.state(_state(problem), problem)
             await pauses.after(problem, failures)
             if isinstance(problem, Gone):
                 since = None
+        except Exception as error:
+            if on_error is None:
+                raise
+            on_error(error)
+            since, failures = None, failures + 1
+            told.state(WatchState.UNAVAILABLE, Unavailable(f"watch {resource.plural}: internal error ({type(error).__name__})"))
+            await pauses.back_off(failures)
 
 
 def _state(problem: Problem) -> WatchState:
@@ -136,6 +186,23 @@ class _Told:
         if state != self.last:
             self.last = state
             self.on_state(state, problem)
+
+
+@dataclass(slots=True)
+class _Attempt:
+    """One watch request."""
+
+    told: _Told
+    clock: Callable[[], float]
+    accepted: float | None = None
+
+    def accept(self) -> None:
+        self.accepted = self.clock()
+        self.told.state(WatchState.SYNCED, None)
+
+    @property
+    def established(self) -> bool:
+        return self.accepted is not None and self.clock() - self.accepted >= SHORT
 
 
 @dataclass(slots=True)
@@ -208,15 +275,17 @@ class _Pauses:
     again: asyncio.Event
     sleep: Callable[[float], Awaitable[None]]
     jitter: Callable[[], float]
+    optional: bool
 
     async def after(self, problem: Problem, failures: int) -> None:
+        spread = 1 + self.jitter() / 2
         match problem:
-            case Forbidden():
-                await self._pause(min(FORBIDDEN, 2.0 ** min(failures - 1, 16)) * (1 + self.jitter() / 2))
-            case Gone():
-                await self._pause(None)
+            case Gone() if self.optional:
+                await self._pause(NOT_INSTALLED * spread)
+            case Forbidden() | Gone():
+                await self._pause(min(FORBIDDEN, 2.0 ** min(failures - 1, 16)) * spread)
             case Unavailable(retry_after=float(seconds)):
-                await self._pause(seconds * (1 + self.jitter() / 2))
+                await self._pause(min(seconds, FORBIDDEN) * spread)
             case _:
                 await self.back_off(failures)
 
@@ -224,12 +293,9 @@ class _Pauses:
         whole = min(LAST, FIRST * 2.0 ** min(failures - 1, 16))
         await self._pause(whole * (1 + self.jitter()) / 2)
 
-    async def _pause(self, seconds: float | None) -> None:
-        """Wait that many seconds, or for ever, but no longer than until we are told to go on."""
-        told = asyncio.ensure_future(self.again.wait())
-        waits: list[asyncio.Future[object]] = [told]  # type: ignore[list-item]
-        if seconds is not None:
-            waits.append(asyncio.ensure_future(self.sleep(seconds)))
+    async def _pause(self, seconds: float) -> None:
+        """Wait that many seconds, or until `again` is set."""
+        waits: list[asyncio.Future[Any]] = [asyncio.ensure_future(self.again.wait()), asyncio.ensure_future(self.sleep(seconds))]
         try:
             await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)
         finally:

@@ -37,6 +37,10 @@ class Dropped(Exception):
     """The connection was closed before a byte of the answer came."""
 
 
+class Interrupted(Unavailable):
+    """A connection was cut in the middle of a response, or a stream was silent for too long. A new connection may work."""
+
+
 class Connection(asyncio.Protocol):
     """One kept-alive connection: at most one request is under way on it."""
 
@@ -117,7 +121,7 @@ class Connection(asyncio.Protocol):
         self.alive = False
         self._parser = None  # the parser holds this object: do not leave the circle to the collector
         if self._answered:
-            self._fail(self._broken("the connection was cut in the middle of the answer"))
+            self._fail(Interrupted(f"{self._label}: the connection was cut in the middle of the answer", maybe_done=self._write))
         else:
             self._fail(Dropped(str(exc) if exc else "closed by the server"))
         self._pool.lost(self)
@@ -210,7 +214,7 @@ class Lines(asyncio.Protocol):
         return line
 
     def watch_silence(self) -> None:
-        """From now on, too long a silence is a failure."""
+        """From now on, too long a silence ends the stream."""
         self._heard = self._loop.time()
         self._timer = self._loop.call_later(self._silence, self._look)
 
@@ -231,7 +235,7 @@ class Lines(asyncio.Protocol):
             self.transport.pause_reading()
 
     def connection_lost(self, exc: Exception | None) -> None:  # noqa: ARG002 - the protocol's signature
-        self._end(None if self.complete else Unavailable(f"{self.what}: the connection was cut"))
+        self._end(None if self.complete else Interrupted(f"{self.what}: the connection was cut"))
         self._parser = None  # the parser holds this object: do not leave the circle to the collector
         if not self.closed.done():
             self.closed.set_result(None)
@@ -276,7 +280,7 @@ class Lines(asyncio.Protocol):
         if self._paused or quiet < self._silence:
             self._timer = self._loop.call_later(self._silence if self._paused else self._silence - quiet, self._look)
             return
-        self._end(Unavailable(f"{self.what}: silent for {self._silence:g} s"))
+        self._end(Interrupted(f"{self.what}: silent for {self._silence:g} s"))
 
     def _end(self, problem: Unavailable | None) -> None:
         if self._timer is not None:

@@ -227,12 +227,22 @@ class Faulty:
         return await self._pass(send, "list", resource, namespace, "")
 
     async def watch(
-        self, resource: Resource, namespace: str = "", *, labels: str = "", fields: str = "", since: str, metadata: bool = False
+        self,
+        resource: Resource,
+        namespace: str = "",
+        *,
+        labels: str = "",
+        fields: str = "",
+        since: str,
+        metadata: bool = False,
+        accepted: Callable[[], None] = lambda: None,
     ) -> AsyncIterator[Event]:
         """Not counted; ended by `disturb`, silent after `kill`."""
         await self._alive()
         labels = self._labels(labels, fields)
-        events = self.inner.watch(resource, namespace, labels=labels, fields=fields, since=since, metadata=metadata)
+        events = self.inner.watch(
+            resource, namespace, labels=labels, fields=fields, since=since, metadata=metadata, accepted=accepted
+        )
         try:
             while True:
                 following = asyncio.ensure_future(anext(events))

@@ -656,7 +656,7 @@ async def test_case_071_a_watch_that_went_silent_is_replaced(server: Access, nam
             while (event := await got.get()).object["metadata"]["name"] != "meanwhile":
                 pass
             assert event.type == "ADDED"
-        assert states[:2] == [WatchState.SYNCED, WatchState.UNAVAILABLE]
+        assert states == [WatchState.SYNCED]
         following.cancel()
         with contextlib.suppress(asyncio.CancelledError):
             await following

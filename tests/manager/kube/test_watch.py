@@ -12,7 +12,8 @@ from apis.meta import Manifest
 from apis.problems import Blocked, Expired, Forbidden, Gone, Problem, Unavailable
 from apis.reasons import Reason
 from manager.kube.interfaces import Event, Listing, Resource
-from manager.kube.watch import FIRST, LAST, Replace, WatchState, follow
+from manager.kube.watch import FIRST, LAST, NOT_INSTALLED, Outage, Replace, WatchState, follow
+from manager.transport.connections import Interrupted
 from tests.support.timeouts import scaled
 
 CONFIG_MAP = Resource("", "v1", "ConfigMap", "configmaps", namespaced=True)
@@ -29,8 +30,8 @@ def listing(version: int, *items: Manifest) -> Listing:
     return Listing(list(items), str(version))
 
 
-Step = Event | Problem | None
-"""What a scripted watch does next: give an event, fail, or (None) end as servers do after some minutes."""
+Step = Event | Exception | float | None
+"""What a scripted watch does next: send an event, fail, stay open for some seconds, or (None) end as servers do."""
 
 
 Deliveries = list[tuple[str, str]]
@@ -67,8 +68,12 @@ class Script:
         if not self.watches:
             await self._end()
         for step in self.watches.pop(0):
-            if isinstance(step, Problem):
+            if isinstance(step, Exception):
                 raise step
+            selection["accepted"]()
+            if isinstance(step, float):
+                self.time += step
+                continue
             if step is None:
                 self.time += self.lasting
                 return
@@ -147,6 +152,7 @@ async def test_a_server_that_ends_watches_at_once_is_not_hammered() -> None:
     script = Script([listing(5)], [[None]] * 4, lasting=0.1)
     await script.run()
     assert script.slept == [0.5, 1.0, 2.0, 4.0]
+    assert script.states[-1][0] == WatchState.UNAVAILABLE
 
 
 @pytest.mark.parametrize("gap", [Expired("too old"), None], ids=["410 in the watch", "410 in the next watch"])
@@ -211,15 +217,13 @@ async def test_a_cut_watch_goes_on_after_a_pause_without_a_list() -> None:
         WatchState.SYNCED,
         WatchState.UNAVAILABLE,
         WatchState.SYNCED,
-        WatchState.UNAVAILABLE,
-        WatchState.SYNCED,
     ]
     assert script.states[1] == (WatchState.UNAVAILABLE, cut)
 
 
 @pytest.mark.parametrize("jitter", [0.0, 1.0])
 async def test_pauses_grow_to_a_bound_and_are_spread(jitter: float) -> None:
-    """Doubled from half a second to thirty seconds, each taken by half to whole."""
+    """Doubled from half a second to ten seconds, each taken by half to whole."""
     script = Script([Unavailable("down")] * 9, [])
     await script.run(jitter=lambda: jitter)
     share = 1.0 if jitter else 0.5
@@ -244,34 +248,80 @@ async def test_the_server_says_when_to_come_back() -> None:
 async def test_missing_rights_are_reported_and_tried_again_more_and_more_slowly() -> None:
     """There is no event for a new right; and a server that has just started refuses everybody for a moment."""
     refused = Forbidden("cannot list")
-    script = Script([*[refused] * 7, listing(5)], [])
+    script = Script([*[refused] * 7, listing(5)], [[None]])
     await script.run(jitter=lambda: 0.0)
     assert script.slept == [1.0, 2.0, 4.0, 8.0, 16.0, 30.0, 30.0]
     assert script.states == [(WatchState.FORBIDDEN, refused), (WatchState.SYNCED, None)]
 
 
-async def test_a_kind_that_is_gone_waits_to_be_told() -> None:
-    """No polling: when somebody says so, the list is read again and the differences are delivered."""
-    again = asyncio.Event()
+@pytest.mark.parametrize(("optional", "pauses"), [(False, [1.0, 2.0]), (True, [NOT_INSTALLED] * 2)])
+async def test_a_kind_that_is_not_served_is_retried(optional: bool, pauses: list[float]) -> None:
+    """The new list reports the objects that were deleted with the kind."""
     gone = Gone("no such kind", what="kind")
-    script = Script([listing(5, item("a", 1)), listing(9)], [[gone]])
-    running = asyncio.ensure_future(script.run(again=again))
-    for _ in range(20):
-        await asyncio.sleep(0)
-    assert script.states[-1] == (WatchState.GONE, gone)
-    assert script.slept == []
-    assert script.events == []
-    again.set()
-    await running
+    script = Script([listing(5, item("a", 1)), gone, listing(9)], [[gone], [None]])
+    await script.run(jitter=lambda: 0.0, optional=optional)
+    assert script.slept == pauses
     assert script.events == [("DELETED", "a")]
-    assert len(script.states) == 3
-    assert not again.is_set()
+    assert [state for state, _ in script.states] == [WatchState.SYNCED, WatchState.GONE, WatchState.SYNCED]
+
+
+async def test_a_quiet_watch_is_opened_again_at_once_and_without_a_report() -> None:
+    """The client's read timeout and a load balancer's idle timeout need no pause, no list and no change of state."""
+    script = Script([listing(5)], [[90.0, Interrupted("silent for 90 s")], [60.0, Interrupted("cut")]] * 2)
+    await script.run()
+    assert (script.since, script.slept, script.states) == (["5"] * 5, [], [(WatchState.SYNCED, None)])
+
+
+async def test_a_watch_that_is_cut_at_once_has_failed() -> None:
+    """Reconnecting without a pause would overload the proxy."""
+    script = Script([listing(5)], [[0.1, Interrupted("cut")]] * 3)
+    await script.run()
+    assert script.slept == [0.5, 1.0, 2.0]
+
+
+async def test_a_list_that_works_does_not_end_the_failure_of_the_watch() -> None:
+    """A proxy may pass lists and refuse watches."""
+    down = Unavailable("down")
+    script = Script([down, listing(5)], [[down], [down]])
+    await script.run()
+    assert script.states == [(WatchState.UNAVAILABLE, down)]
+
+
+@pytest.mark.parametrize(
+    ("states", "seconds"),
+    [
+        ({0: "synced"}, 0),
+        ({0: "synced", 10: "unavailable"}, 90),
+        ({10: "unavailable", 20: "forbidden"}, 90),
+        ({10: "unavailable", 20: "synced"}, 0),
+        ({10: "unavailable", 20: "synced", 20.5: "unavailable", 99.5: "synced"}, 90),
+        ({10: "unavailable", 20: "synced", 70: "unavailable"}, 30),
+        ({10: "unavailable", 20: "gone"}, 0),
+    ],
+)
+def test_an_outage_lasts_until_a_watch_stays_open(states: dict[float, str], seconds: float) -> None:
+    """The states are noted at the given times, and the outage is read at second 100."""
+    outage = Outage()
+    for at, state in states.items():
+        outage.note(WatchState(state), at)
+    assert outage.seconds(100) == seconds
+
+
+async def test_an_unexpected_exception_is_reported_and_retried() -> None:
+    """The new list contains the changes that the failed watch missed."""
+    errors: list[Exception] = []
+    error = KeyError("name")
+    script = Script([listing(5), listing(9, item("a", 7))], [[error], [None]])
+    await script.run(on_error=errors.append)
+    assert errors == [error]
+    assert script.events == [("ADDED", "a")]
+    assert [state for state, _ in script.states] == [WatchState.SYNCED, WatchState.UNAVAILABLE, WatchState.SYNCED]
 
 
 async def test_being_told_cuts_any_pause_short() -> None:
     """New rights can be announced, too."""
     again = asyncio.Event()
-    script = Script([Forbidden("cannot list"), listing(5)], [])
+    script = Script([Forbidden("cannot list"), listing(5)], [[None]])
 
     async def endless(seconds: float) -> None:
         await asyncio.get_running_loop().create_future()
@@ -288,7 +338,7 @@ async def test_being_told_cuts_any_pause_short() -> None:
 async def test_any_other_problem_is_tried_again() -> None:
     """A selector that the server does not like must not end the process."""
     blocked = Blocked(Reason.KIND_UNKNOWN, "no such kind")
-    script = Script([blocked, listing(5)], [])
+    script = Script([blocked, listing(5)], [[None]])
     await script.run()
     assert script.states == [(WatchState.UNAVAILABLE, blocked), (WatchState.SYNCED, None)]
 
