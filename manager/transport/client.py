@@ -3,8 +3,9 @@
 - A write is repeated only after a 401, which the server returns before it acts.
 - A GET is repeated once, and only if a keep-alive connection closed before the first byte of the response.
 - `Unavailable.maybe_done` is true for every write that was sent and did not get a complete response.
-- A timeout covers the wait for a connection, connecting and the response.
-- The `Gate` is called immediately before a write is sent, and the write ends within the time that the gate returns.
+- A timeout covers the wait for a connection, connecting and the response. For a write, it starts again when the write is sent.
+- A write is sent only if the `Gate` is open, and is cut off when the gate closes.
+- Urgent requests have their own connections, so that they never wait behind slow writes.
 - A client belongs to the event loop on which it is first used, and is not thread-safe.
 - A response that is neither chunked nor has a Content-Length counts as truncated: its end looks like a broken connection.
 - The client does not log. Error messages name the method, the path and the address, never headers or bodies.
@@ -15,17 +16,26 @@ import contextlib
 import re
 from collections import deque
 from collections.abc import AsyncIterator, Callable
+from contextvars import ContextVar
 from types import TracebackType
 from typing import Self
 
-from apis.problems import Invalid, Unavailable
+from apis.problems import Invalid, Problem, Unavailable
 from apis.reasons import Reason
 from manager.transport.connections import Connection, Dropped, Lines
 from manager.transport.dial import dial
 from manager.transport.endpoint import Endpoint, Response, header
 
 CONNECTIONS = 24
-TIMEOUT = 30.0
+TIMEOUT = 40.0
+"""Seconds for a request. The API server ends a write after 34 seconds, of which an admission webhook may take 30."""
+
+GATE_PERIOD = 0.25
+"""Seconds between two checks of the gate while a write waits for its response."""
+
+URGENT: ContextVar[bool] = ContextVar("urgent", default=False)
+"""Whether the requests of this task, and of the tasks that it starts, are urgent."""
+
 READ_TIMEOUT = 90.0
 IDLE = 50.0
 """Seconds after which a kept-alive connection is not used again: servers and load balancers drop them after 60 s and more,
@@ -34,7 +44,7 @@ and a write that meets such a drop cannot be repeated."""
 _LINES = re.compile(r"(?:[!-9;-~]+: [ -~]*\r\n)*")
 
 Gate = Callable[[], float | None]
-"""Seconds that remain for writes, None for no bound; it may also raise a Problem. Called right before a write is sent."""
+"""Seconds that remain for writes, None for no bound; a renewal of the Lease extends them. It may raise a Problem."""
 
 
 class Client:
@@ -53,6 +63,7 @@ class Client:
         self._slots = 0  # connections that are open or being opened
         self._closing = False
         self._change: asyncio.Event | None = None
+        self._urgent: Client | None = None
 
     async def request(
         self,
@@ -62,7 +73,7 @@ class Client:
         query: str = "",
         headers: str = "",
         body: bytes | None = None,
-        timeout: float = TIMEOUT,  # noqa: ASYNC109 - the caller's bound is also capped by the gate, which a scope around us could not be
+        timeout: float = TIMEOUT,  # noqa: ASYNC109 - a scope around the call could not tell whether a write was sent
         late: bool = False,
     ) -> Response:
         """Send one request and read its answer.
@@ -71,6 +82,8 @@ class Client:
         `late` sends a write without asking the gate.
         Any status is an answer. Raises Unavailable, and Invalid when the request cannot be written as HTTP.
         """
+        if URGENT.get() and not self._closing and (other := self._urgent_client()) is not self:
+            return await other.request(method, path, query=query, headers=headers, body=body, timeout=timeout, late=late)
         loop = asyncio.get_running_loop()
         deadline = loop.time() + timeout
         write = method != "GET"
@@ -84,11 +97,14 @@ class Client:
                 proof = await self._prove(None, label, deadline)
             connection = await self._acquire(loop, label, deadline, fresh=fresh)
             try:
-                until = self._pass(loop, label, deadline) if write and not late else deadline
+                gated = write and not late and self._pass(label)
             except BaseException:
                 self.free(connection)
                 raise
+            until = loop.time() + timeout if write else deadline
             future = connection.send(self._bytes(method, target, headers, proof, body), label, until, write=write)
+            if gated:
+                loop.call_later(GATE_PERIOD, self._guard, connection, future, label)
             try:
                 response = await future
             except asyncio.CancelledError:
@@ -125,6 +141,8 @@ class Client:
     async def close(self, grace: float = 5.0) -> None:
         """Refuse new requests, wait `grace` seconds for those under way, and close every connection."""
         self._closing = True
+        if self._urgent is not None and self._urgent is not self:
+            await self._urgent.close(grace)
         while self._waiters:
             waiter = self._waiters.popleft()
             if not waiter.done():
@@ -156,14 +174,32 @@ class Client:
             + body
         )
 
-    def _pass(self, loop: asyncio.AbstractEventLoop, label: str, deadline: float) -> float:
-        """Ask the gate; the deadline that it leaves."""
+    def _urgent_client(self) -> "Client":
+        if self._urgent is None:
+            self._urgent = Client(self.endpoint, connections=self._limit, gate=self._gate)
+            self._urgent._urgent = self._urgent
+        return self._urgent
+
+    def _pass(self, label: str) -> bool:
+        """Raise Unavailable if the gate is closed. Returns whether it limits this write."""
         remaining = self._gate() if self._gate is not None else None
-        if remaining is None:
-            return deadline
-        if remaining <= 0:
+        if remaining is not None and remaining <= 0:
             raise Unavailable(f"{label}: not sent, this replica's Lease has expired")
-        return min(deadline, loop.time() + remaining)
+        return remaining is not None
+
+    def _guard(self, connection: Connection, future: asyncio.Future[Response], label: str, closed: bool = False) -> None:
+        """Cut off a write one period after its gate has closed. A process that was paused thus reads a waiting response."""
+        if future.done():
+            return
+        if closed:
+            connection.give_up(future)
+            future.set_exception(Unavailable(f"{label}: no answer in time, this replica's Lease has expired", maybe_done=True))
+            return
+        try:
+            self._pass(label)
+        except Problem:
+            closed = True  # the next call reports it
+        future.get_loop().call_later(GATE_PERIOD, self._guard, connection, future, label, closed)
 
     async def _prove(self, refused: str | None, label: str, deadline: float) -> str:
         await self._renew(refused, label, deadline)
