@@ -17,6 +17,15 @@ image:
 # The replicas divide the work. With one replica, nothing is reconciled while its node is down.
 replicas: 2
 
+# The timing of the Leases by which the replicas divide the work. Each value must be shorter than the one above it.
+leaderElection:
+  # How long the other replicas wait before they take over from a failed replica. Permits end on time regardless.
+  leaseDuration: 35s
+  # How long a replica keeps writing while it cannot renew its Leases.
+  renewDeadline: 30s
+  # The time between two attempts to write a Lease.
+  retryPeriod: 5s
+
 # The ServiceAccount that Copyhold impersonates for a GlobalTenantResource or a global permit template that names none.
 # Anyone who can edit those resources can use its permissions. If there is no default, they report AccountMissing.
 defaultServiceAccount:

@@ -17,7 +17,6 @@ from manager.kube.config import load
 from manager.kube.interfaces import Cluster
 from manager.telemetry.metrics import Metrics
 from manager.transport.client import Client
-from policy.election.leases import Terms
 from policy.election.membership import shard_of
 
 log = structlog.get_logger("copyhold")
@@ -31,7 +30,9 @@ class Leases:
 
     def __init__(self, settings: Settings, metrics: Metrics) -> None:
         self._metrics = metrics
+        self._terms = settings.terms
         self._controller: Controller | None = None
+        self._checking: asyncio.Task[None] | None = None
         self._elector: LeaseElector | None = None
         self.holder: Holder = NoElection()
         self.gate: Callable[[], float | None] | None = None
@@ -45,8 +46,9 @@ class Leases:
                 drain=self._drain,
                 shards=SHARDS,
                 group=ElectionGroup.of(settings.kinds, settings.families),
+                terms=settings.terms,
             )
-            self.holder = ShardedElection(self._elector.fence, SHARDS, Terms().lease)
+            self.holder = ShardedElection(self._elector.fence, SHARDS, settings.terms.lease)
             self.gate = self._elector.fence.gate
 
     def _gained(self, shard: int) -> None:
@@ -72,9 +74,27 @@ class Leases:
             await self._elector.start()
             waiting = asyncio.ensure_future(self._elector.wait())
             waiting.add_done_callback(lambda _task: None if failed.done() else failed.set_result(None))
+            self._checking = asyncio.create_task(self._check_watches(controller, self._elector), name="stalled watches")
+
+    async def _check_watches(self, controller: Controller, elector: LeaseElector) -> None:
+        """Leave the shards to the other replicas while a core watch has been down for longer than a Lease lasts."""
+        suspended = False
+        while True:
+            await asyncio.sleep(min(1.0, self._terms.retry))
+            stalled = controller.informers.stalled(self._terms.lease)
+            if bool(stalled) == suspended:
+                continue
+            suspended = bool(stalled)
+            elector.suspend(suspended=suspended)
+            if suspended:
+                log.warning("watches are down: releasing all shards", watches=stalled)
+            else:
+                log.info("watches are up again: competing for shards")
 
     async def stop(self) -> None:
-        """Give everything back."""
+        """Release all Leases."""
+        if self._checking is not None:
+            self._checking.cancel()
         if self._elector is not None and self._controller is not None:
             await self._elector.stop()
 
@@ -86,8 +106,8 @@ def _of(shard: int) -> Callable[[str], bool]:
 @asynccontextmanager
 async def _connected(settings: Settings) -> AsyncIterator[Cluster]:
     """A cluster with connections of its own, for the thread that keeps the Leases."""
-    client = Client(await load(settings.kubeconfig, settings.context), connections=2)
+    client = Client(await load(settings.kubeconfig, settings.context), connections=SHARDS + 4)
     try:
-        yield ApiCluster(client, timeout=Terms().lease / 2)
+        yield ApiCluster(client, timeout=settings.terms.request)
     finally:
         await client.close(1.0)

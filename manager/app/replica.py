@@ -111,7 +111,9 @@ async def replica(settings: Settings) -> AsyncIterator["asyncio.Future[None]"]:
         permits = _permits(cluster, settings, clock, recorder, metrics)
         charts = _charts(settings, endpoint, stack)
         controller: Controller | None = None  # the probes answer before the controller exists
-        health = Health(lambda: _missing(controller), Exposition(lambda: _text(metrics, controller, clock), CONTENT_TYPE))
+        health = Health(
+            lambda: _missing(controller, settings), Exposition(lambda: _text(metrics, controller, clock), CONTENT_TYPE)
+        )
         if settings.listen:
             bound = await _listen(health, settings.listen)
             stack.push_async_callback(health.stop)
@@ -288,8 +290,10 @@ async def _finish(telling: "asyncio.Task[None]", recorder: Recorder) -> None:
             await recorder.flush(final=True)
 
 
-def _missing(controller: Controller | None) -> list[str]:
-    return controller.informers.missing() if controller else [NOT_STARTED]
+def _missing(controller: Controller | None, settings: Settings) -> list[str]:
+    if controller is None:
+        return [NOT_STARTED]
+    return controller.informers.missing() or controller.informers.stalled(settings.terms.lease)
 
 
 def _text(metrics: Metrics, controller: Controller | None, clock: ServerTime) -> bytes:

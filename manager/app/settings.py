@@ -9,6 +9,7 @@ from manager.admission.serve import Serving, serving
 from manager.stakater.environment import Switches
 from policy.account import Accounts, by_family
 from policy.chart_addresses import Network
+from policy.election.leases import Terms
 from policy.plan.backoff import ACCOUNT_GRACE
 
 
@@ -46,6 +47,7 @@ class Settings:
     admission_certificate: str = ""
     account_grace: float = ACCOUNT_GRACE
     notification_secrets: tuple[str, ...] = ()
+    terms: Terms = field(default_factory=Terms)
 
     @property
     def accounts(self) -> Accounts:

@@ -32,6 +32,8 @@ from manager.cli.family_options import (
 from policy.plan.backoff import ACCOUNT_GRACE
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from apis.intent import Family
 
 
@@ -50,6 +52,21 @@ def _secret_names(context: click.Context, param: click.Parameter, names: tuple[s
     if not all(len(name) <= 63 and re.fullmatch(r"[a-z0-9]+((-+|\.)[a-z0-9]+)*", name) for name in names):
         raise click.BadParameter("give the name of a Secret, without a namespace and with at most 63 characters", context, param)
     return names
+
+
+def _seconds(context: click.Context, param: click.Parameter, text: str) -> float:
+    """A Go duration as in other controllers' flags, or seconds as in Copyhold's other flags."""
+    from apis.copyhold.duration import seconds
+
+    try:
+        return seconds(f"{text}s" if text.replace(".", "", 1).isdigit() else text)
+    except ValueError as error:
+        raise click.BadParameter(f"{text!r} is not a duration such as 35s, 500ms or 2m", context, param) from error
+
+
+def _lease_option(name: str, default: str, text: str) -> Callable[[Callable[..., Any]], Callable[..., Any]]:
+    flag, parameter = f"--leader-election-{name}", name.replace("-", "_")
+    return click.option(flag, parameter, default=default, callback=_seconds, show_default=True, metavar="DURATION", help=text)
 
 
 def _address() -> str:
@@ -130,6 +147,9 @@ def _address() -> str:
     " (keys: url, format, key, ca.crt, proxy). Repeat the flag for more receivers.",
 )
 @click.option("--single-replica", is_flag=True, help="Do not use Leases. No other Copyhold controller may run on the cluster.")
+@_lease_option("lease-duration", "35s", "How long the other replicas wait before they take over from a failed replica.")
+@_lease_option("renew-deadline", "30s", "How long a replica keeps writing while it cannot renew its Leases.")
+@_lease_option("retry-period", "5s", "The time between two attempts to write a Lease. A Lease is renewed every 1.5 periods.")
 @click.option(
     "--workers",
     type=click.IntRange(min=1),
@@ -200,7 +220,12 @@ def run(
     from manager.app.settings import Settings
     from manager.stakater.environment import switches
     from manager.telemetry.log import configure
+    from policy.election.leases import Terms
 
+    try:
+        given["terms"] = Terms.of(given.pop("lease_duration"), given.pop("renew_deadline"), given.pop("retry_period"))
+    except ValueError as error:
+        raise click.UsageError(f"{error}: change the flags --leader-election-*") from error
     settings = Settings(
         families=families, kinds=resolve_kinds(wanted, families) if wanted else None, leases=not single_replica, **given
     )

@@ -1,8 +1,8 @@
 """Acquires and renews shard Leases by the protocol in `policy.election.leases`.
 
 This runs in a thread with its own event loop and connections, so that a busy main loop cannot lose a Lease. The main loop is
-notified through callbacks. Any thread can check the `Fence` just before a write. The Fence limits when a write is sent and how
-long its response is awaited, but the server may still execute a request later that it received in time.
+notified through callbacks. Any thread can check the `Fence`. A write is sent, and its response is awaited, only while the Fence
+is open. The server may still execute a request later that it received in time.
 """
 
 import asyncio
@@ -31,8 +31,10 @@ from policy.election.leases import (
     LeaseVerb,
     Terms,
     is_released,
+    member_name,
     observe,
     on_drained,
+    on_event,
     on_failure,
     on_response,
     open_until,
@@ -46,6 +48,12 @@ Connect = Callable[[], AbstractAsyncContextManager[Cluster]]
 """Opens a cluster with connections of its own; called, entered and left inside the thread."""
 
 API_VERSION = "coordination.k8s.io/v1"
+
+TICK = 0.25
+"""The maximum seconds between two decisions. A decision sends no request unless one is due."""
+
+RELEASE_TIMEOUT = 10.0
+"""Seconds for which a stopping replica tries to release its Leases. It must exit within the Pod's grace period of 30 seconds."""
 
 log = structlog.get_logger("copyhold")
 
@@ -150,6 +158,8 @@ class LeaseElector:
         self._stop_by: float | None = None
         self._thread = threading.Thread(target=self._main, name="leases", daemon=True)
         self._draining: set[asyncio.Task[None]] = set()
+        self._requests: dict[str, asyncio.Task[None]] = {}  # at most one for each Lease
+        self._tick = min(TICK, terms.retry / 2)
 
     # In the main loop
 
@@ -166,6 +176,11 @@ class LeaseElector:
         with suppress(RuntimeError):  # its loop is closed: it has ended by itself, and `_ended` says why
             self._loop.call_soon_threadsafe(self._leave)
         await self.wait()
+
+    def suspend(self, *, suspended: bool) -> None:
+        """Release all shards to the other replicas, or compete for shards again."""
+        with suppress(RuntimeError):  # the thread has ended, and `wait` reports why
+            self._loop.call_soon_threadsafe(lambda: self._learn(replace(self._view, suspended=suspended)))
 
     async def wait(self) -> None:
         """Wait until the thread has ended. Raises what ended it, if it was not `stop`: by then nothing is held any more."""
@@ -224,35 +239,57 @@ class LeaseElector:
                 for task in done:
                     task.result()
             finally:
-                looking.cancel()
-                turning.cancel()
-                await asyncio.gather(looking, turning, return_exceptions=True)
+                await _cancel(looking, turning, *self._requests.values())
 
     async def _resource(self, cluster: Cluster) -> Resource | None:
-        """The kind Lease, as soon as the server answers; None when we are to stop before that."""
+        """The kind Lease, as soon as the server answers. None if the replica is stopped before that."""
         while self._stop_by is None:
             try:
                 return await cluster.resource(API_VERSION, "Lease")
             except Problem as problem:
                 log.warning("leases cannot be looked up", problem=str(problem))
-                await self._nap()
+                await self._nap(self._terms.retry / 5)
         return None
 
     async def _look(self, cluster: Cluster, resource: Resource) -> None:
-        """Keep the view up to date."""
+        """Keep the view up to date: list the Leases, and watch them until the next list."""
+        reported = ""
         while True:
             asked = self._clock()
             try:
                 async with asyncio.timeout(self._terms.request):
                     listing = await cluster.list(resource, self._namespace)
-            except (Problem, TimeoutError) as problem:
-                log.warning("leases cannot be listed", problem=str(problem) or "no answer in time")
-            else:
                 leases = [self._seen(item) for item in listing.items if self._group.has(item)]
                 self._learn(observe(self._view, leases, asked, self._clock()))
                 self._wake.set()
                 self._tell_of(self._group.strangers(listing.items))
-            await asyncio.sleep(self._terms.retry)
+                await self._watch_briefly(cluster, resource, listing.resource_version)
+            except (Problem, TimeoutError) as problem:
+                if reported != (reported := str(problem) or "no answer in time"):
+                    log.warning("leases cannot be listed or watched", problem=reported)
+            else:
+                reported = ""
+            urgent = self._view.stopping or not self._view.looked or not reported
+            await asyncio.sleep(asked + self._terms.retry / (5 if urgent else 1) - self._clock())
+
+    async def _watch_briefly(self, cluster: Cluster, resource: Resource, since: str) -> None:
+        """Watch until a write conflicts, or for half the renew deadline: a stuck watch must not make a live replica look dead."""
+        watching, end = asyncio.create_task(self._watch(cluster, resource, since)), self._clock() + self._terms.fence / 2
+        try:
+            while not watching.done() and self._clock() < end:
+                await asyncio.wait((watching,), timeout=self._tick)
+                if any(known.stale for known in self._view.seen.values()):
+                    break
+            if watching.done():
+                watching.result()
+        finally:
+            await _cancel(watching)
+
+    async def _watch(self, cluster: Cluster, resource: Resource, since: str) -> None:
+        async for event in cluster.watch(resource, self._namespace, since=since):
+            if event.type != "BOOKMARK" and self._group.has(event.object):
+                self._learn(on_event(self._view, self._seen(event.object), self._clock(), deleted=event.type == "DELETED"))
+                self._wake.set()
 
     def _tell_of(self, strangers: list[str]) -> None:
         if strangers and strangers != self._strangers:
@@ -261,21 +298,24 @@ class LeaseElector:
         self._strangers = strangers
 
     async def _turn(self, cluster: Cluster, resource: Resource) -> None:
-        """Decide and act until there is nothing to do any more."""
-        while not is_released(self._view) and (self._stop_by is None or self._clock() < self._stop_by):
+        """Decide and act until all Leases are released. A slow request delays no other Lease."""
+        while (self._requests or not is_released(self._view)) and (self._stop_by is None or self._clock() < self._stop_by):
             view, actions = step(self._view, self._clock())
             self._learn(view)
             for action in actions:
                 if action.do is LeaseVerb.DRAIN:
                     self._home.call_soon_threadsafe(self._begin_drain, action.shard)
-            requests = (action for action in actions if action.do is not LeaseVerb.DRAIN)
-            await asyncio.gather(*(self._act(cluster, resource, action) for action in requests))
-            await self._nap()
+                elif action.name not in self._requests:
+                    self._requests[action.name] = asyncio.create_task(self._act(cluster, resource, action))
+                    self._requests[action.name].add_done_callback(lambda _task: self._wake.set())
+            await self._nap(self._tick)
+            for name in [name for name, request in self._requests.items() if request.done()]:
+                self._requests.pop(name).result()
 
-    async def _nap(self) -> None:
-        """Until something happens, and never so long that a renewal would be late."""
+    async def _nap(self, seconds: float) -> None:
+        """Wait until something happens, but no longer than this."""
         with suppress(TimeoutError):
-            async with asyncio.timeout(self._terms.retry / 2):
+            async with asyncio.timeout(seconds):
                 await self._wake.wait()
         self._wake.clear()
 
@@ -286,10 +326,12 @@ class LeaseElector:
             async with asyncio.timeout(self._terms.request):
                 lease = await self._send(cluster, resource, action)
         except (Problem, TimeoutError) as problem:
-            stale = isinstance(problem, Stale)
-            if not stale:  # another replica was first: nothing to tell
+            conflict = isinstance(problem, Stale) and not isinstance(problem, Gone)  # another replica was first
+            self._learn(on_failure(self._view, action, stale=isinstance(problem, Stale)))
+            if not conflict:
                 log.warning("a lease was not written", lease=action.name, problem=str(problem) or "no answer in time")
-            self._learn(on_failure(self._view, action, stale=stale))
+                while self._clock() < asked + self._terms.retry / (5 if self._view.stopping else 1):  # noqa: ASYNC110 - a deadline
+                    await asyncio.sleep(self._tick)
         else:
             self._learn(on_response(self._view, action, lease, asked, self._clock()))
 
@@ -298,8 +340,9 @@ class LeaseElector:
         if action.do is LeaseVerb.DELETE:
             if before is not None:
                 with suppress(Gone):
-                    name = self._group.named(action.name)
-                    await cluster.delete(resource, self._namespace, name, uid=before.uid, resource_version=before.version)
+                    name, own = self._group.named(action.name), action.name == member_name(self.identity)
+                    version = "" if own else before.version  # another member may have come back
+                    await cluster.delete(resource, self._namespace, name, uid=before.uid, resource_version=version)
             return None
         manifest = self._manifest(action, datetime.now(UTC))
         if before is None:
@@ -359,8 +402,14 @@ class LeaseElector:
 
     def _leave(self) -> None:
         self._learn(stopping(self._view))
-        self._stop_by = self._clock() + self._terms.drain + self._terms.lease
+        self._stop_by = self._clock() + self._terms.drain + min(self._terms.lease, RELEASE_TIMEOUT)
         self._wake.set()
+
+
+async def _cancel(*tasks: "asyncio.Task[None]") -> None:
+    for task in tasks:
+        task.cancel()
+    await asyncio.gather(*tasks, return_exceptions=True)
 
 
 def lease_of(manifest: Manifest) -> Lease:

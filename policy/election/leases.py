@@ -15,6 +15,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from enum import Enum, auto
 
+from apis.meta import older
 from policy.election.membership import owner
 
 SHARD_PREFIX = "copyhold-shard-"
@@ -23,23 +24,35 @@ MEMBER_PREFIX = "copyhold-member-"
 
 @dataclass(frozen=True, slots=True)
 class Terms:
-    """The times, in seconds.
+    """The timing of the protocol, in seconds."""
 
-    `request` bounds each request, `drain` the time in which work may end before a shard is released; `forget` is how long a
-    member must have been silent before its Lease is deleted.
-    """
+    lease: float = 35.0
+    renew: float = 7.5  # between two successful renewals
+    retry: float = 5.0  # between two attempts after a failure
+    margin: float = 5.0  # the fence closes this long before the Lease expires
+    request: float = 15.0  # the timeout of each request
+    drain: float = 5.0  # running reconciles may take this long before their shard is released
+    forget: float = 60.0  # the Lease of a member that is silent for this long is deleted
 
-    lease: float = 4.0
-    renew: float = 1.0
-    retry: float = 0.5
-    margin: float = 1.0
-    request: float = 1.5
-    drain: float = 5.0
-    forget: float = 60.0
+    @classmethod
+    def of(cls, duration: float, deadline: float, retry: float) -> "Terms":
+        """The terms for client-go's lease duration, renew deadline and retry period. Raises ValueError.
+
+        A replica has up to five Leases, so it renews them a little less often than client-go renews one.
+        """
+        if not 1 <= duration < 2**31:
+            raise ValueError(f"the lease duration ({duration:g}s) must be at least 1s, and less than 68 years")
+        if deadline >= duration:
+            raise ValueError(f"the renew deadline ({deadline:g}s) must be shorter than the lease duration ({duration:g}s)")
+        if not 0 < retry < deadline:
+            raise ValueError(
+                f"the retry period ({retry:g}s) must be above 0s, and shorter than the renew deadline ({deadline:g}s)"
+            )
+        return cls(duration, min(1.5 * retry, deadline / 2), retry, duration - deadline, deadline / 2)
 
     @property
     def fence(self) -> float:
-        """How long a tenure is good for after the start of a renewal."""
+        """The renew deadline: how long a replica may write after the start of a successful renewal."""
         return self.lease - self.margin
 
 
@@ -122,6 +135,12 @@ class ElectionState:
     beaten: float | None = None  # start of the last heartbeat
     looked: bool = False  # the Leases have been listed at least once
     stopping: bool = False
+    suspended: bool = False  # the replica keeps running, but cannot reconcile
+
+    @property
+    def absent(self) -> bool:
+        """Whether this replica wants no shard."""
+        return self.stopping or self.suspended
 
 
 def shard_name(shard: int) -> str:
@@ -147,7 +166,7 @@ def members(view: ElectionState, now: float) -> list[str]:
     others = {
         seen.lease.holder for name, seen in view.seen.items() if name.startswith(MEMBER_PREFIX) and not _expired(view, seen, now)
     }
-    return sorted((others | {view.me} if not view.stopping else others - {view.me}) - {""})
+    return sorted((others | {view.me} if not view.absent else others - {view.me}) - {""})
 
 
 # Learning
@@ -165,11 +184,24 @@ def observe(view: ElectionState, leases: Iterable[Lease], asked: float, now: flo
         else:
             seen[lease.name] = ObservedLease(lease, now)
     for name, known in view.seen.items():
-        if name not in seen and known.lease.holder and name.startswith(SHARD_PREFIX):
-            # Somebody deleted it, and its holder does not know: it is not free before the holder's fence has closed.
-            gone = replace(known.lease, version="", uid="")
-            seen[name] = ObservedLease(gone, known.since if not known.lease.version else now)
+        if name not in seen:
+            seen |= _deleted(known.lease, known.since if not known.lease.version else now)
     return replace(view, seen=seen, looked=True)
+
+
+def on_event(view: ElectionState, lease: Lease, now: float, *, deleted: bool = False) -> ElectionState:
+    """The view after a watch event. The response to a write of this replica may have been newer."""
+    known = view.seen.get(lease.name)
+    if known is not None and (older(lease.version, known.lease.version) or (lease == known.lease and not deleted)):
+        return view
+    others = {name: each for name, each in view.seen.items() if name != lease.name}
+    return replace(view, seen=others | (_deleted(lease, now) if deleted else {lease.name: ObservedLease(lease, now)}))
+
+
+def _deleted(lease: Lease, since: float) -> dict[str, ObservedLease]:
+    """What is kept of a deleted Lease. The holder of a shard may not know of the deletion, so the shard is not free yet."""
+    held = lease.holder and lease.name.startswith(SHARD_PREFIX)
+    return {lease.name: ObservedLease(replace(lease, version="", uid=""), since)} if held else {}
 
 
 def sent(view: ElectionState, action: LeaseAction, now: float) -> ElectionState:
@@ -184,11 +216,13 @@ def on_response(view: ElectionState, action: LeaseAction, lease: Lease | None, a
     """The view after a request was carried out: `lease` is what the server stores now, None when it was deleted."""
     seen = {name: known for name, known in view.seen.items() if name != action.name}
     if lease is not None:
-        seen[action.name] = ObservedLease(lease, now, written=now)
+        watched = view.seen.get(action.name)
+        overtaken = watched is not None and older(lease.version, watched.lease.version)
+        seen[action.name] = watched if watched is not None and overtaken else ObservedLease(lease, now, written=now)
     view = replace(view, seen=seen)
     if action.do is LeaseVerb.ACQUIRE:
         # Whoever is leaving by now has it only to release it.
-        phase = LeasePhase.DRAINED if view.stopping else LeasePhase.HOLDING
+        phase = LeasePhase.DRAINED if view.absent else LeasePhase.HOLDING
         inherited = action.lease is not None and action.lease.holder != ""
         return _with(view, action.shard, LeaseTerm(acquired=now, renewed=asked, tried=asked, phase=phase, inherited=inherited))
     if action.do is LeaseVerb.RELEASE:
@@ -202,8 +236,8 @@ def on_response(view: ElectionState, action: LeaseAction, lease: Lease | None, a
 def on_failure(view: ElectionState, action: LeaseAction, *, stale: bool) -> ElectionState:
     """The view after a request failed. `stale`: the Lease is not what we believed, so it is left alone until it is seen again."""
     known = view.seen.get(action.name)
-    if not stale:
-        return view
+    if not stale or (known is not None and known.lease.version != (action.lease.version if action.lease else "")):
+        return view  # after a conflict, the watch may already have delivered the other version
     if known is None:
         known = ObservedLease(Lease(action.name, "", ""), 0.0)
     return replace(view, seen=dict(view.seen) | {action.name: replace(known, stale=True, written=None)})
@@ -223,9 +257,8 @@ def stopping(view: ElectionState) -> ElectionState:
 
 
 def is_released(view: ElectionState) -> bool:
-    """True when a replica that is stopping has nothing left to give back."""
-    mine = view.seen.get(member_name(view.me))
-    return view.stopping and not view.tenures and (mine is None or mine.stale)
+    """Whether a stopping replica has released all its Leases."""
+    return view.stopping and not view.tenures and not any(_is_mine(view, known) for known in view.seen.values())
 
 
 # Deciding
@@ -269,14 +302,15 @@ def _drain(view: ElectionState, living: list[str], now: float) -> tuple[Election
 def _member(view: ElectionState, now: float) -> list[LeaseAction]:
     mine = view.seen.get(member_name(view.me))
     name = member_name(view.me)
-    if view.stopping:
+    if view.absent:
         return [LeaseAction(LeaseVerb.DELETE, name, lease=mine.lease)] if mine is not None and not mine.stale else []
     actions: list[LeaseAction] = []
     due = view.beaten is None or now >= view.beaten + (view.terms.renew if mine is not None else view.terms.retry)
     if view.looked and due and not (mine is not None and mine.stale):
         actions.append(LeaseAction(LeaseVerb.HEARTBEAT, name, lease=mine.lease if mine is not None else None))
     for other, seen in view.seen.items():
-        if other.startswith(MEMBER_PREFIX) and other != name and not seen.stale and now >= seen.since + view.terms.forget:
+        silent = now >= seen.since + view.terms.forget and _expired(view, seen, now)
+        if other.startswith(MEMBER_PREFIX) and other != name and not seen.stale and silent:
             actions.append(LeaseAction(LeaseVerb.DELETE, other, lease=seen.lease))
     return actions
 
@@ -288,13 +322,19 @@ def _shard(view: ElectionState, shard: int, living: list[str], now: float) -> Le
         return None
     lease = known.lease if known is not None and known.lease.version else None
     if tenure is None:
-        wanted = not view.stopping and owner(shard, living, view.shards) == view.me
-        return LeaseAction(LeaseVerb.ACQUIRE, name, shard, lease) if wanted and _free(view, known, now) else None
+        if owner(shard, living, view.shards) == view.me:
+            return LeaseAction(LeaseVerb.ACQUIRE, name, shard, lease) if _free(view, known, now) else None
+        # Without a release, the next holder would wait for a whole Lease duration.
+        return LeaseAction(LeaseVerb.RELEASE, name, shard, lease) if known is not None and _is_mine(view, known) else None
     if tenure.phase is LeasePhase.DRAINED:
         return LeaseAction(LeaseVerb.RELEASE, name, shard, lease)
     # Once tried and not answered, again after `retry`.
     due = tenure.renewed + view.terms.renew if tenure.tried == tenure.renewed else tenure.tried + view.terms.retry
     return LeaseAction(LeaseVerb.RENEW, name, shard, lease) if now >= due else None
+
+
+def _is_mine(view: ElectionState, seen: ObservedLease) -> bool:
+    return seen.lease.holder == view.me and bool(seen.lease.version)
 
 
 def _free(view: ElectionState, seen: ObservedLease | None, now: float) -> bool:

@@ -118,6 +118,12 @@ The arguments of the controller, as a JSON list.
 {{- if and (hasKey .Values "serviceAccountGracePeriod") (ne (int .Values.serviceAccountGracePeriod) 60) -}}
 {{- $args = append $args (printf "--service-account-grace-period=%d" (int .Values.serviceAccountGracePeriod)) -}}
 {{- end -}}
+{{- range $name, $default := dict "leaseDuration" "35s" "renewDeadline" "30s" "retryPeriod" "5s" -}}
+{{- $value := get ($.Values.leaderElection | default dict) $name | default $default -}}
+{{- if ne $value $default -}}
+{{- $args = append $args (printf "--leader-election-%s=%s" (kebabcase $name) $value) -}}
+{{- end -}}
+{{- end -}}
 {{- range (.Values.notifications).secrets -}}
 {{- $args = append $args (printf "--notification-secret=%s" .) -}}
 {{- end -}}
