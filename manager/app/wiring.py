@@ -15,12 +15,13 @@ from manager.controller.controller import Controller, Extensions, Options
 from manager.controller.status_loop import StatusLoop
 from manager.controller.tenant_status import TenantStatusLoop
 from manager.controller.triggers import Listeners
-from manager.election.elector import Elector, NoElection
+from manager.election.elector import Elector, NoElection, ShardedElection
 from manager.kube.interfaces import Cluster
 from manager.permits.controller.context import Permits
 from manager.permits.controller.leftovers import LeftoverLoop
 from manager.permits.controller.reconciler import PermitReconciler
 from manager.permits.controller.revoke import revoke
+from manager.permits.controller.standby import PermitStandby
 from manager.permits.controller.template_status import PermitTemplateLoop
 from manager.reconcile.context import Observer, Reconciler
 from manager.reconcile.reconciler import ResourceReconciler
@@ -51,6 +52,7 @@ class WiredController(Controller):
     ) -> None:
         self.permits = permits
         cache, elector, observer = Cache(), elector or NoElection(), observer or Observer()
+        shared = isinstance(elector, ShardedElection)  # any other elector leaves parents out for good
         common = cluster, cache, elector, now
         reconcilers: dict[Kind, Reconciler] = {kind: ResourceReconciler() for kind in parents() if not kind.gated}
         reconcilers |= dict.fromkeys(parents(DROP_IN), InstanceReconciler())
@@ -73,7 +75,7 @@ class WiredController(Controller):
             if (notifier := permits.notifier) is not None and (options.kinds is None or PERMIT in options.kinds):
                 tasks.append(lambda: notifier.run(elector.holds, self.queue.add))
             listeners |= {"template_changed": templates.changed, "spaces_changed": templates.moved}
-            self.leftovers = LeftoverLoop(elector, permits.observer)
+            self.leftovers = LeftoverLoop(elector, permits.observer, standby=shared)
             tasks.append(lambda: self.leftovers.run(self))
             listeners |= {"target_changed": self.leftovers.targets.changed}
         for loop in status_loops:
@@ -81,5 +83,6 @@ class WiredController(Controller):
             tasks.append(loop.run)
         source = TemplateSource(cache.template, partial(catch_up, cluster, cache), charts)
         pruners = dict.fromkeys(parents(DROP_IN - {Family.V2}), HOOKS.finalize) | {PERMIT: revoke}
-        extensions = Extensions(reconcilers, tasks, source, listeners, pruners)
+        standby = PermitStandby(permits.keyring) if permits is not None and shared else None
+        extensions = Extensions(reconcilers, tasks, source, listeners, pruners, standby)
         super().__init__(cluster, renderer, schemas, options, extensions, cache, elector, observer, now, keep_policies)

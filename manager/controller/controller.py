@@ -34,6 +34,7 @@ from manager.reconcile.recover import recover
 from manager.reconcile.state import WHOLE, ParentState, pruned_of, ready_of
 from manager.render.coercion import Schemas
 from manager.render.pool import Renderer
+from manager.transport import client
 from policy.account import Accounts
 from policy.plan.backoff import ACCOUNT_GRACE
 from policy.plan.deletion import lacks_finalizer
@@ -51,6 +52,12 @@ SILENT_ATTEMPTS = 3
 
 FAILURE_DELAY = 30.0
 """Seconds until a parent is reconciled again after a failure that has no back-off."""
+
+Standby = Callable[[ReconcileContext, str, Parent | None], Awaitable[float | None]]
+"""Acts without a Lease on the parent with this UID, and returns the seconds until the next call.
+
+The parent is None if it is deleted, or if this replica reconciles it.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,6 +85,7 @@ class Extensions:
     instances: InstanceSource | None = None
     listeners: Listeners = field(default_factory=Listeners)
     pruners: Mapping[Kind, Prune] = field(default_factory=dict)  # for the kinds that do not prune with `prune_all`
+    standby: Standby | None = None
 
 
 class Controller:
@@ -150,6 +158,8 @@ class Controller:
         self._draining.pop(shard, None)
         for uid in [uid for uid in self.states if belongs(uid)]:
             self._drop(uid)
+        for uid in filter(belongs, self.cache.parents):
+            self.queue.add(uid)  # for the standby
 
     async def idle(self) -> None:
         """Wait until the queue is empty. Delayed requeues may remain."""
@@ -163,16 +173,26 @@ class Controller:
         return URGENT if reconciler is not None and reconciler.urgent(parent) else parent.kind.family
 
     async def _work(self, line: str) -> None:
+        client.URGENT.set(line == URGENT)
         while True:
             uid, work = await self.queue.take(line)
             try:
                 with self.elector.writing(uid):
                     await self._attempt(uid, work)
+                await self._stand_by(uid)
             except Exception:
                 log.exception("reconcile failed with an internal error", parent=self._name(uid))
                 self.queue.later(uid, None, FAILURE_DELAY)
             finally:
                 self.queue.done(uid)
+
+    async def _stand_by(self, uid: str) -> None:
+        parent, standby = self.cache.parents.get(uid), self.extensions.standby
+        if standby is None:
+            return
+        elsewhere = parent is not None and self._serves(parent) and not self._leads(parent)
+        if (seconds := await standby(self.ctx, uid, parent if elsewhere else None)) is not None:
+            self.queue.later(uid, None, seconds)
 
     async def _attempt(self, uid: str, work: Work) -> None:
         """Reconcile a parent. A failure is retried, and is shown on the parent unless it is brief."""
@@ -224,10 +244,12 @@ class Controller:
         else:
             self._requeue(state, result, whole=work.whole)
 
+    def _serves(self, parent: Parent) -> bool:
+        return self.options.kinds is None or parent.kind in self.options.kinds
+
     def _leads(self, parent: Parent) -> bool:
-        wanted = self.options.kinds is None or parent.kind in self.options.kinds
         leaving = any(belongs(parent.uid) for belongs in self._draining.values())
-        return wanted and not leaving and self.elector.holds(parent.uid)
+        return self._serves(parent) and not leaving and self.elector.holds(parent.uid)
 
     async def _state(self, parent: Parent, reconciler: Reconciler) -> ParentState:
         """The state of a parent. The first call loads the inventory, and waits for the watches on its targets."""

@@ -121,6 +121,17 @@ def ending(permit: Manifest, now: datetime) -> bool:
     return holds(status) and (over or (until is not None and now >= until))
 
 
+def seconds_left(permit: Manifest, now: datetime) -> float | None:
+    """The seconds until the access of a permit ends. None if it has no end, or if that has passed."""
+    until = _until(permit.get("status") or {})
+    return (until - now).total_seconds() if until is not None and now < until else None
+
+
+def standby_delay(attempts: int) -> float:
+    """The seconds before a replica revokes an overdue permit of another shard. The first wait is for that shard's own replica."""
+    return 1.5 if not attempts else min(2.0 ** min(attempts - 1, 6), 60.0)
+
+
 def deadline(permit: Manifest) -> datetime | None:
     """Until when a permit may be approved; None for ever."""
     wait = rules_of(permit.get("status") or {}).get("deadline")

@@ -7,6 +7,7 @@ Roles and bindings are always watched. Another kind is watched if a parent uses 
 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable
+from contextlib import nullcontext
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 from functools import partial
@@ -32,7 +33,7 @@ from manager.reconcile.executor import ExecuteOptions, execute_one
 from manager.reconcile.plan_context import PlanContext
 from policy.account import resolve_account
 from policy.permits.roles import BINDINGS, ROLES
-from policy.permits.schedule import is_finished
+from policy.permits.schedule import is_finished, standby_delay
 from policy.plan.decide import Decision, Item, Owner, Verb
 from policy.plan.left_behind import release_command
 from policy.plan.leftovers import decide_leftover, has_ended
@@ -69,6 +70,7 @@ class LeftoverLoop:
     elector: Elector
     observer: PermitObserver
     targets: TemporaryTargets = field(default_factory=TemporaryTargets)
+    standby: bool = False  # whether other replicas exist, for which this one revokes what they leave overdue
     _deleted: set[str] = field(default_factory=set)  # the permits whose absence the API server has confirmed
     _finished: set[str] = field(default_factory=set)  # the permits that are only kept as a record
     _overdue: set[str] = field(default_factory=set)
@@ -77,18 +79,20 @@ class LeftoverLoop:
     async def run(self, controller: Controller) -> None:
         """Work until cancelled."""
         await asyncio.gather(
-            self._repeat(partial(self.revoke, controller), TICK, TICK),
+            self._repeat(partial(self.revoke, controller), TICK, TICK, always=self.standby),
             self._repeat(partial(self.search, controller), FIRST_LIST, LIST_PERIOD),
         )
 
-    async def _repeat(self, step: Callable[[], Awaitable[None]], first: float, period: float) -> None:
+    async def _repeat(self, step: Callable[[], Awaitable[None]], first: float, period: float, *, always: bool = False) -> None:
         for delay in chain([first], repeat(period)):
             await asyncio.sleep(delay)
-            if not self.elector.holds(LEFTOVERS):
+            leads = self.elector.holds(LEFTOVERS)
+            if not leads:
                 self._count(set())
+            if not leads and not always:
                 continue
             try:
-                with self.elector.writing(LEFTOVERS):
+                with self.elector.writing(LEFTOVERS) if leads else nullcontext():
                     await step()
             except Problem as problem:
                 log.warning("targets of deleted permits not checked", reason=str(problem.reason), message=str(problem))
@@ -128,9 +132,13 @@ class LeftoverLoop:
         controller.informers.begin(RBAC_KINDS)
         await self._confirm_deleted(controller)
         left = {key: target for key, target in self.targets.items() if self._of_deleted(target.permits)}
-        self._count({one.uid for target in left.values() for one in self._of_deleted(target.permits) if not one.orphan})
+        leads = not self.standby or self.elector.holds(LEFTOVERS)
+        if leads:
+            self._count({one.uid for target in left.values() for one in self._of_deleted(target.permits) if not one.orphan})
         for key, target in left.items():
             due = any(has_ended(one, controller.ctx.clock.now()) for one in self._of_deleted(target.permits))
+            if due and not leads and not target.retry_at:
+                target.retry_at = monotonic() + standby_delay(0)
             if due and monotonic() >= target.retry_at:
                 await self._attempt(controller, key, target)
 

@@ -1,0 +1,88 @@
+"""Revokes the overdue permits of other shards, because a failed replica keeps its Leases for half a minute.
+
+That needs no Lease: a removal can be repeated, and is pinned to the UID and the resourceVersion of a target that the permit
+provably owns. The permit itself is not written. The next holder of its shard records the end.
+"""
+
+from dataclasses import dataclass, field, replace
+
+import structlog
+
+from apis.kind import Parent
+from apis.problems import Problem
+from manager.permits.controller.revoke import revoke
+from manager.permits.signing.keys import Keyring
+from manager.reconcile.context import Observer, ReconcileContext
+from manager.reconcile.executor import Outcome
+from manager.reconcile.inventory import Inventory, without_inventory
+from manager.reconcile.state import ParentState
+from policy.permits import annotation
+from policy.permits.schedule import ending, holds, seconds_left, standby_delay
+
+log = structlog.get_logger("copyhold")
+
+
+@dataclass(slots=True)
+class PermitStandby:
+    """The controller's `Standby` for permits."""
+
+    keyring: Keyring
+    _overdue: dict[str, tuple[int, float]] = field(default_factory=dict)  # by UID: the attempts, and when the next is due
+
+    async def __call__(self, ctx: ReconcileContext, uid: str, permit: Parent | None) -> float | None:
+        """Wait for the end of a permit, leave its own replica a moment, and then revoke it until its status has no targets."""
+        if permit is None or not permit.kind.gated:
+            self._overdue.pop(uid, None)
+            return None
+        if not ending(permit.object, ctx.clock.now()) and not (holds(permit.status) and annotation.pending(permit.object)):
+            self._overdue.pop(uid, None)
+            return seconds_left(permit.object, ctx.clock.now())
+        attempts, due = self._overdue.setdefault(uid, (0, ctx.clock.monotonic() + standby_delay(0)))
+        if ctx.clock.monotonic() >= due:
+            try:
+                await self._revoke(ctx, permit)
+            except Problem as problem:
+                log.warning("overdue permit not revoked", permit=str(permit), reason=str(problem.reason), message=str(problem))
+            attempts, due = self._overdue[uid] = attempts + 1, ctx.clock.monotonic() + standby_delay(attempts + 1)
+        wait, left = due - ctx.clock.monotonic(), seconds_left(permit.object, ctx.clock.now())
+        if left is not None and left < wait:  # an annotation that ends nothing must not delay the regular end
+            del self._overdue[uid]
+            return left
+        return wait
+
+    async def _revoke(self, ctx: ReconcileContext, cached: Parent) -> None:
+        """Decide on the live permit, because a failed one may have been retried since it was cached."""
+        resource = await ctx.cluster.resource(cached.kind.api_version, cached.kind.kind)
+        found = await ctx.cluster.get(resource, cached.namespace, cached.name)
+        if found is None or found["metadata"]["uid"] != cached.uid:
+            return
+        permit = Parent(cached.kind, found)
+        if not await self._has_ended(ctx, permit):
+            return
+        inventory = await Inventory.load(ctx.cluster, permit)
+        state = ParentState(permit, inventory, dict(inventory.records))
+        await revoke(replace(ctx, observer=Observer(event=ctx.observer.event, settled=_report)), state, _save_nothing)
+
+    async def _has_ended(self, ctx: ReconcileContext, permit: Parent) -> bool:
+        """Whether the access is over, or a user has ended it with a signed annotation."""
+        if ending(permit.object, ctx.clock.now()):
+            return True
+        request = annotation.pending(permit.object)
+        if request is None:
+            return False
+        await self.keyring.learn([str(request.get("key"))])
+        stored = permit.object | {"status": without_inventory(permit.status)}
+        change = annotation.perform(stored, request, self.keyring.verify, ctx.clock.now())
+        return change is not None and ending(stored | {"status": permit.status | change.status}, ctx.clock.now())
+
+
+def _report(state: ParentState, outcome: Outcome) -> None:
+    fields = {"permit": str(state.parent), "target": str(outcome.decision.key)}
+    if outcome.wrote:
+        log.info("target of an overdue permit revoked without its Lease", **fields)
+    elif outcome.problem is not None and not outcome.stale:
+        log.warning("overdue permit not revoked", **fields, reason=str(outcome.problem.reason), message=str(outcome.problem))
+
+
+async def _save_nothing() -> None:
+    """Only the holder of the shard writes the status."""
