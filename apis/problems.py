@@ -23,6 +23,9 @@ from apis.reasons import Reason
 class Problem(Exception):
     """An error that keeps a target or a parent from reaching its desired state."""
 
+    maybe_done = False
+    """Whether the failed write, or an earlier attempt to send it, may have been executed."""
+
     def __init__(self, reason: Reason, message: str) -> None:
         super().__init__(message)
         self.reason = reason

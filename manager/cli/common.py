@@ -30,6 +30,8 @@ T = TypeVar("T")
 
 ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 NAMESPACE = "copyhold-system"
+PATIENCE = 120.0
+"""Seconds in which a command retries a request that the server has asked it to repeat."""
 PROGRESS_DELAY = 1.0
 """Seconds after which a terminal is told what takes so long."""
 
@@ -271,7 +273,7 @@ async def connect(
         endpoint = replace(endpoint, credentials=As(endpoint.credentials, user, groups))
     client = Client(endpoint)
     try:
-        yield ApiCluster(client, heard=heard)
+        yield ApiCluster(client, heard=heard, patience=PATIENCE, warn=lambda text: say(f"Warning: {text}"))
     finally:
         await client.close(1.0)
 

@@ -1,11 +1,17 @@
-"""Implements `Cluster` for a Kubernetes API server. Each method sends one request, and returns a value or raises a Problem."""
+"""Implements `Cluster` for a Kubernetes API server. Each method returns a value or raises a Problem.
 
+A method sends one request, and repeats it only as `retries.py` allows. A response that does not have the form of the API server's
+is Unavailable, whatever its status code: it may be the page of a proxy, which says nothing about the object or its kind.
+"""
+
+import asyncio
 import random
 import re
 import time
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import suppress
 from functools import lru_cache
+from itertools import count
 from typing import Any
 from urllib.parse import quote, urlencode
 
@@ -14,9 +20,11 @@ import orjson
 from apis.meta import PARENT_EXTRA, Manifest
 from apis.problems import AlreadyExists, Blocked, Expired, Gone, Invalid, Problem, Unavailable
 from apis.reasons import Reason
+from manager.kube import retries
 from manager.kube.discovery import Discovery
-from manager.kube.errors import RequestInfo, event_problem, problem
+from manager.kube.errors import RequestInfo, event_problem, problem, unexpected
 from manager.kube.interfaces import Actor, Applied, Event, Listing, Resource
+from manager.kube.warnings import Warnings
 from manager.transport.client import READ_TIMEOUT, TIMEOUT, Client
 from manager.transport.endpoint import Response
 
@@ -37,6 +45,10 @@ _JSON_PATCH = "Content-Type: application/json-patch+json\r\n"
 _MERGE_PATCH = "Content-Type: application/merge-patch+json\r\n"
 _BODY = "Content-Type: application/json\r\n"
 
+_API_PATH = re.compile(r"/(?:api|apis/(?P<group>[^/]+))/(?P<version>[^/]+)/(?P<plural>[^/]+)")
+_DOCUMENTS = {"/version": b'"major"', "/openapi/v3": b'"paths"', "/apis/apiregistration.k8s.io/": b'"items"'}
+"""For paths with these prefixes, a key that the API server's JSON document contains."""
+
 Operations = list[Manifest]
 """The operations of a JSON patch (RFC 6902), each an object with `op`, `path` and what belongs to it."""
 
@@ -52,7 +64,8 @@ class ApiCluster:
 
     Objects always carry their own `apiVersion` and `kind`, also in lists and where only metadata was asked for, although the
     server leaves them out there or writes `PartialObjectMetadata`. `timeout` is in seconds, for each request; `silence` is the
-    time in seconds after which a watch without any sign of life counts as dead (bookmarks come about every minute).
+    time in seconds after which a watch without any data is closed, so that the caller opens a new one. `patience` is the time in
+    seconds in which a request may be retried. `warn` receives each warning of the API server once.
     """
 
     def __init__(
@@ -64,6 +77,9 @@ class ApiCluster:
         timeout: float = TIMEOUT,
         silence: float = READ_TIMEOUT,
         clock: Callable[[], float] = time.monotonic,
+        patience: float = retries.PATIENCE,
+        sleep: Callable[[float], Awaitable[None]] = asyncio.sleep,
+        warn: Callable[[str], None] | None = None,
     ) -> None:
         self.client = client
         self.discovery = Discovery(self._fetch, clock)
@@ -72,6 +88,9 @@ class ApiCluster:
         self._timeout = timeout
         self._silence = silence
         self._clock = clock
+        self._patience = patience
+        self._sleep = sleep
+        self._warnings = Warnings(warn) if warn is not None else None
         self._itself: Manifest | None = None
 
     # Reading.
@@ -109,7 +128,7 @@ class ApiCluster:
             if gone.what == "kind":
                 raise
             return None
-        return _named(resource, _loads(request, response.body))
+        return _named(resource, _loads(request, response))
 
     async def list(
         self,
@@ -137,7 +156,10 @@ class ApiCluster:
         token = ""
         while True:
             query = urlencode({**selected, "limit": PAGE} | ({"continue": token} if token else {}))
-            page = _loads(request, (await self._send(request, path, query=query, headers=headers)).body)
+            response = await self._send(request, path, query=query, headers=headers)
+            page = _loads(request, response)
+            if "items" not in page:
+                raise unexpected(request, response.status, response.body)
             items += [_named(resource, item) for item in page.get("items") or ()]  # the empty list of metadata is null
             metadata = page.get("metadata") or {}
             token = metadata.get("continue") or ""
@@ -172,7 +194,10 @@ class ApiCluster:
         async with stream:
             self._observe("WATCH", path, stream.status, started)
             if stream.status != 200:
-                raise self._problem(request, stream.status, await stream.read(), stream.header("Retry-After"))
+                found = problem(request, stream.status, await stream.read(), retry_after=stream.header("Retry-After"))
+                raise await self._confirmed(found, request, path)
+            if "json" not in (stream.header("Content-Type") or "json") or stream.header("Content-Length") == "0":
+                raise unexpected(request, stream.status, b"")
             accepted()
             async for line in stream:
                 if line:
@@ -217,7 +242,7 @@ class ApiCluster:
             headers=_APPLY + (_METADATA if metadata else _JSON) + _acting(actor) + await self._proving(proof),
             body=body,
         )
-        return Applied(response.status == 201, _named(resource, _loads(request, response.body)))
+        return Applied(response.status == 201, _named(resource, _loads(request, response)))
 
     async def json_patch(
         self,
@@ -270,7 +295,7 @@ class ApiCluster:
         path = _object(resource, namespace, name, subresource)
         query = _patch_query(manager, "", dry_run=dry_run)
         response = await self._send(request, path, query=query, headers=headers, body=orjson.dumps(patch))
-        return _named(resource, _loads(request, response.body))
+        return _named(resource, _loads(request, response))
 
     async def create(self, resource: Resource, namespace: str, manifest: Manifest, *, dry_run: bool = False) -> Manifest:
         """POST as the manager itself; Stale when the object exists."""
@@ -279,17 +304,16 @@ class ApiCluster:
         request = _request("POST", resource, namespace, metadata.get("name") or generated)
         path, query = _collection(resource, namespace), "dryRun=All" if dry_run else ""
         response = await self._send(request, path, query=query, headers=_BODY + _JSON, body=orjson.dumps(manifest))
-        return _named(resource, _loads(request, response.body))
+        return _named(resource, _loads(request, response))
 
     async def check_create(self, resource: Resource, manifest: Manifest, *, actor: Actor | None, sensitive: bool = False) -> None:
         """A server-side dry run of a create. Raises its problems, except that the name is taken: the server checks that last."""
         namespace, name = manifest["metadata"].get("namespace") or "", manifest["metadata"]["name"]
         request = _request("POST", resource, namespace, name, sensitive=sensitive)
         headers = _BODY + _METADATA + _acting(actor)
+        path = _collection(resource, namespace)
         with suppress(AlreadyExists):
-            await self._send(
-                request, _collection(resource, namespace), query="dryRun=All", headers=headers, body=orjson.dumps(manifest)
-            )
+            await self.send(request, path, query="dryRun=All", headers=headers, body=orjson.dumps(manifest))
 
     async def replace(self, resource: Resource, manifest: Manifest) -> Manifest:
         """PUT as the manager itself; Stale when the resourceVersion is not the live one."""
@@ -298,7 +322,7 @@ class ApiCluster:
         request = _request("PUT", resource, namespace, name)
         path = _object(resource, namespace, name)
         response = await self._send(request, path, headers=_BODY + _JSON, body=orjson.dumps(manifest))
-        return _named(resource, _loads(request, response.body))
+        return _named(resource, _loads(request, response))
 
     async def delete(
         self,
@@ -329,10 +353,16 @@ class ApiCluster:
         headers = _BODY + _METADATA + _acting(actor) + await self._proving(proof)
         body = orjson.dumps(options)
         response = await self._send(request, _object(resource, namespace, name), headers=headers, body=body, late=late)
-        left = _loads(request, response.body)
+        left = _loads(request, response)
         return left.get("kind") == "Status" or not (left.get("metadata") or {}).get("deletionTimestamp")
 
     # One request.
+
+    async def send(
+        self, request: RequestInfo, path: str, *, query: str = "", headers: str, body: bytes | None = None
+    ) -> Manifest:
+        """Send any request that is answered with an object, with the same retries and checks as the other methods."""
+        return _loads(request, await self._send(request, path, query=query, headers=headers, body=body))
 
     async def _proving(self, proof: str) -> str:
         """The headers with which the manager acts as itself for a parent. Only who may `impersonate` the extra can send them."""
@@ -351,7 +381,7 @@ class ApiCluster:
             request, path = RequestInfo("POST", "SelfSubjectReview"), "/apis/authentication.k8s.io/v1/selfsubjectreviews"
             body = orjson.dumps({"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview"})
             answer = await self._send(request, path, headers=_BODY + _JSON, body=body)
-            self._itself = (_loads(request, answer.body).get("status") or {}).get("userInfo") or {}
+            self._itself = (_loads(request, answer).get("status") or {}).get("userInfo") or {}
         return self._itself
 
     async def _send(
@@ -364,30 +394,59 @@ class ApiCluster:
         body: bytes | None = None,
         late: bool = False,
     ) -> Response:
-        started = self._clock()
-        try:
-            response = await self.client.request(
-                request.method, path, query=query, headers=headers, body=body, timeout=self._timeout, late=late
-            )
-        except Problem:
-            self._observe(request.method, path, 0, started)
-            raise
+        """The successful response. Each attempt passes the client's gate again."""
+        began, maybe_done = self._clock(), False
+        for retried in count():
+            started = self._clock() if retried else began
+            try:
+                response = await self.client.request(
+                    request.method, path, query=query, headers=headers, body=body, timeout=self._timeout, late=late
+                )
+            except Problem as failure:
+                self._observe(request.method, path, 0, started)
+                found, wait = failure, retries.after_failure(request.method, failure, retried)
+            else:
+                self._note(request, path, response, started)
+                if response.status < 300:
+                    return response
+                found = problem(request, response.status, response.body, retry_after=response.header("Retry-After"))
+                wait = retries.after_response(response, retried) if isinstance(found, Unavailable) else None
+            maybe_done = maybe_done or found.maybe_done
+            if wait is None or retried == retries.RETRIES or self._clock() + wait - began >= self._patience:
+                break
+            await self._sleep(wait)
+        found = await self._confirmed(found, request, path)
+        found.maybe_done = found.maybe_done or maybe_done
+        raise found
+
+    def _note(self, request: RequestInfo, path: str, response: Response, started: float) -> None:
         self._observe(request.method, path, response.status, started)
-        if self._heard is not None and (date := response.header("Date")):
+        # The HTML or text page of a proxy has the date of the proxy's clock.
+        if self._heard is not None and (date := response.header("Date")) and response.body.startswith(b"{"):
             self._heard(date, started, self._clock())
-        if response.status >= 300:
-            raise self._problem(request, response.status, response.body, response.header("Retry-After"))
-        return response
+        if self._warnings is not None:
+            self._warnings.read(request, response.headers)
 
     async def _fetch(self, path: str, accept: str) -> bytes:
         path, _, query = path.partition("?")
-        return (await self._send(RequestInfo("GET", path), path, query=query, headers=f"Accept: {accept}\r\n")).body
+        request = RequestInfo("GET", path)
+        response = await self._send(request, path, query=query, headers=f"Accept: {accept}\r\n")
+        key = next((key for prefix, key in _DOCUMENTS.items() if path.startswith(prefix)), None)
+        if key is not None and not (response.body.startswith(b"{") and key in response.body):
+            raise unexpected(request, response.status, response.body)
+        return response.body
 
-    def _problem(self, request: RequestInfo, status: int, body: bytes, retry_after: str | None) -> Problem:
-        found = problem(request, status, body, retry_after=retry_after)
-        if isinstance(found, Gone) and found.what == "kind":
-            self.discovery.doubt()
-        return found
+    async def _confirmed(self, found: Problem, request: RequestInfo, path: str) -> Problem:
+        """A 404 for a kind counts only if discovery confirms it, because a proxy may send the same 404 for every path."""
+        if not isinstance(found, Gone) or found.what != "kind":
+            return found
+        self.discovery.doubt()
+        place = _API_PATH.match(path)
+        with suppress(Unavailable, Blocked):  # without discovery, nothing is confirmed
+            if place and await self.discovery.lacks(place["group"] or "", place["version"], request.plural or place["plural"]):
+                return found
+        why = "discovery does not confirm that the resource is missing: check any proxy in front of the API server"
+        return Unavailable(f"{found}; {why}", maybe_done=request.write)
 
     def _observe(self, method: str, path: str, status: int, started: float) -> None:
         if self._observer is not None:
@@ -454,14 +513,19 @@ def _acting(actor: Actor | None) -> str:
 # Answers.
 
 
-def _loads(request: RequestInfo, body: bytes) -> Manifest:
+def _loads(request: RequestInfo, response: Response) -> Manifest:
+    """The object or list in a successful response. Only a DELETE may be answered with a Status."""
     try:
-        found = orjson.loads(body)
-    except orjson.JSONDecodeError as error:
-        raise Unavailable(f"{request.subject}: the answer is not JSON", maybe_done=request.write) from error
-    if not isinstance(found, dict):
-        raise Unavailable(f"{request.subject}: the answer is not an object", maybe_done=request.write)
-    return found
+        found = orjson.loads(response.body)
+    except orjson.JSONDecodeError:
+        found = None
+    if isinstance(found, dict):
+        if found.get("kind") == "Status":
+            if request.method == "DELETE" and found.get("status") != "Failure":
+                return found
+        elif isinstance(found.get("metadata"), dict) or {"kind", "apiVersion"} <= found.keys():
+            return found
+    raise unexpected(request, response.status, response.body)
 
 
 def _named(resource: Resource, manifest: Manifest) -> Manifest:
@@ -479,4 +543,6 @@ def _event(request: RequestInfo, resource: Resource, line: bytes) -> Event:
         raise Unavailable(f"watch {resource.plural}: a line is not an event") from error
     if kind == "ERROR":
         raise event_problem(request, item)
+    if kind not in ("ADDED", "MODIFIED", "DELETED", "BOOKMARK") or not isinstance(item, dict) or "metadata" not in item:
+        raise Unavailable(f"watch {resource.plural}: a line is not an event")
     return Event(kind, _named(resource, item))

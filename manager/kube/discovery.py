@@ -144,6 +144,16 @@ class Discovery:
             return False
         return group not in known.stale and not await self._service_down(group)
 
+    async def lacks(self, group: str, version: str, plural: str) -> bool:
+        """Whether discovery confirms that the resource is not served in this version. Raises Unavailable."""
+
+        def lacking(known: Catalogue) -> bool:
+            return group not in known.stale and all(found.version != version for found in known.plural(group, plural))
+
+        before = self._known
+        known = await self._recent()
+        return lacking(known) or (known is before and lacking(await self.refresh()))
+
     async def refresh(self) -> Catalogue:
         """Read now. Whoever asks while a reading is under way shares it. Raises Unavailable."""
         if self._reading is None:
@@ -182,7 +192,10 @@ class Discovery:
 
     async def _read(self) -> Catalogue:
         at = self._clock()
-        core, groups = await asyncio.gather(self._fetch("/api", ACCEPT), self._fetch("/apis", ACCEPT))
+        try:
+            core, groups = await asyncio.gather(self._fetch("/api", ACCEPT), self._fetch("/apis", ACCEPT))
+        except Gone as problem:  # every API server has these paths, and callers would take Gone for a fact about their object
+            raise Unavailable(f"discovery: {problem}") from problem
         self._known = catalogue((core, groups))
         self._read_at = at
         self._doubted = False

@@ -12,7 +12,7 @@ from apis.meta import Manifest, Ref
 from apis.problems import Blocked, Conflict, Gone, Invalid, Stale, Unavailable
 from apis.reasons import Reason
 from manager.kube.client import ApiCluster
-from manager.kube.errors import RequestInfo, problem
+from manager.kube.errors import RequestInfo
 from manager.kube.interfaces import Resource
 
 MANAGER = "copyhold-hands"
@@ -85,16 +85,9 @@ class DynamicClient:
         path = _path(resource, ref, "" if method == "POST" else ref.name, subresource)
         sensitive = (resource.group, resource.plural) == ("", "secrets")
         request = RequestInfo(method, str(ref), resource.plural, sensitive=sensitive, apply=headers is _APPLY)
-        answer = await self.cluster.client.request(
-            method, path, query=urlencode(query or {}), headers=headers + self._impersonating(), body=body
+        return await self.cluster.send(
+            request, path, query=urlencode(query or {}), headers=headers + self._impersonating(), body=body
         )
-        if answer.status >= 300:
-            found = problem(request, answer.status, answer.body, retry_after=answer.header("Retry-After"))
-            if isinstance(found, Gone) and found.what == "kind":
-                self.cluster.doubt()
-            raise found
-        manifest: Manifest = orjson.loads(answer.body)
-        return manifest
 
     def _impersonating(self) -> str:
         if not self.user:

@@ -2,6 +2,7 @@
 
 | Response | Problem |
 | --- | --- |
+| a body that is no Status, with any code | Unavailable: the page of a proxy says nothing about the object |
 | 409 with causes FieldManagerConflict | Conflict, naming the field and the field manager |
 | other 409; 422 for a failed JSON patch test or another object's UID | Stale |
 | any 4xx from an admission webhook or policy | Blocked(Refused); for 403, Forbidden(Refused) |
@@ -11,8 +12,8 @@
 | 415 for an apply | Invalid(ApplyUnsupported) |
 | 403 because the kind's CRD is being deleted | Blocked(KindUnknown) |
 | 401, other 403 | Forbidden |
-| 404 | Gone: the object, its namespace or its kind |
-| 410 | Expired |
+| 404 | Gone: the object, its namespace or its kind. The client confirms a missing kind by discovery |
+| 410; a resourceVersion that the server has not reached | Expired |
 | 429, 5xx and everything else | Unavailable |
 
 Messages are limited in length. For Secrets, the server's message is never passed on, because it may echo values in any form. A
@@ -44,6 +45,15 @@ from apis.reasons import Reason
 
 LIMIT = 600
 """Characters of a message that are kept."""
+
+NOT_SERVED = b"404 page not found"
+"""The plain text with which the API server answers for a path that it does not serve. Many proxies use the same text."""
+
+_THROTTLED = b"Too many requests, please try again later."
+"""The plain text with which the API server rejects a request before it executes it."""
+
+_SENTENCE = re.compile(rb"(?!.*(?:bearer|token|authoriz|secret))(?:[a-z]{1,15}[.,:]?(?: |$)|\d{3}:? ){1,20}", re.IGNORECASE)
+"""A page that consists of a few ordinary words. Other pages are not quoted, because they may echo the request's headers."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,8 +93,13 @@ class _Answer:
 
 def problem(request: RequestInfo, code: int, body: bytes, *, retry_after: str | None = None) -> Problem:
     """The problem that an answer with a status code of 400 or more means. `retry_after` is the header of that name."""
-    answer = _parsed(request, code, body, retry_after)
-    for recognised in (_refused, _typed_patch, _too_large, _version_gone):
+    status = _status(body)
+    if status is None:
+        if code == 404 and body.strip() == NOT_SERVED:
+            return Gone(f"{request.subject}: {NOT_SERVED.decode()}", what="kind")
+        return unexpected(request, code, body, retry_after=retry_after)
+    answer = _parsed(request, code, status, retry_after)
+    for recognised in (_refused, _typed_patch, _too_large, _version_gone, _version_ahead):
         found = recognised(answer)
         if found is not None:
             return found
@@ -97,13 +112,29 @@ def event_problem(request: RequestInfo, status: Any) -> Problem:
     return problem(request, code if isinstance(code, int) else 500, orjson.dumps(status))
 
 
-def _parsed(request: RequestInfo, code: int, body: bytes, retry_after: str | None) -> _Answer:
+def unexpected(request: RequestInfo, code: int, body: bytes, *, retry_after: str | None = None) -> Unavailable:
+    """The problem of a response that is not in the API server's format. A proxy may have passed the request on before it."""
+    text, seconds = body.strip(), _seconds(retry_after)
+    if code == 429 and text == _THROTTLED:
+        return Unavailable(f"{request.subject}: the API server has too many requests: try again later", retry_after=seconds)
+    quoted = f' ("{text.decode()}")' if not request.sensitive and _SENTENCE.fullmatch(text) else ""
+    return Unavailable(
+        f"{request.subject}: the response with HTTP status {code}{quoted} is not from the Kubernetes API: "
+        "check the server address, and any proxy or load balancer in front of the API server",
+        retry_after=seconds,
+        maybe_done=request.write,
+    )
+
+
+def _status(body: bytes) -> dict[str, Any] | None:
     try:
-        status = orjson.loads(body) if body else {}
+        found = orjson.loads(body)
     except orjson.JSONDecodeError:
-        status = {"message": body.decode("utf-8", "replace").strip()}  # proxies and the router itself answer in plain text
-    if not isinstance(status, dict):
-        status = {}
+        return None
+    return found if isinstance(found, dict) and found.get("kind") == "Status" else None
+
+
+def _parsed(request: RequestInfo, code: int, status: dict[str, Any], retry_after: str | None) -> _Answer:
     details = _mapping(status.get("details"))
     causes = details.get("causes") or ()
     return _Answer(
@@ -189,6 +220,11 @@ def _version_gone(answer: _Answer) -> Problem | None:
     return None
 
 
+def _version_ahead(answer: _Answer) -> Problem | None:
+    """A watch from a resourceVersion that the server has not reached, as after a restore of etcd. It needs a new list."""
+    return Expired(answer.message) if answer.has_cause("ResourceVersionTooLarge") else None
+
+
 # By status code.
 
 
@@ -254,9 +290,11 @@ def _gone(answer: _Answer) -> Problem:
     kind, plural = answer.details.get("kind"), answer.request.plural
     if kind == "namespaces" and plural != "namespaces":
         return Gone(answer.message, what="namespace")
-    # A path that is not served: a plain text, or a Status that names no object.
-    if "could not find the requested resource" in answer.text or answer.text.startswith("404 page not found"):
-        return Gone(answer.message, what="kind")
+    name = _text(answer.details.get("name"))
+    if "could not find the requested resource" in answer.text or not (name or '" not found' in answer.text):
+        return Gone(answer.message, what="kind")  # a Status that names no object
+    if name not in answer.request.subject:  # a gateway to several clusters reports its own objects in the same form
+        return Unavailable(answer.message, maybe_done=answer.request.write)
     return Gone(answer.message)
 
 
@@ -306,7 +344,6 @@ _SAFE = tuple(
         rf'(?: (?:in the namespace "{_NAME}"|at the cluster scope))?',
         r"the server could not find the requested resource",
         r"the server rejected our request due to an error in our request",
-        r"404 page not found",
     )
 )
 _CAUSES = frozenset(

@@ -57,9 +57,9 @@ def faults(server: Embedded) -> Faults:
 
 @pytest.fixture
 async def cluster(server: Embedded) -> AsyncIterator[ApiCluster]:
-    """Our client of it."""
+    """A client that does not retry, so that each fault is seen."""
     client = Client(endpoint(server.url, server.ca, server.token))
-    yield ApiCluster(client)
+    yield ApiCluster(client, patience=0)
     await client.close(1.0)
 
 

@@ -184,11 +184,9 @@ async def test_cluster_scoped_objects_have_no_namespace_in_their_path() -> None:
 
 async def test_what_is_absent_is_none_and_what_is_refused_is_not() -> None:
     """Only a 404 of the object itself means absent."""
-    cluster = over(
-        Wire(
-            failure(404, 'configmaps "a" not found', kind="configmaps"), failure(403, "cannot get"), (404, b"404 page not found")
-        )
-    )
+    empty = 200, {"kind": "APIGroupDiscoveryList", "items": []}
+    absent = failure(404, 'configmaps "a" not found', kind="configmaps")
+    cluster = over(Wire(absent, failure(403, "cannot get"), (404, b"404 page not found"), empty, empty))
     assert await cluster.get(CONFIG_MAP, "team", "a") is None
     with pytest.raises(Forbidden):
         await cluster.get(CONFIG_MAP, "team", "a")
@@ -311,7 +309,7 @@ async def test_a_refused_object_is_not_echoed_where_its_content_is_sensitive() -
 async def test_a_throttled_request_says_when_to_come_back() -> None:
     """The header reaches the problem."""
     with pytest.raises(Unavailable) as caught:
-        await over(Wire(failure(429, "slow down"))).get(CONFIG_MAP, "team", "a")
+        await over(Wire(failure(429, "slow down")), patience=0).get(CONFIG_MAP, "team", "a")
     assert caught.value.retry_after == 3.0
 
 

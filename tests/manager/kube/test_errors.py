@@ -60,7 +60,7 @@ TYPED = "failed to create typed patch object (team/limits; apps/v1, Kind=Deploym
         pytest.param(409, status("uid mismatch: no existing object was found"), Stale, Reason.STALE, id="another uid"),
         pytest.param(409, status('configmaps "a" already exists'), AlreadyExists, Reason.STALE, id="a create that lost"),
         pytest.param(410, status("too old resource version"), Expired, Reason.UNAVAILABLE, id="an expired version"),
-        pytest.param(413, b"", Invalid, Reason.INVALID, id="a request that is too large"),
+        pytest.param(413, b"", Unavailable, Reason.UNAVAILABLE, id="too large for a proxy"),
         pytest.param(
             413, status("Request entity too large: limit is 3145728"), Invalid, Reason.INVALID, id="too large for the API"
         ),
@@ -176,6 +176,33 @@ def test_gone_says_what_is_gone(request_: RequestInfo, body: bytes, what: str) -
     assert found.what == what
 
 
+def test_a_404_about_another_object_does_not_mean_that_the_object_is_deleted() -> None:
+    """A gateway to several clusters answers so while it does not know the cluster."""
+    body = status('clusters.example.org "c-1" not found', name="c-1", kind="clusters")
+    assert type(problem(READ, 404, body)) is Unavailable
+
+
+@pytest.mark.parametrize(
+    ("page", "quoted"),
+    [
+        ("Client sent an HTTP request to an HTTPS server.", True),
+        ("503 no healthy upstream", True),
+        ("rejected: Bearer abcdef", False),
+        ("rejected eyJhbGciOiJSUzI1NiJ9", False),
+        ("<html>Bad Gateway</html>", False),
+        ("clear \x1b[2J", False),
+    ],
+)
+def test_a_page_is_quoted_only_if_it_is_a_plain_sentence(page: str, quoted: bool) -> None:
+    """A proxy may echo the request's headers."""
+    assert (page in str(problem(READ, 400, page.encode()))) is quoted
+
+
+def test_a_version_that_the_server_has_not_reached_needs_a_new_list() -> None:
+    """After a restore of etcd, a watch from the old resourceVersion would fail for a long time."""
+    assert type(problem(READ, 504, status("Timeout", causes=[cause("ResourceVersionTooLarge")]))) is Expired
+
+
 def test_a_terminating_namespace_is_told_from_missing_rights() -> None:
     """Both are 403; the cause tells them apart."""
     body = status(
@@ -272,7 +299,7 @@ json_like = st.recursive(
 @given(st.sampled_from([400, 403, 404, 409, 422, 429, 500]), json_like, json_like)
 def test_no_status_is_too_strange(code: int, message: Any, details: Any) -> None:
     """Fields of a Status may have any type without breaking us."""
-    assert isinstance(problem(APPLY, code, orjson.dumps({"message": message, "details": details})), Problem)
+    assert isinstance(problem(APPLY, code, orjson.dumps({"kind": "Status", "message": message, "details": details})), Problem)
 
 
 # Secrets (case 103).
