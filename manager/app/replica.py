@@ -10,6 +10,7 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from datetime import UTC, datetime, timedelta
 from functools import partial
+from typing import Any
 
 import structlog
 
@@ -27,6 +28,7 @@ from manager.app import preflight
 from manager.app.instrumentation import build_observer, request_observer
 from manager.app.leases import Leases
 from manager.app.settings import Settings
+from manager.app.startup import Startup
 from manager.app.wiring import WiredController
 from manager.controller.controller import Controller, Options
 from manager.controller.informers import NOT_STARTED
@@ -73,8 +75,13 @@ async def run(settings: Settings) -> int:
     for number in (signal.SIGINT, signal.SIGTERM):
         loop.add_signal_handler(number, stop.set)
     try:
-        async with replica(settings) as failed:
-            await _first(stop, failed)
+        async with contextlib.AsyncExitStack() as stack:
+            starting = asyncio.ensure_future(stack.enter_async_context(replica(settings)))
+            await _first(stop, starting)
+            if starting.cancel():  # a signal came while the start was waiting for the API server
+                await asyncio.wait((starting,))
+            if not starting.cancelled():
+                await _first(stop, starting.result())
             if not stop.is_set():
                 log.error("the renewal of Leases has stopped: shutting down")
                 return 1
@@ -85,9 +92,9 @@ async def run(settings: Settings) -> int:
     return 0
 
 
-async def _first(stop: asyncio.Event, failed: "asyncio.Future[None]") -> None:
+async def _first(stop: asyncio.Event, other: "asyncio.Future[Any]") -> None:
     stopped = asyncio.ensure_future(stop.wait())
-    await asyncio.wait((stopped, asyncio.shield(failed)), return_when=asyncio.FIRST_COMPLETED)
+    await asyncio.wait((stopped, other), return_when=asyncio.FIRST_COMPLETED)
     stopped.cancel()
 
 
@@ -102,26 +109,29 @@ async def replica(settings: Settings) -> AsyncIterator["asyncio.Future[None]"]:
         client = Client(endpoint, gate=electing.gate)
         stack.push_async_callback(client.close)
         clock = ServerTime(_utc_now, time.monotonic)
-        cluster = ApiCluster(client, observer=request_observer(metrics), heard=clock.heard)
+        cluster = ApiCluster(client, observer=request_observer(metrics), heard=clock.heard, warn=_warn)
         recorder = Recorder(cluster, metrics, instance=settings.identity)
         renderer = Renderer(workers=settings.render_workers, rendered=metrics.rendered, restarted=metrics.render_worker_restarted)
         stack.push_async_callback(renderer.close)
-        await _check_kinds(cluster, settings.families)
-        standing = await _standing(cluster, settings)
+        startup = Startup()
         permits = _permits(cluster, settings, clock, recorder, metrics)
         charts = _charts(settings, endpoint, stack)
         controller: Controller | None = None  # the probes answer before the controller exists
         health = Health(
-            lambda: _missing(controller, settings), Exposition(lambda: _text(metrics, controller, clock), CONTENT_TYPE)
+            lambda: startup.waiting or _missing(controller, settings),
+            Exposition(lambda: _text(metrics, controller, clock), CONTENT_TYPE),
         )
         if settings.listen:
             bound = await _listen(health, settings.listen)
             stack.push_async_callback(health.stop)
             log.info("listening", address=bound)
-        await preflight.check(cluster)
+        await startup.step("checking the CRDs", lambda: _check_kinds(cluster, settings.families))
+        standing = await startup.step("checking the Kubernetes version", lambda: _standing(cluster, settings))
+        await startup.step("checking the permissions", lambda: preflight.check(cluster))
         if not settings.take_over:
-            await coexistence.check(cluster, settings.families, clock)
-        await _keep(cluster, settings, NoElection())
+            await startup.step("looking for Template Operator", lambda: coexistence.check(cluster, settings.families, clock))
+        await startup.step("writing the admission policies", lambda: _keep(cluster, settings, NoElection()))
+        served = await startup.step("reading the signing keys", lambda: _served(permits, settings)) if settings.native else None
         controller = WiredController(
             cluster,
             renderer,
@@ -139,25 +149,25 @@ async def replica(settings: Settings) -> AsyncIterator["asyncio.Future[None]"]:
             observer=build_observer(recorder, metrics, TemplateMetrics(metrics.registry, settings.families)),
             keep_policies=None if standing else lambda: _keep(cluster, settings, electing.holder),
             now=clock,
-            permits=await _served(permits, settings) if settings.native else None,
+            permits=served,
             charts=charts,
         )
         if settings.admission is not None:
             asked = dict(template_handlers(cluster, settings.families, settings.accounts))
             if settings.native:
                 asked |= handlers(cluster, renderer, permits.keyring.sign, clock, policies=standing)
-            await stack.enter_async_context(
-                serve(
-                    cluster,
-                    settings.admission,
-                    asked,
-                    namespace=settings.namespace,
-                    holds=partial(electing.holder.holds, POLICIES),
-                    asked=WebhookSelection(
-                        settings.native, standing if settings.native else (), partial(configurations, settings.families)
-                    ),
-                )
+            serving = partial(
+                serve,
+                cluster,
+                settings.admission,
+                asked,
+                namespace=settings.namespace,
+                holds=partial(electing.holder.holds, POLICIES),
+                asked=WebhookSelection(
+                    settings.native, standing if settings.native else (), partial(configurations, settings.families)
+                ),
             )
+            await startup.step("registering the webhooks", lambda: stack.enter_async_context(serving()))
         telling = asyncio.create_task(recorder.run(), name="events")
         stack.push_async_callback(_finish, telling, recorder)
         stack.push_async_callback(electing.stop)  # after the controller has stopped: no write is under way any more
@@ -275,6 +285,10 @@ def _permits(cluster: Cluster, settings: Settings, clock: ServerTime, recorder: 
     keyring, receivers = Keyring(cluster, settings.namespace, clock), settings.notification_secrets
     notifier = Notifier(cluster, settings.namespace, receivers, keyring, metrics.notifications, clock) if receivers else None
     return Permits(keyring, settings.namespace, template_reader(cluster), observer, notifier=notifier)
+
+
+def _warn(text: str) -> None:
+    log.warning("warning from the API server", message=text)
 
 
 def _utc_now() -> datetime:

@@ -23,7 +23,7 @@ import structlog
 from apis.intent import Family
 from apis.kind import EVERY, NATIVE, Kind, kinds, parents
 from apis.meta import MANAGED, Key, older
-from apis.problems import Problem
+from apis.problems import Problem, Unavailable
 from manager.controller.cache import Cache
 from manager.controller.handlers import EventHandlers, relevant_fields, resource_of
 from manager.controller.triggers import Triggers, namespace_of
@@ -41,6 +41,9 @@ SYNC_TIMEOUT = 10.0
 
 REPORT_DELAY = 30.0
 """Seconds for which the watch of a kind of target may be down before the parents report it."""
+
+REPAIR_DELAY = 5.0
+"""Seconds after which the repair of the admission policies is retried if the API server was unavailable."""
 
 BATCH_DELAY = 0.005
 """Seconds for which changes of namespaces and Tenants are collected into one batch."""
@@ -465,3 +468,6 @@ class Informers:
                 await self._keep_policies()
             except Problem as problem:
                 log.warning("admission policies not updated", reason=str(problem.reason), message=str(problem))
+                if isinstance(problem, Unavailable):
+                    self._unkept = True
+                    await asyncio.sleep(REPAIR_DELAY)

@@ -1,0 +1,58 @@
+"""Repeats the steps of the controller's start until the API server answers them."""
+
+import asyncio
+import socket
+import ssl
+from collections.abc import Awaitable, Callable
+from itertools import count
+from time import monotonic
+from typing import TypeVar
+
+import structlog
+
+from apis.problems import Unavailable
+
+log = structlog.get_logger("copyhold")
+
+T = TypeVar("T")
+
+FIRST, LAST = 0.25, 5.0
+"""Seconds before the first retry of a step, and at most."""
+
+UNREACHABLE = 20.0
+"""Seconds after which the start fails if the server has refused every connection: the address is then probably wrong."""
+
+
+class Startup:
+    """Runs the steps of one start. `waiting` tells `/readyz` which step is running, and why it last failed."""
+
+    def __init__(self, clock: Callable[[], float] = monotonic, sleep: Callable[[float], Awaitable[None]] = asyncio.sleep) -> None:
+        self.waiting: list[str] = []
+        self._clock = clock
+        self._sleep = sleep
+        self._began = clock()
+        self._reached = False
+
+    async def step(self, what: str, attempt: Callable[[], Awaitable[T]]) -> T:
+        """Return the result of `attempt`, which is repeated while it is Unavailable. Raises problems that need the user."""
+        self.waiting = [what]
+        for failures in count():
+            try:
+                result = await attempt()
+                break
+            except Unavailable as problem:
+                self._failed(what, problem)
+                await self._sleep(min(LAST, FIRST * 2.0 ** min(failures, 16)))
+        self.waiting, self._reached = [], True
+        return result
+
+    def _failed(self, what: str, problem: Unavailable) -> None:
+        self.waiting = [f"{what}: {problem}"]
+        cause = problem.__cause__
+        if isinstance(cause, ssl.SSLCertVerificationError) and not self._reached:
+            raise problem
+        self._reached = self._reached or not isinstance(cause, ConnectionRefusedError | socket.gaierror)
+        if self._reached:
+            log.warning("start delayed", step=what, message=str(problem))
+        elif self._clock() - self._began >= UNREACHABLE:
+            raise problem
