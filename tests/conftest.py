@@ -7,13 +7,11 @@ A test that asks for `server` (or for what stands on it: `api`, `stage`) exists 
 import gc
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import Any
 
 import pytest
 from hypothesis import HealthCheck, settings
 from hypothesis.internal.conjecture import providers
 
-from manager.kube import config
 from tests.realserver.access import Access
 from tests.realserver.assets import find
 from tests.realserver.shared import Shared
@@ -119,21 +117,6 @@ def admin(server: Access) -> Iterator[Api]:
 def api(admin: Api) -> Api:
     """The administrator's client; a test says whatever it likes with it, inside what is its own."""
     return admin
-
-
-@pytest.fixture(autouse=True)
-def kubeconfig_reader() -> Iterator[None]:
-    """Commands that run inside a test read their kubeconfig without a child process, which would cost a second each time.
-
-    `test_credentials.py` and every command that runs as a process use the child.
-    """
-
-    async def read(paths: str, context: str | None) -> dict[str, Any]:
-        return config.read(paths, context)
-
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(config, "_ask_child", read)
-        yield
 
 
 @pytest.fixture

@@ -1,11 +1,14 @@
 """Types for the HTTP client: a server's address and TLS settings, the credentials, and the response."""
 
 import ssl
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from typing import NamedTuple, Protocol
+from urllib.parse import quote
 
 from apis.problems import Invalid
 from apis.reasons import Reason
+from manager.transport.proxy import Proxy, authority
+from manager.transport.tls import client_context
 
 
 class Credentials(Protocol):
@@ -58,15 +61,33 @@ class Bearer:
 
 
 @dataclass(frozen=True, slots=True)
-class As:
-    """Our own credentials, and the name and groups of somebody whom we act as (`--as`): that needs the right to `impersonate`.
+class _WithLines:
+    """Credentials that are followed by constant header lines."""
 
-    For requests that impersonate nobody themselves. Raises Invalid for a name that cannot be a header.
+    credentials: Credentials
+    lines: str = field(repr=False)
+
+    def header(self) -> str | None:
+        lines = self.credentials.header()
+        return None if lines is None else lines + self.lines
+
+    async def renew(self, refused: str | None) -> bool:
+        return await self.credentials.renew(None if refused is None else refused.removesuffix(self.lines))
+
+
+@dataclass(frozen=True, slots=True)
+class As:
+    """Credentials that impersonate a user, from `--as` or from `as` in a kubeconfig. They need the verb `impersonate`.
+
+    Use them only for requests that have no impersonation headers of their own. If `credentials` impersonate a user already, this
+    user replaces that one. Raises Invalid for a name that is not allowed in a header.
     """
 
     credentials: Credentials
     user: str
     groups: tuple[str, ...] = ()
+    uid: str = ""
+    extra: tuple[tuple[str, str], ...] = field(default=(), repr=False)
 
     def __post_init__(self) -> None:
         for name in (self.user, *self.groups):
@@ -74,25 +95,26 @@ class As:
                 raise Invalid(Reason.INVALID, f"{name[:80]!r} cannot be written into a header: give another --as or --as-group")
 
     def header(self) -> str | None:
-        """The lines of the credentials, and those that impersonate."""
-        lines = self.credentials.header()
-        return None if lines is None else lines + self._lines
+        """The lines of the credentials, and the impersonation headers."""
+        return self._combined().header()
 
     async def renew(self, refused: str | None) -> bool:
-        """As the credentials do."""
-        return await self.credentials.renew(None if refused is None else refused.removesuffix(self._lines))
+        """Renew the credentials."""
+        return await self._combined().renew(refused)
 
-    @property
-    def _lines(self) -> str:
-        return f"Impersonate-User: {self.user}\r\n" + "".join(f"Impersonate-Group: {group}\r\n" for group in self.groups)
+    def _combined(self) -> _WithLines:
+        headers = [("User", self.user), ("Uid", self.uid), *(("Group", group) for group in self.groups)]
+        headers += [(f"Extra-{quote(key, safe='')}", value) for key, value in self.extra]
+        own = self.credentials.credentials if isinstance(self.credentials, As) else self.credentials
+        return _WithLines(own, "".join(f"Impersonate-{name}: {value}\r\n" for name, value in headers if value))
 
 
 @dataclass(frozen=True, slots=True)
 class Endpoint:
-    """Where a server listens and how to speak to it.
+    """The address of a server, and how to connect to it.
 
-    `server_name` is what the certificate must say (the host if empty), `prefix` the path below which the API is served,
-    `namespace` where a user is at home: that of the kubeconfig's context, or of the Pod.
+    `server_name` is the name in its certificate (the host if empty). `prefix` precedes the path of each request. `namespace` is
+    the default namespace: that of the kubeconfig's context, or of the Pod. Set `proxy` with `through`.
     """
 
     host: str
@@ -102,11 +124,29 @@ class Endpoint:
     prefix: str = ""
     credentials: Credentials = Anonymous()
     namespace: str = ""
+    proxy: Proxy | None = None
 
     @property
     def authority(self) -> str:
         """`host:port`, with an IPv6 address in brackets."""
-        return f"[{self.host}]:{self.port}" if ":" in self.host else f"{self.host}:{self.port}"
+        return authority(self.host, self.port)
+
+    @property
+    def forwarded(self) -> bool:
+        """Whether the proxy forwards each request. HTTP proxies usually refuse a tunnel to a server without TLS."""
+        return self.proxy is not None and not self.proxy.socks and self.tls is None
+
+    def through(self, proxy: Proxy | None) -> "Endpoint":
+        """The same server behind a proxy. An https:// proxy without TLS settings is verified against the system's roots."""
+        if proxy is None:
+            return self
+        if proxy.url.scheme == "https" and proxy.tls is None:
+            proxy = replace(proxy, tls=client_context())
+        routed = replace(self, proxy=proxy)
+        if not routed.forwarded:
+            return routed
+        credentials = _WithLines(self.credentials, proxy.login)
+        return replace(routed, prefix=f"http://{self.authority}{self.prefix}", credentials=credentials)
 
 
 class Response(NamedTuple):

@@ -15,17 +15,14 @@ import pytest
 
 from apis.problems import Invalid, Problem, Unavailable
 from manager.kube import config
+from manager.kube.auth import renewal
+from manager.kube.auth.resolve import resolve
 from manager.kube.client import ApiCluster
 from manager.kube.config import PACE, REREAD, Kubeconfig, TokenFile, in_cluster, load, read
 from manager.transport.client import Client
 from tests.realserver.access import Access
 
 Files = Callable[..., str]
-
-
-@pytest.fixture
-def kubeconfig_reader() -> None:
-    """Overrides the fixture in `conftest.py`: these tests read kubeconfigs through the real child process."""
 
 
 @pytest.fixture(scope="module")
@@ -91,6 +88,7 @@ def test_a_token_becomes_an_authorization(kubeconfig: Files) -> None:
         "key": None,
         "authorization": "Bearer t0ken",
         "expires": None,
+        "context": "c",
     }
 
 
@@ -164,14 +162,18 @@ def test_of_several_files_the_first_decides_as_with_kubectl(kubeconfig: Files, t
 @pytest.mark.parametrize(
     ("parts", "context", "kind", "words"),
     [
-        pytest.param({"user": {"token": "t", "as": "root"}}, None, Invalid, "impersonation", id="impersonation"),
-        pytest.param({"cluster": {"proxy-url": "http://p"}}, None, Invalid, "proxy-url", id="a proxy"),
         pytest.param({"current-context": ""}, None, Invalid, "--context", id="no current context"),
         pytest.param({"contexts": None}, "c", Invalid, "kubeconfig", id="no contexts"),
         pytest.param({}, "absent", Invalid, "absent", id="a context that is not there"),
         pytest.param({"clusters": []}, None, Invalid, "kubeconfig", id="a cluster that is not there"),
-        pytest.param({"cluster": {"certificate-authority": "absent"}}, None, Invalid, "absent", id="a file that is not there"),
-        pytest.param({"user": {"tokenFile": "absent"}}, None, Invalid, "absent", id="a token file that is not there"),
+        pytest.param(
+            {"cluster": {"certificate-authority": "absent"}},
+            None,
+            Invalid,
+            "`certificate-authority`",
+            id="a file that is not there",
+        ),
+        pytest.param({"user": {"tokenFile": "absent"}}, None, Invalid, "`tokenFile`", id="a token file that is not there"),
         pytest.param({"cluster": {"certificate-authority-data": "%"}}, None, Invalid, "kubeconfig", id="no base64"),
         pytest.param({"users": "text"}, None, Invalid, "kubeconfig", id="users that are a text"),
     ],
@@ -185,7 +187,7 @@ def test_a_kubeconfig_that_cannot_be_used_says_why(
     assert "t0ken" not in str(caught.value)
 
 
-@pytest.mark.parametrize("text", ["", "just text", "a: [", "[]", "\x00"])
+@pytest.mark.parametrize("text", ["just text", "a: [", "[]", "\x00"])
 def test_a_file_that_is_no_kubeconfig_is_invalid(tmp_path: Path, text: str) -> None:
     """Whatever it is."""
     (tmp_path / "config").write_text(text)
@@ -201,19 +203,19 @@ def test_a_missing_kubeconfig_names_the_ways_out(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize(("status", "code"), [({"token": "t"}, 1), ({}, 0)])
 def test_an_exec_plugin_that_gives_nothing_is_named(
-    kubeconfig: Files, tmp_path: Path, status: dict[str, Any], code: int, caplog: pytest.LogCaptureFixture
+    kubeconfig: Files, tmp_path: Path, status: dict[str, Any], code: int, capfd: pytest.CaptureFixture[str]
 ) -> None:
     """It may work in a minute, so it is Unavailable; what it said is passed on."""
     with pytest.raises(Unavailable, match="exec plugin") as caught:
         read(kubeconfig(user=plugin(tmp_path, status, code=code, say="please log in")), None)
     assert sys.executable in str(caught.value)
-    assert ("please log in" in caplog.text) is bool(code)
+    assert "please log in" in capfd.readouterr().err
 
 
-# The child process.
+# The endpoint.
 
 
-async def test_what_the_child_found_becomes_an_endpoint(kubeconfig: Files, pems: Path) -> None:
+async def test_a_kubeconfig_becomes_an_endpoint(kubeconfig: Files, pems: Path) -> None:
     """Address, prefix, TLS with our certificate, and the token."""
     cert, key = pems / "cert.pem", pems / "key.pem"
     path = kubeconfig(
@@ -232,52 +234,23 @@ async def test_what_the_child_found_becomes_an_endpoint(kubeconfig: Files, pems:
     assert found.credentials.header() == "Authorization: Bearer t0ken\r\n"
 
 
-async def test_the_childs_problems_are_ours(kubeconfig: Files, tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
-    """Invalid and Unavailable come over the pipe, and what the plugin said reaches the user's terminal."""
-    user = plugin(tmp_path, {}, code=1, say="please log in")
-    with pytest.raises(Unavailable, match="exec plugin"):
-        await load(kubeconfig(user=user))
-    assert "please log in" in capfd.readouterr().err
-    with pytest.raises(Invalid, match="KUBECONFIG"):
-        await load(str(tmp_path / "absent"))
-
-
-async def test_the_child_imports_nothing_from_the_working_directory(
-    kubeconfig: Files, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """A folder named `kubernetes` beside the manifests must not be run with the user's credentials."""
-    (tmp_path / "kubernetes").mkdir()
-    (tmp_path / "kubernetes" / "__init__.py").write_text("raise SystemExit('run')")
-    monkeypatch.chdir(tmp_path)
-    monkeypatch.setenv("KUBECONFIG", kubeconfig())
-    assert (await load()).host == "k.example.org"
-
-
 @pytest.mark.parametrize("server", ["k.example.org:6443", "ftp://k", "https://", "https://k:port", ""])
-async def test_an_address_that_is_none_is_invalid(server: str, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_an_address_that_is_none_is_invalid(server: str, kubeconfig: Files) -> None:
     """Before anything is tried."""
 
-    async def found(paths: str, context: str | None) -> dict[str, Any]:
-        return {"server": server}
-
-    monkeypatch.setattr(config, "_ask_child", found)
-    with pytest.raises(Invalid, match="kubeconfig"):
-        await load("somewhere")
+    with pytest.raises(Invalid, match="`server`"):
+        await load(kubeconfig(cluster={"server": server}))
 
 
-async def test_plain_http_has_no_tls(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_plain_http_has_no_tls(kubeconfig: Files) -> None:
     """`kubectl proxy` and the embedded server, say."""
 
-    async def found(paths: str, context: str | None) -> dict[str, Any]:
-        return {"server": "http://[::1]:8001"}
-
-    monkeypatch.setattr(config, "_ask_child", found)
-    endpoint = await load("somewhere")
+    endpoint = await load(kubeconfig(cluster={"server": "http://[::1]:8001"}, users=None))
     assert (endpoint.host, endpoint.port, endpoint.tls, endpoint.credentials.header()) == ("::1", 8001, None, "")
 
 
 async def test_a_real_server_is_reached_with_a_kubeconfig(server: Access, tmp_path: Path) -> None:
-    """The whole way: file, child, TLS, request."""
+    """The whole way: file, TLS, request."""
     client = Client(await load(str(server.kubeconfig(tmp_path / "config"))))
     try:
         assert b"APIVersions" in await ApiCluster(client).get_raw("/api")
@@ -291,7 +264,7 @@ async def test_a_real_server_is_reached_with_a_kubeconfig(server: Access, tmp_pa
 @pytest.mark.parametrize(
     ("found", "words"),
     [
-        ({"ca": "nonsense"}, "certificate authority"),
+        ({"ca": "key.pem"}, "certificate authority"),
         ({"certificate": "cert.pem", "key": "other.pem"}, "client certificate"),
         ({"certificate": "cert.pem", "key": "locked.pem"}, "client certificate"),
         ({"certificate": "cert.pem"}, "client certificate"),
@@ -299,27 +272,19 @@ async def test_a_real_server_is_reached_with_a_kubeconfig(server: Access, tmp_pa
     ],
 )
 async def test_certificates_that_do_not_work_are_invalid(
-    pems: Path, found: dict[str, str], words: str, monkeypatch: pytest.MonkeyPatch
+    pems: Path, found: dict[str, str], words: str, kubeconfig: Files
 ) -> None:
     """An encrypted key must not make the process ask for a password."""
-    answer = {key: (pems / name).read_text() if name.endswith(".pem") else name for key, name in found.items()}
-
-    async def child(paths: str, context: str | None) -> dict[str, Any]:
-        return {"server": "https://k", **answer}
-
-    monkeypatch.setattr(config, "_ask_child", child)
+    user = {f"client-{key}": str(pems / name) for key, name in found.items() if key != "ca"}
+    cluster = {"certificate-authority": str(pems / found["ca"])} if "ca" in found else {}
     with pytest.raises(Invalid, match=words):
-        await load("somewhere")
+        await load(kubeconfig(user=user, cluster=cluster))
 
 
-async def test_an_unchecked_server_is_only_what_was_asked_for(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_an_unchecked_server_is_only_what_was_asked_for(kubeconfig: Files) -> None:
     """`insecure-skip-tls-verify` switches both checks off."""
 
-    async def child(paths: str, context: str | None) -> dict[str, Any]:
-        return {"server": "https://k", "insecure": True}
-
-    monkeypatch.setattr(config, "_ask_child", child)
-    tls = (await load("somewhere")).tls
+    tls = (await load(kubeconfig(cluster={"insecure-skip-tls-verify": True}))).tls
     assert tls is not None
     assert (tls.check_hostname, tls.verify_mode) == (False, ssl.CERT_NONE)
 
@@ -327,8 +292,8 @@ async def test_an_unchecked_server_is_only_what_was_asked_for(monkeypatch: pytes
 # Renewal.
 
 
-class Child:
-    """Stands for the child process: gives one answer after the other."""
+class Resolver:
+    """Replaces `resolve`, and returns one answer after the other."""
 
     def __init__(self, *answers: dict[str, Any] | Problem) -> None:
         self.answers = list(answers)
@@ -352,109 +317,109 @@ class Child:
 
 
 @pytest.fixture
-def child(monkeypatch: pytest.MonkeyPatch) -> Child:
-    """In place of the process."""
-    made = Child({"authorization": "Bearer new"})
-    monkeypatch.setattr(config, "_ask_child", made.ask)
+def resolver(monkeypatch: pytest.MonkeyPatch) -> Resolver:
+    """Replaces `resolve` for renewals."""
+    made = Resolver({"authorization": "Bearer new"})
+    monkeypatch.setattr(renewal, "resolve", made.ask)
     return made
 
 
-async def test_a_refused_token_is_read_again_and_many_refusals_share_one_run(child: Child) -> None:
+async def test_a_refused_token_is_read_again_and_many_refusals_share_one_run(resolver: Resolver) -> None:
     """Twenty-four connections get a 401 at once."""
-    proof = child.credentials({"authorization": "Bearer old"})
+    proof = resolver.credentials({"authorization": "Bearer old"})
     refused = proof.header()
-    child.time += PACE
+    resolver.time += PACE
     assert all(await asyncio.gather(*(proof.renew(refused) for _ in range(24))))
-    assert child.runs == 1
+    assert resolver.runs == 1
     assert proof.header() == "Authorization: Bearer new\r\n"
     assert await proof.renew(refused)
-    assert child.runs == 1
+    assert resolver.runs == 1
 
 
-async def test_a_revoked_token_does_not_start_a_process_for_each_request(child: Child) -> None:
+async def test_a_revoked_token_does_not_start_a_process_for_each_request(resolver: Resolver) -> None:
     """At most one in ten seconds, and nobody is told to try again with the same."""
-    child.answers = [{"authorization": "Bearer old"}]
-    proof = child.credentials({"authorization": "Bearer old"})
+    resolver.answers = [{"authorization": "Bearer old"}]
+    proof = resolver.credentials({"authorization": "Bearer old"})
     for _ in range(50):
-        child.time += 1
+        resolver.time += 1
         assert not await proof.renew(proof.header())
-    assert child.runs == 5
+    assert resolver.runs == 5
 
 
-async def test_credentials_near_their_end_are_renewed_while_they_still_hold(child: Child) -> None:
+async def test_credentials_near_their_end_are_renewed_while_they_still_hold(resolver: Resolver) -> None:
     """Nobody waits: the old ones are used until the new ones are there."""
-    child.gate.clear()
-    proof = child.credentials({"authorization": "Bearer old", "expires": child.time + 3600})
-    child.time += 3600 - 61
+    resolver.gate.clear()
+    proof = resolver.credentials({"authorization": "Bearer old", "expires": resolver.time + 3600})
+    resolver.time += 3600 - 61
     proof.header()
-    assert child.runs == 0
-    child.time += 2
+    assert resolver.runs == 0
+    resolver.time += 2
     for _ in range(5):
         assert proof.header() == "Authorization: Bearer old\r\n"
         await asyncio.sleep(0)
-    assert child.runs == 1
-    child.gate.set()
+    assert resolver.runs == 1
+    resolver.gate.set()
     assert await proof.renew(None)
     assert proof.header() == "Authorization: Bearer new\r\n"
-    assert child.runs == 1
+    assert resolver.runs == 1
 
 
-async def test_expired_credentials_are_not_used(child: Child) -> None:
+async def test_expired_credentials_are_not_used(resolver: Resolver) -> None:
     """The request waits for new ones."""
-    proof = child.credentials({"authorization": "Bearer old", "expires": child.time + 10})
-    child.time += 10
+    proof = resolver.credentials({"authorization": "Bearer old", "expires": resolver.time + 10})
+    resolver.time += 10
     assert proof.header() is None
     await proof.renew(None)
     assert proof.header() == "Authorization: Bearer new\r\n"
 
 
-async def test_a_failed_renewal_is_told_to_those_who_wait_and_tried_again_later(child: Child) -> None:
+async def test_a_failed_renewal_is_told_to_those_who_wait_and_tried_again_later(resolver: Resolver) -> None:
     """While the old token holds, a failure hurts nobody and starts no storm of processes."""
-    child.answers = [Unavailable("the plugin is ill"), {"authorization": "Bearer new"}]
-    proof = child.credentials({"authorization": "Bearer old", "expires": child.time + 100})
-    child.time += 95
+    resolver.answers = [Unavailable("the plugin is ill"), {"authorization": "Bearer new"}]
+    proof = resolver.credentials({"authorization": "Bearer old", "expires": resolver.time + 100})
+    resolver.time += 95
     proof.header()
     with pytest.raises(Unavailable, match="ill"):
         await proof.renew(None)
     await asyncio.sleep(0)
     assert proof.header() == "Authorization: Bearer old\r\n"
-    assert child.runs == 1
-    child.time += PACE
+    assert resolver.runs == 1
+    resolver.time += PACE
     assert proof.header() is None
     assert await proof.renew(None)
 
 
-async def test_a_new_client_certificate_is_shown_from_then_on(child: Child, pems: Path) -> None:
+async def test_a_new_client_certificate_is_shown_from_then_on(resolver: Resolver, pems: Path) -> None:
     """It counts as something new to try, although no header changed."""
     new = {"certificate": (pems / "cert.pem").read_text(), "key": (pems / "key.pem").read_text()}
-    child.answers = [new]
+    resolver.answers = [new]
     tls = ssl.create_default_context()
-    proof = Kubeconfig("config", None, tls, {"certificate": "old"}, now=lambda: child.time, clock=lambda: child.time)
-    child.time += PACE
+    proof = Kubeconfig("config", None, tls, {"certificate": "old"}, now=lambda: resolver.time, clock=lambda: resolver.time)
+    resolver.time += PACE
     assert await proof.renew("")
-    child.time += PACE
+    resolver.time += PACE
     assert not await proof.renew("")
 
 
-async def test_one_who_gives_up_does_not_stop_the_renewal_of_others(child: Child) -> None:
+async def test_one_who_gives_up_does_not_stop_the_renewal_of_others(resolver: Resolver) -> None:
     """A request's deadline is its own."""
-    child.gate.clear()
-    proof = child.credentials({"authorization": "Bearer old"})
-    child.time += PACE
+    resolver.gate.clear()
+    proof = resolver.credentials({"authorization": "Bearer old"})
+    resolver.time += PACE
     refused = proof.header()
     first, second = (asyncio.ensure_future(proof.renew(refused)) for _ in range(2))
     await asyncio.sleep(0)
     first.cancel()
-    child.gate.set()
+    resolver.gate.set()
     assert await second
     assert first.cancelled() or first.cancelling()
 
 
 @pytest.mark.parametrize("token", ["a\r\nX-Evil: b", "ä", "a\x00"])
-def test_a_token_that_no_header_may_have_is_invalid(child: Child, token: str) -> None:
+def test_a_token_that_no_header_may_have_is_invalid(resolver: Resolver, token: str) -> None:
     """It would become a header of its own."""
     with pytest.raises(Invalid) as caught:
-        child.credentials({"authorization": f"Bearer {token}"})
+        resolver.credentials({"authorization": f"Bearer {token}"})
     assert token not in str(caught.value)
 
 
@@ -470,7 +435,7 @@ def account(tmp_path: Path, pems: Path) -> Path:
 
 
 def test_a_pod_finds_its_server_and_token(account: Path) -> None:
-    """Without a child process and without a kubeconfig."""
+    """No kubeconfig is needed."""
     found = in_cluster("10.0.0.1", 443, account)
     assert (found.host, found.port, found.credentials.header()) == ("10.0.0.1", 443, "Authorization: Bearer one\r\n")
     assert found.tls is not None
@@ -487,11 +452,11 @@ async def test_a_pod_is_preferred_to_the_file_at_home_but_not_to_what_was_named(
     monkeypatch.setattr(config, "ACCOUNT", account)
     asked: list[str] = []
 
-    async def child(paths: str, context: str | None) -> dict[str, Any]:
+    async def resolver(paths: str, context: str | None) -> dict[str, Any]:
         asked.append(paths)
-        return {"server": "https://k"}
+        return await resolve(kubeconfig(), None)
 
-    monkeypatch.setattr(config, "_ask_child", child)
+    monkeypatch.setattr(config, "resolve", resolver)
     monkeypatch.setattr(config, "in_cluster", lambda host, port: in_cluster(host, port, account))
     assert (await load()).host == "10.0.0.1"
     await load("named")

@@ -1,0 +1,1 @@
+"""Reads kubeconfigs and obtains their credentials as kubectl does. No error quotes a value that could be a credential."""
