@@ -1,0 +1,140 @@
+"""Install, upgrade from release 9dc2ae4 and uninstall with each tool, while Kubernetes fills the aggregated ClusterRoles."""
+
+import shutil
+import subprocess
+import tarfile
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+import pytest
+import yaml
+
+from tests.helm.assets import find as find_3
+from tests.helm4.assets import find as find_4
+from tests.realserver.access import Access
+from tests.support.api import Api, Manifest, eventually, ref
+from tests.support.embedded import beside
+from tests.support.helm import CHART, Helm
+from tests.support.required_programs import found
+from tests.support.timeouts import scaled
+
+pytestmark = pytest.mark.soak
+
+RBAC = "rbac.authorization.k8s.io/v1"
+RELEASED = Path(__file__).parents[1] / "compatibility/deploy-9dc2ae4.tar.xz"
+"""The output of `git archive 9dc2ae4 deploy`."""
+FAMILIES = ["stakater-v1", "stakater-legacy", "stakater-v2"]
+AGGREGATED = {"copyhold-watch", "copyhold-distributor", "copyhold-templates", "copyhold-templates-v2"}
+
+
+@pytest.fixture
+def checkouts(tmp_path: Path) -> tuple[Path, Path]:
+    """The released and the current manifests, each with an overlay that enables all API groups."""
+    old, new = tmp_path / "old", tmp_path / "new"
+    with tarfile.open(RELEASED) as archive:
+        for member in filter(tarfile.TarInfo.isfile, archive):
+            content = archive.extractfile(member)
+            assert content is not None
+            (old / member.name).parent.mkdir(parents=True, exist_ok=True)
+            (old / member.name).write_bytes(content.read())
+    shutil.copytree(CHART.parent, new / "deploy")
+    overlay = {"resources": ["deploy/manager"], "components": [f"deploy/families/{name}" for name in (*FAMILIES, "account")]}
+    for folder in (old, new):
+        (folder / "kustomization.yaml").write_text(yaml.safe_dump(overlay))
+    return old, new
+
+
+@pytest.fixture
+def own(realserver: Access) -> Iterator[Access]:
+    """A control plane without Copyhold."""
+    with beside(realserver) as server:
+        yield server.access
+
+
+def roles(api: Api) -> dict[str, Manifest]:
+    """Copyhold's ClusterRoles by name."""
+    items = api.list(RBAC, "ClusterRole").expect(200).body["items"]
+    return {each["metadata"]["name"]: each for each in items if each["metadata"]["name"].startswith("copyhold")}
+
+
+def filled(api: Api) -> bool:
+    """Whether every aggregated role has rules."""
+    return {name for name, role in roles(api).items() if "aggregationRule" in role and role.get("rules")} == AGGREGATED
+
+
+@contextmanager
+def cleared(api: Api) -> Iterator[set[str]]:
+    """After the block, the set contains the aggregated roles that had no rules at some moment in it."""
+    names: set[str] = set()
+    since = api.list(RBAC, "ClusterRole").expect(200).body["metadata"]["resourceVersion"]
+    yield names
+    eventually(lambda: filled(api))
+    end = api.create(ref(RBAC, "ClusterRole", f"end-{since}")).expect(201).body["metadata"]["name"]
+    with api.watch(RBAC, "ClusterRole", resourceVersion=since) as events:
+        for event in events:
+            name = event.object["metadata"]["name"]
+            if name == end:
+                return
+            if name in AGGREGATED and not event.object.get("rules"):
+                names.add(name)
+    raise AssertionError("the watch ended early")
+
+
+def exercise(
+    own: Access, checkouts: tuple[Path, Path], apply: Callable[[Path], object], remove: Callable[[], object], *, clears: bool
+) -> None:
+    """Upgrade from the release, then install anew. `clears`: the tool sends `rules: null` for the field that was dropped."""
+    old, new = checkouts
+    with Api(own.url, own.ca, own.token) as api:
+        for first in (old, new):
+            apply(first)
+            eventually(lambda: filled(api))
+            with cleared(api) as names:
+                apply(new)
+            assert names == (AGGREGATED if clears and first == old else set())
+            with cleared(api) as names:
+                apply(new)
+            assert not names
+            (deployment,) = api.list("apps/v1", "Deployment").expect(200).body["items"]
+            assert deployment["spec"]["template"]["spec"]["securityContext"].keys() == {"runAsNonRoot", "seccompProfile"}
+            remove()
+            assert not roles(api)
+
+
+@pytest.mark.parametrize("major", [3, 4])
+def test_helm(own: Access, checkouts: tuple[Path, Path], pytestconfig: pytest.Config, tmp_path: Path, major: int) -> None:
+    """No kubelet runs the uninstall hook here; `test_release.py` covers it."""
+    helm = Helm(found(pytestconfig, find_3 if major == 3 else find_4), tmp_path, own.kubeconfig(tmp_path / "administrator"))
+    place = ("--namespace", "tools")
+    options = (*place, "--install", "--create-namespace", "--reuse-values", *helm.given({"families": FAMILIES}))
+    exercise(
+        own,
+        checkouts,
+        lambda folder: helm.said("upgrade", "platform", str(folder / "deploy/chart"), *options),
+        lambda: helm.said("uninstall", "platform", *place, "--no-hooks"),
+        clears=major == 3,
+    )
+
+
+@pytest.mark.parametrize(
+    ("before", "after"),
+    [(True, True), (False, False), (False, True)],
+    ids=["server-side", "client-side", "switch to server-side"],
+)
+def test_kubectl(own: Access, checkouts: tuple[Path, Path], tmp_path: Path, *, before: bool, after: bool) -> None:
+    """`before` and `after` say whether the released and the current manifests are applied with `--server-side`."""
+    config = own.kubeconfig(tmp_path / "administrator")
+
+    def kubectl(*words: str) -> None:
+        command = [str(own.kubectl), f"--kubeconfig={config}", f"--cache-dir={tmp_path / 'cache'}", *words]
+        done = subprocess.run(command, capture_output=True, text=True, timeout=scaled(120), check=False)
+        assert done.returncode == 0, done.stderr
+
+    exercise(
+        own,
+        checkouts,
+        lambda folder: kubectl("apply", f"--server-side={before if folder == checkouts[0] else after}", "-k", str(folder)),
+        lambda: kubectl("delete", "-k", str(checkouts[1])),
+        clears=not after,
+    )
