@@ -37,6 +37,7 @@ nav:
       - security.md
   - Guides:
       - guides/install.md
+      - guides/platforms.md
       - guides/upgrade.md
       - guides/uninstall.md
       - guides/copy-a-secret.md

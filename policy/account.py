@@ -25,6 +25,11 @@ class Accounts:
         """Namespaces whose accounts are refused unless they are allowed."""
         return frozenset({"kube-system", self.manager_namespace})
 
+    @property
+    def nameable(self) -> tuple[str, ...]:
+        """The ServiceAccounts that a spec may name even in a guarded namespace, as NAMESPACE/NAME. The default is one of them."""
+        return tuple(sorted(f"{each.namespace}/{each.name}" for each in {*self.allowed, self.default} if each is not None))
+
 
 def account(intent: Intent, namespace: str, accounts: Accounts) -> Identity:
     """The ServiceAccount that acts for a parent in `namespace` ("" for a cluster-scoped one).

@@ -74,6 +74,9 @@ templatesV2:
 charts:
   # The size of the volume for downloaded charts. It counts towards the container's memory limit.
   room: 256Mi
+  # If `families` is not empty, this limit replaces the default of `resources.limits.memory` (1Gi), because helm needs memory too.
+  # It has no effect if you set `resources.limits.memory` to another value.
+  memoryLimit: 2Gi
 
 # Parents cannot name a ServiceAccount in kube-system or in the release's namespace, except the default one.
 # List further exceptions here, as NAMESPACE/NAME.
@@ -110,8 +113,10 @@ notifications:
   # The ports of the receivers or their proxy. The NetworkPolicy allows them if there is a receiver.
   ports: [443]
 
-# The certificate of the admission webhooks. By default, the controller creates and renews its own.
 admission:
+  # The port on which the Pods serve the admission webhooks. On a private GKE cluster, use 10250.
+  port: 9443
+  # By default, the controller creates and renews the certificate of the webhooks itself.
   certManager:
     # Gets the certificate from cert-manager instead.
     enabled: false
@@ -143,6 +148,7 @@ extraArgs: []
 extraEnv: []
 
 # Do not set a CPU limit, because a throttled controller can lose its Leases.
+# The controller divides the memory limit between its processes. See docs/guides/platforms.md.
 resources:
   requests:
     cpu: 100m
@@ -172,6 +178,8 @@ flowSchema:
   # The ServiceAccounts of permit templates whose deletes also get a high priority, as NAMESPACE/NAME.
   permitAccounts: []
 
+# Merged into the securityContext of the Pods, which sets no user ID. For example: {runAsUser: 65532, fsGroup: 65532}
+podSecurityContext: {}
 podLabels: {}
 podAnnotations: {}
 nodeSelector: {}

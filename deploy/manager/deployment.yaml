@@ -18,11 +18,9 @@ spec:
     spec:
       serviceAccountName: copyhold
       priorityClassName: copyhold
+      # No user ID is set, because OpenShift assigns its own. Elsewhere, the image's user applies.
       securityContext:
         runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
         seccompProfile:
           type: RuntimeDefault
       affinity:
@@ -42,7 +40,7 @@ spec:
         - run
         - --default-service-account=copyhold-system/distributor
         - --admission-service=copyhold-system/copyhold-admission:443
-        - --admission-listen=0.0.0.0:9443
+        - --admission-listen=:9443
         ports:
         - name: admission
           containerPort: 9443

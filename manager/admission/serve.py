@@ -3,11 +3,10 @@
 import asyncio
 import contextlib
 import re
-from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
+from collections.abc import AsyncIterator, Callable, Mapping
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
 from datetime import UTC, datetime
-from functools import partial
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -25,6 +24,11 @@ log = structlog.get_logger("copyhold")
 
 PERIOD = 60.0
 """Seconds between two looks at the certificates and at the registration."""
+
+REFUSED = (
+    "the cluster refuses the webhook for strict Templates, so changes to their objects are reverted but not denied:"
+    " allow webhooks with wildcard rules, or set sync.mode to revert"
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,8 +52,8 @@ class Serving:
         return LocalCertificates(self.place.hosts, now)
 
 
-LISTEN = ("0.0.0.0", 9443)  # noqa: S104 - the API server comes from outside the Pod
-"""Where replicas behind a Service listen unless they are told."""
+LISTEN = ("", 9443)
+"""The default for replicas behind a Service: all IPv4 and IPv6 addresses."""
 
 
 def serving(url: str, service: str, listen: str, folder: str) -> Serving | None:
@@ -89,9 +93,9 @@ def _service(text: str) -> Service:
 
 
 def _address(text: str) -> tuple[str, int]:
-    host, _, port = text.rpartition(":")
-    if not host or not _is_port(port):
-        raise _wrong("--admission-listen", text, "ADDRESS:PORT")
+    host, colon, port = text.rpartition(":")
+    if not colon or not _is_port(port):
+        raise _wrong("--admission-listen", text, "ADDRESS:PORT or :PORT")
     return host.strip("[]"), int(port)
 
 
@@ -118,11 +122,13 @@ async def serve(
     period: float = PERIOD,
     reach: WebhookScope = EVERYWHERE,
     asked: WebhookSelection = USUAL,
+    unregistered: set[str] | None = None,
 ) -> AsyncIterator[Place]:
     """Serve and register within the block, and give the place, with the port that was bound.
 
     At the start every replica registers; afterwards the one for which `holds` is true repairs what others change. What is `asked`
-    must have a handler among `handlers`.
+    must have a handler among `handlers`. `unregistered` is kept up to date with the names of the optional configurations that are
+    not in force.
     Raises Invalid when the address or the certificate cannot be had, and the problems of the cluster.
     """
     certificates = serving.certificates(cluster, namespace, now)
@@ -132,9 +138,9 @@ async def serve(
     place = Url(serving.place.host, port) if isinstance(serving.place, Url) and not serving.place.port else serving.place
     keeping: asyncio.Task[None] | None = None
     try:
-        registered = partial(webhooks.keep, cluster, place, reach=reach, asked=asked)
-        _tell(await registered(certificates.bundle))
-        keeping = asyncio.create_task(_kept(registered, certificates, holds, period), name="admission")
+        registration = _Registration(cluster, place, reach, asked, set() if unregistered is None else unregistered)
+        await registration.update(certificates.bundle, write=True)
+        keeping = asyncio.create_task(_kept(registration, certificates, holds, period), name="admission")
         yield place
     finally:
         if keeping is not None:
@@ -157,20 +163,36 @@ async def _listening(server: Server, host: str, port: int) -> int:
     return bound
 
 
-async def _kept(
-    registered: Callable[[str], Awaitable[tuple[str, ...]]], certificates: Certificates, holds: Callable[[], bool], period: float
-) -> None:
-    """A replica that does not repair looks at its certificates all the same: the Secret may have been renewed."""
+@dataclass(frozen=True, slots=True)
+class _Registration:
+    """The webhook configurations of one process."""
+
+    cluster: Cluster
+    place: Place
+    reach: WebhookScope
+    asked: WebhookSelection
+    unregistered: set[str]
+
+    async def update(self, bundle: str, *, write: bool) -> None:
+        """Repair the configurations if `write` is set, and record which optional ones are not in force."""
+        if write and (written := await webhooks.keep(self.cluster, self.place, bundle, self.reach, self.asked, self._refused)):
+            log.info("webhooks written", names=list(written))
+        if optional := self.asked.optional(self.place, self.reach):
+            missing = await webhooks.missing(self.cluster, optional)
+            self.unregistered.clear()
+            self.unregistered.update(missing)
+
+    def _refused(self, name: str, problem: Problem) -> None:
+        if name not in self.unregistered:
+            log.warning(REFUSED, name=name, message=str(problem))
+
+
+async def _kept(registration: _Registration, certificates: Certificates, holds: Callable[[], bool], period: float) -> None:
+    """Every replica reloads its certificates, because another one may have renewed the Secret."""
     while True:
         await asyncio.sleep(period)
         try:
             await certificates.refresh()
-            if holds():
-                _tell(await registered(certificates.bundle))
+            await registration.update(certificates.bundle, write=holds())
         except Problem as problem:
             log.warning("admission configuration not updated", reason=str(problem.reason), message=str(problem))
-
-
-def _tell(written: tuple[str, ...]) -> None:
-    if written:
-        log.info("webhooks written", names=list(written))

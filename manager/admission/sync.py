@@ -14,6 +14,7 @@ from manager.admission.origin import origin
 from manager.admission.policies import API_VERSION, BINDING, MUTATING, POLICY, SELECTOR, VALIDATING, AdmissionPolicy
 from manager.admission.protection import protection
 from manager.kube.interfaces import Cluster
+from policy.kube.platform_selectors import with_platform_selectors
 
 MANAGER = "copyhold.dev/admission"
 """The field manager that creates the policies and webhooks."""
@@ -89,13 +90,14 @@ async def remove(cluster: Cluster) -> tuple[str, ...]:
 
 
 async def put(cluster: Cluster, wanted: Manifest) -> bool:
-    """Make one object of admission what it should be; did it have to be written? Raises the problems of the cluster."""
+    """Create or repair one policy, binding or webhook configuration. True if it was written. Raises the cluster's problems."""
     resource = await cluster.resource(API_VERSION, wanted["kind"])
     name = wanted["metadata"]["name"]
     live = await cluster.get(resource, "", name)
     if live is None:
         await cluster.apply(resource, "", name, orjson.dumps(wanted), manager=MANAGER, force=True)
         return True
+    wanted = with_platform_selectors(wanted, live)
     if _right(live, wanted):
         return False
     # Not an apply: it leaves what others added, as a condition that lets everything out, or a second action, which is invalid.

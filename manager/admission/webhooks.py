@@ -27,7 +27,7 @@ from dataclasses import dataclass
 from apis.copyhold import VERSION, globaltenantresource, tenantresource
 from apis.copyhold.resourcepermit import TRANSITION
 from apis.meta import GROUP, Manifest
-from apis.problems import Stale
+from apis.problems import Blocked, Forbidden, Invalid, Problem, Stale
 from manager.admission.match_conditions import conditions
 from manager.admission.permits import is_manager
 from manager.admission.policies import API_VERSION, LABELS, MUTATING, VALIDATING, AdmissionPolicy
@@ -39,6 +39,9 @@ NAMESPACE_NAME = "kubernetes.io/metadata.name"
 PERMITS = "/permits"
 TEMPLATES = "/templates"
 PARENTS = "/parents"
+
+ATTEMPTS = 5
+"""How often a write is tried while another replica or the platform changes the same configuration."""
 
 PARENT_KINDS = {kind.plural: kind for kind in (tenantresource.KIND, globaltenantresource.KIND)}
 """The kinds that the webhook at `PARENTS` checks, by their plural."""
@@ -194,24 +197,61 @@ class WebhookSelection:
         """The configurations that go with this process when it is the only one."""
         return [*(native(place, bundle, reach) if self.permits else ()), *self.more(place, bundle, reach)]
 
+    def optional(self, place: Place, reach: WebhookScope) -> list[str]:
+        """The names of the configurations that the controller can run without. GKE Autopilot refuses their wildcard rule."""
+        return [manifest["metadata"]["name"] for manifest in self.more(place, "", reach) if _has_wildcard(manifest)]
+
 
 USUAL = WebhookSelection()
 
 
 async def keep(
-    cluster: Cluster, place: Place, bundle: str, reach: WebhookScope = EVERYWHERE, asked: WebhookSelection = USUAL
+    cluster: Cluster,
+    place: Place,
+    bundle: str,
+    reach: WebhookScope = EVERYWHERE,
+    asked: WebhookSelection = USUAL,
+    refused: Callable[[str, Problem], None] | None = None,
 ) -> tuple[str, ...]:
     """Make the live configurations what they should be; answers the names (`Kind/name`) that had to be written.
 
     Without policies, what stood for them before the API server was renewed goes.
-    Raises the problems of the cluster; Stale when another replica was at it in the same moment.
+    If the cluster refuses an optional configuration, `refused` is called with its name, and the others are still written.
+    Raises the problems of the cluster; Stale after `ATTEMPTS` conflicts.
     """
-    wanted = asked.manifests(place, bundle, reach)
+    wanted, optional = asked.manifests(place, bundle, reach), asked.optional(place, reach)
     if asked.policies:
         wanted.append(standing(asked.policies, place, bundle, reach))
     elif asked.permits:
         await _delete(cluster, VALIDATING, reach.standing, lambda _live: True)
-    return tuple([f"{manifest['kind']}/{manifest['metadata']['name']}" for manifest in wanted if await put(cluster, manifest)])
+    written = []
+    for manifest in wanted:
+        name = manifest["metadata"]["name"]
+        try:
+            if await _put(cluster, manifest):
+                written.append(f"{manifest['kind']}/{name}")
+        except (Blocked, Forbidden, Invalid) as problem:
+            if refused is None or name not in optional:
+                raise
+            refused(name, problem)
+    return tuple(written)
+
+
+async def _put(cluster: Cluster, manifest: Manifest) -> bool:
+    for _ in range(ATTEMPTS - 1):
+        with contextlib.suppress(Stale):  # the next attempt reads the object again
+            return await put(cluster, manifest)
+    return await put(cluster, manifest)
+
+
+async def missing(cluster: Cluster, names: Sequence[str]) -> set[str]:
+    """The optional configurations among `names` that are not in force. Raises the problems of the cluster."""
+    resource = await cluster.resource(API_VERSION, VALIDATING)
+    return {name for name in names if not _has_wildcard(await cluster.get(resource, "", name) or {})}
+
+
+def _has_wildcard(configuration: Manifest) -> bool:
+    return any("*" in rule["apiGroups"] for each in configuration.get("webhooks") or () for rule in each.get("rules") or ())
 
 
 async def withdraw(cluster: Cluster, place: Place, reach: WebhookScope = EVERYWHERE, asked: WebhookSelection = USUAL) -> None:

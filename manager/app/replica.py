@@ -24,7 +24,7 @@ from manager.admission.policies import AdmissionPolicy
 from manager.admission.serve import serve
 from manager.admission.sync import keep, policies
 from manager.admission.webhooks import WebhookSelection
-from manager.app import preflight
+from manager.app import memory, preflight
 from manager.app.instrumentation import build_observer, request_observer
 from manager.app.leases import Leases
 from manager.app.settings import Settings
@@ -44,17 +44,22 @@ from manager.permits.notifications.notifier import Notifier
 from manager.permits.signing.keys import Keyring
 from manager.permits.webhook.handlers import handlers, template_reader
 from manager.render.coercion import Schemas
+from manager.render.helm.binary import HelmLimits
 from manager.render.helm.charts import Charts
+from manager.render.helm.pull.job import PullLimits
 from manager.render.pool import Renderer
+from manager.render.wire import WorkerLimits
 from manager.stakater import coexistence
 from manager.stakater.admission.handlers import handlers as template_handlers
 from manager.stakater.admission.hooks import configurations
+from manager.stakater.library import library
 from manager.stakater.metrics import TemplateMetrics
 from manager.telemetry.events import Recorder
 from manager.telemetry.health import Exposition, Health
 from manager.telemetry.metrics import CONTENT_TYPE, Metrics
 from manager.transport.client import Client
 from manager.transport.endpoint import Endpoint
+from policy.memory import Budget
 
 log = structlog.get_logger("copyhold")
 
@@ -111,11 +116,17 @@ async def replica(settings: Settings) -> AsyncIterator["asyncio.Future[None]"]:
         clock = ServerTime(_utc_now, time.monotonic)
         cluster = ApiCluster(client, observer=request_observer(metrics), heard=clock.heard, warn=_warn)
         recorder = Recorder(cluster, metrics, instance=settings.identity)
-        renderer = Renderer(workers=settings.render_workers, rendered=metrics.rendered, restarted=metrics.render_worker_restarted)
+        budget = memory.budget(settings.render_workers, charts=settings.families != NATIVE)
+        renderer = Renderer(
+            workers=budget.render.count,
+            limits=WorkerLimits(memory=budget.render.each, resident=min(WorkerLimits().resident, budget.render.each // 2)),
+            rendered=metrics.rendered,
+            restarted=metrics.render_worker_restarted,
+        )
         stack.push_async_callback(renderer.close)
         startup = Startup()
         permits = _permits(cluster, settings, clock, recorder, metrics)
-        charts = _charts(settings, endpoint, stack)
+        charts = _charts(settings, endpoint, stack, budget)
         controller: Controller | None = None  # the probes answer before the controller exists
         health = Health(
             lambda: startup.waiting or _missing(controller, settings),
@@ -163,6 +174,7 @@ async def replica(settings: Settings) -> AsyncIterator["asyncio.Future[None]"]:
                 asked,
                 namespace=settings.namespace,
                 holds=partial(electing.holder.holds, POLICIES),
+                unregistered=library(controller.scheduler.plan_context()).unregistered,
                 asked=WebhookSelection(
                     settings.native, standing if settings.native else (), partial(configurations, settings.families)
                 ),
@@ -181,12 +193,20 @@ async def replica(settings: Settings) -> AsyncIterator["asyncio.Future[None]"]:
         yield failed
 
 
-def _charts(settings: Settings, endpoint: Endpoint, stack: contextlib.AsyncExitStack) -> Charts | None:
+def _charts(settings: Settings, endpoint: Endpoint, stack: contextlib.AsyncExitStack, budget: Budget) -> Charts | None:
     """What renders charts, where a family runs that has them. No chart comes from the API server's address."""
     if settings.families == NATIVE:
         return None
     servers = [endpoint.host, *filter(None, [os.environ.get("KUBERNETES_SERVICE_HOST")])]
-    charts = Charts(settings.helm, allowed=settings.chart_addresses, servers=servers)
+    charts = Charts(
+        settings.helm,
+        allowed=settings.chart_addresses,
+        servers=servers,
+        limits=HelmLimits(data=budget.helm.each),
+        pulls=PullLimits(memory=budget.pull.each),
+        concurrent_runs=budget.helm.count,
+        concurrent_pulls=budget.pull.count,
+    )
     stack.push_async_callback(charts.close)
     return charts
 
@@ -239,7 +259,9 @@ async def _keep(cluster: Cluster, settings: Settings, holder: Holder) -> None:
     """One replica repairs: two of different versions would rewrite each other's text for ever. At the start each looks."""
     if not holder.holds(POLICIES):
         return
-    written = await keep(cluster, manager_namespace=settings.namespace, allowed=_allowed(settings), families=settings.guarded)
+    written = await keep(
+        cluster, manager_namespace=settings.namespace, allowed=settings.accounts.nameable, families=settings.guarded
+    )
     if written:
         log.info("admission policies written", names=list(written))
 
@@ -250,14 +272,8 @@ async def _standing(cluster: ApiCluster, settings: Settings) -> tuple[AdmissionP
         return ()
     await fallback.check(cluster, served=settings.admission is not None)
     log.info("this API server has no ValidatingAdmissionPolicy: the webhook enforces the policies instead")
-    ours = policies(manager_namespace=settings.namespace, allowed=_allowed(settings), families=settings.guarded)
+    ours = policies(manager_namespace=settings.namespace, allowed=settings.accounts.nameable, families=settings.guarded)
     return tuple(policy for policy in ours if not policy.native)
-
-
-def _allowed(settings: Settings) -> list[str]:
-    """The ServiceAccounts of reserved namespaces that a spec may name. A parent gets the default one even without naming it."""
-    accounts = {*settings.allowed_accounts, settings.default_account}
-    return sorted(f"{account.namespace}/{account.name}" for account in accounts if account is not None)
 
 
 async def _served(permits: Permits, settings: Settings) -> Permits | None:

@@ -38,11 +38,9 @@ if TYPE_CHECKING:
 
 
 def _listen(context: click.Context, param: click.Parameter, text: str) -> str:
-    """ADDRESS:PORT, or nothing for no server; without an address all of them."""
-    if text.startswith(":"):
-        text = f"0.0.0.0{text}"  # noqa: S104 - everybody may ask a Pod how it is
-    host, _, port = text.rpartition(":")
-    if text and not (host and port.isdigit() and int(port) < 1 << 16):
+    """ADDRESS:PORT, :PORT for all IPv4 and IPv6 addresses, or nothing for no server."""
+    _, colon, port = text.rpartition(":")
+    if text and not (colon and port.isdigit() and int(port) < 1 << 16):
         raise click.BadParameter(f"{text!r} is not ADDRESS:PORT", context, param)
     return text
 
@@ -70,8 +68,8 @@ def _lease_option(name: str, default: str, text: str) -> Callable[[Callable[...,
 
 
 def _address() -> str:
-    """Everybody may ask a Pod how it is; on a laptop only the laptop."""
-    return "0.0.0.0:8080" if in_pod() else "127.0.0.1:8080"
+    """The kubelet probes a Pod from outside. Elsewhere, only local clients are served."""
+    return ":8080" if in_pod() else "127.0.0.1:8080"
 
 
 @click.command()
@@ -101,8 +99,8 @@ def _address() -> str:
     default=_address,
     callback=_listen,
     metavar="ADDRESS:PORT",
-    show_default="127.0.0.1:8080, in a Pod 0.0.0.0:8080",
-    help="The address for /healthz, /readyz and /metrics. An empty value disables them.",
+    show_default="127.0.0.1:8080, in a Pod :8080",
+    help="The address for /healthz, /readyz and /metrics. :PORT means all IPv4 and IPv6 addresses. An empty value disables them.",
 )
 @click.option(
     "--identity",
@@ -127,7 +125,7 @@ def _address() -> str:
     "--admission-listen",
     default="",
     metavar="ADDRESS:PORT",
-    help="The address for the admission webhooks. Default: 0.0.0.0:9443, or the address in --admission-url.",
+    help="The address for the admission webhooks. Default: :9443 (IPv4 and IPv6), or the address in --admission-url.",
 )
 @click.option(
     "--admission-certificate",

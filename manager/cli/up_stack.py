@@ -52,7 +52,7 @@ async def live(head: str, endpoint: Endpoint, options: Options, setups: Sequence
     try:
         cluster = ApiCluster(client)
         namespace = options.accounts.manager_namespace
-        await install(cluster, namespace=namespace, update=True, families=options.families)
+        await install(cluster, namespace=namespace, allowed=options.accounts.nameable, update=True, families=options.families)
         view = _View(head)
         recorder = Recorder(cluster, Metrics(), instance=socket.gethostname())
         webhook = LocalWebhook(namespace, observer=PermitObserver(_heard(view.watcher, recorder)))

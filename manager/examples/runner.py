@@ -163,17 +163,18 @@ class _Runner:
         self.stack.push_async_callback(client.close, 1.0)
         self.cluster = ApiCluster(client)
         self.client = DynamicClient(self.cluster)
+        options = self.run_options.options(self.example)
+        namespace, allowed = self.run_options.namespace, options.accounts.nameable
         if self.run_options.keep:
-            await install(self.cluster, namespace=self.run_options.namespace, families=self.example.families)
+            await install(self.cluster, namespace=namespace, allowed=allowed, families=self.example.families)
         else:
-            kinds = temporary_install(self.cluster, namespace=self.run_options.namespace, families=self.example.families)
+            kinds = temporary_install(self.cluster, namespace=namespace, allowed=allowed, families=self.example.families)
             await self.stack.enter_async_context(kinds)
             await self._refuse_to_meddle()
         elector = ExampleElector(self.example.makes())
         webhook = await self._webhook() if self.example.admitted else None
         charts = Charts(self.run_options.helm, allowed=self.run_options.chart_addresses)
         self.stack.push_async_callback(charts.close)
-        options = self.run_options.options(self.example)
         wiring = Wiring(self.endpoint, options, elector, clock=self.clock, webhook=webhook, charts=charts)
         self.manager: InProcess = await self.stack.enter_async_context(
             in_process(wiring, begun=lambda cache: _tell(elector, cache))

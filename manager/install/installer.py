@@ -81,10 +81,10 @@ async def remove(cluster: ApiCluster, installed: Installed) -> None:
 
 @asynccontextmanager
 async def temporary_install(
-    cluster: ApiCluster, *, namespace: str, families: frozenset[Family] = NATIVE
+    cluster: ApiCluster, *, namespace: str, families: frozenset[Family] = NATIVE, allowed: tuple[str, ...] = ()
 ) -> AsyncIterator[Installed]:
     """Our kinds and policies within the block; what was there before stays as it is."""
-    made = await install(cluster, namespace=namespace, families=families)
+    made = await install(cluster, namespace=namespace, allowed=allowed, families=families)
     try:
         yield made
     finally:

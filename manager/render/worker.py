@@ -11,12 +11,8 @@ A full frame has fewer answers than the request has items, and the pool sends th
 To save memory, a worker never imports the models of `apis` (12 MB), and loads CEL (4 MB) and Go templates (9 MB) on first use.
 """
 
-import contextlib
-import ctypes
 import json
-import os
 import resource
-import signal
 import sys
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
@@ -29,6 +25,7 @@ import orjson
 
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
+from manager.confine import allow_cpu, confine_self
 from manager.render import substitute as substitution
 from manager.render import wire
 from manager.render.group import BatchVariables, CompiledGroup, check_group, compile_group, query_text, render_job
@@ -202,41 +199,15 @@ def main() -> None:
     _send(sink, b"{}")  # ready: from here on the parent's clock runs
     while header := source.read(wire.HEADER):
         request = source.read(int.from_bytes(header, "big"))
-        _allow_cpu(limits.cpu)
+        allow_cpu(limits.cpu)
         _send(sink, answer(request, limits))
 
 
 def confine(limits: wire.WorkerLimits, parent: int) -> None:
-    """Take from this process what rendering does not need. Linux's own means are used where the C library has them."""
+    """Limit this process to what rendering needs."""
     sys.setrecursionlimit(1500)
-    with contextlib.suppress(OSError):  # no such file where the system has no such killer
-        Path("/proc/self/oom_score_adj").write_text("1000")  # when memory is short, take us and not the manager
-    signal.signal(signal.SIGINT, signal.SIG_IGN)  # a Ctrl-C goes to the whole terminal group; our parent ends us
-    with_none = [(resource.RLIMIT_CORE, 0), (resource.RLIMIT_FSIZE, 0), (resource.RLIMIT_NPROC, 0)]
-    for name, most in [*with_none, (resource.RLIMIT_NOFILE, 16), (resource.RLIMIT_AS, limits.memory)]:
-        _lower(name, most)
-    prctl = getattr(ctypes.CDLL(None), "prctl", None)
-    if prctl is not None:
-        prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
-        prctl(_PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0)
-    if os.getppid() != parent:
-        sys.exit()  # it died before the signal was asked for
-
-
-_PR_SET_PDEATHSIG, _PR_SET_NO_NEW_PRIVS = 1, 38  # linux/prctl.h
-
-
-def _lower(name: int, most: int) -> None:
-    """Never above what we were given."""
-    _, hard = resource.getrlimit(name)
-    bound = most if hard == resource.RLIM_INFINITY else min(most, hard)
-    resource.setrlimit(name, (bound, bound))
-
-
-def _allow_cpu(seconds: int) -> None:
-    used = resource.getrusage(resource.RUSAGE_SELF)
-    _, hard = resource.getrlimit(resource.RLIMIT_CPU)
-    resource.setrlimit(resource.RLIMIT_CPU, (int(used.ru_utime + used.ru_stime) + seconds, hard))
+    forbidden = dict.fromkeys((resource.RLIMIT_CORE, resource.RLIMIT_FSIZE, resource.RLIMIT_NPROC), 0)
+    confine_self({**forbidden, resource.RLIMIT_NOFILE: 16, resource.RLIMIT_AS: limits.memory}, parent)
 
 
 def _resident() -> int:

@@ -1,7 +1,7 @@
 """Access to the cached Templates, for the code that renders and validates them."""
 
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Generic, TypeVar
 
@@ -12,6 +12,7 @@ from manager.election.elector import Elector
 from manager.kube.interfaces import Cluster
 from manager.reconcile.plan_context import PlanContext
 from manager.render.helm.charts import Charts
+from policy.stakater.frozen import mode
 
 T = TypeVar("T")
 
@@ -23,11 +24,17 @@ class Library:
     templates: Callable[[Ref], Manifest | None] = lambda _ref: None  # None: the Template does not exist
     catch_up: Callable[[Ref], Awaitable[None]] | None = None  # waits for the cache; None if there is no watch that can lag
     charts: Charts | None = None  # None: charts are not rendered
+    unregistered: set[str] = field(default_factory=set)  # the webhook configurations that are not in force
 
 
 def library(plan_ctx: PlanContext) -> Library:
     """The library of a plan context, or an empty one."""
     return plan_ctx.instances if isinstance(plan_ctx.instances, Library) else Library()
+
+
+def unenforced(plan_ctx: PlanContext, template: Manifest) -> bool:
+    """Whether a v2 Template is strict, but the webhook that denies changes is not registered."""
+    return bool(library(plan_ctx).unregistered) and mode(template) == "strict"
 
 
 class TemplateLoop(StatusLoop[Key], Generic[T]):

@@ -4,8 +4,10 @@ aiohttp's access log, error log and error pages are not used, because they can q
 """
 
 import asyncio
+import errno
 import logging
 import re
+import socket
 from abc import ABC, abstractmethod
 from collections.abc import Callable
 from http import HTTPStatus
@@ -20,8 +22,22 @@ _SILENT = logging.Logger("aiohttp", logging.CRITICAL + 1)
 _NO_HOST = re.compile(rb"\A\S+ \S+ HTTP/1\.1\r\n(?=(?:(?!host:)[^\r\n]+\r\n)*\r\n)", re.IGNORECASE)
 
 
+def all_addresses(port: int) -> socket.socket:
+    """A socket that listens on IPv6 and IPv4, or on the one that the host has. Raises OSError."""
+    if socket.has_dualstack_ipv6():
+        try:
+            return socket.create_server(("::", port), family=socket.AF_INET6, dualstack_ipv6=True)
+        except OSError as error:
+            if error.errno not in (errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT):
+                raise
+    return socket.create_server(("", port))
+
+
 class Listener(ABC):
-    """A server; a subclass implements `answer`. `read` limits the seconds for a request, `idle` the seconds after a response."""
+    """A server; a subclass implements `answer`. An empty host means all IPv4 and IPv6 addresses.
+
+    `read` limits the seconds for a request, and `idle` the seconds after a response.
+    """
 
     def __init__(self, *, connections: int, read: float, idle: float, body: int = 0, pipelined: int = 4) -> None:
         self.max_connections, self.max_body, self.max_pipelined = connections, body, pipelined
@@ -41,7 +57,8 @@ class Listener(ABC):
             request_factory=lambda message, *rest: web.BaseRequest(message._replace(version=HttpVersion11), *(*rest, loop)),
             handler_cancellation=True,
         )
-        self._socket = await loop.create_server(lambda: connection(self, loop), host, port, **tls)
+        where: dict[str, Any] = {"host": host, "port": port} if host else {"sock": all_addresses(port)}
+        self._socket = await loop.create_server(lambda: connection(self, loop), **where, **tls)
         return int(self._socket.sockets[0].getsockname()[1])
 
     async def stop(self, grace: float = 2.0) -> None:

@@ -44,11 +44,16 @@ class V2Reason(StrEnum):
     OUTPUTS_FAILED = "OutputResolutionFailed"
     SYNC_ACTIVE = "SyncActive"
     FROZEN = "Frozen"
+    UNENFORCED = "StrictNotEnforced"
     RECONCILED = "Reconciled"
 
 
 SYNC_ACTIVE = "drift watches and enforcement are active"
 FROZEN = "sync.mode is off: the objects are not updated; set sync.mode of the Template to revert or strict to apply again"
+UNENFORCED = (
+    "sync.mode is strict, but the webhook that denies changes is not registered, so changes are only reverted:"
+    " see the controller's log, or set sync.mode of the Template to revert"
+)
 
 STAGE_OF: Mapping[Reason, Stage] = {
     Reason.TEMPLATE_NOT_FOUND: Stage.TEMPLATE,
@@ -89,6 +94,7 @@ class Summary:
     disposal: Mapping[Key, str] = field(default_factory=dict)
     outputs: tuple[str, ...] | None = None
     count: int = 0
+    unenforced: bool = False  # the mode is strict, but its webhook is not registered
 
     @property
     def good(self) -> bool:
@@ -149,6 +155,8 @@ def _extras(summary: Summary) -> Iterator[_Row]:
         yield "OutputsResolved", "True", V2Reason.OUTPUTS, ""
     if summary.frozen:
         yield "Synced", "False", V2Reason.FROZEN, FROZEN
+    elif summary.unenforced:
+        yield "Synced", "False", V2Reason.UNENFORCED, UNENFORCED
     elif summary.synced:
         yield "Synced", "True", V2Reason.SYNC_ACTIVE, SYNC_ACTIVE
 

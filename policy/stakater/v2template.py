@@ -7,6 +7,7 @@ from typing import Any
 
 from apis.meta import Manifest
 from policy.kube.conditions import condition
+from policy.stakater.v2status import UNENFORCED, V2Reason
 
 
 class TemplatePhase(StrEnum):
@@ -40,13 +41,15 @@ class TemplateVerdict:
         return TemplatePhase.ERROR if self.source else TemplatePhase.VALID
 
 
-def template_status(template: Manifest, verdict: TemplateVerdict, users: int, now: str) -> Manifest:
+def template_status(template: Manifest, verdict: TemplateVerdict, users: int, now: str, *, unenforced: bool = False) -> Manifest:
     """The status of a Template that `users` instances name."""
     generation = template["metadata"].get("generation", 0)
     before: Mapping[str, Mapping[str, Any]] = {
         each["type"]: each for each in (template.get("status") or {}).get("conditions") or ()
     }
     rows = [*_rows(verdict), *([_blocked(users)] if users and template["metadata"].get("deletionTimestamp") else [])]
+    if unenforced:
+        rows.append(("StrictEnforced", "False", V2Reason.UNENFORCED, UNENFORCED))
     return {
         "observedGeneration": generation,
         "phase": str(verdict.phase),

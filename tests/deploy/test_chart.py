@@ -15,6 +15,10 @@ from apis.crd import crd
 from apis.intent import Family
 from apis.kind import kinds
 from manager.cli.commands import run
+from manager.render.helm.binary import HelmLimits
+from manager.render.helm.pull.job import PullLimits
+from manager.render.wire import WorkerLimits
+from policy.memory import MIB, Budget, Share, divide
 from tests.deploy.values import EVERYTHING, LEAST, SETS
 from tests.helm.assets import HELM, MODULE
 from tests.support.helm import CHART, Helm, Manifest, is_hook, named
@@ -456,7 +460,7 @@ def test_the_ports_of_pod_services_and_policy_belong_together(helm: Helm, values
     rendered = helm.rendered(values)
     pod = named(rendered, "Deployment", "copyhold")["spec"]["template"]
     ports = {port["name"]: port["containerPort"] for port in pod["spec"]["containers"][0]["ports"]}
-    assert f"--admission-listen=0.0.0.0:{ports['admission']}" in args(rendered)
+    assert f"--admission-listen=:{ports['admission']}" in args(rendered)
     for service in (each for each in rendered if each["kind"] == "Service"):
         assert service["spec"]["selector"].items() <= pod["metadata"]["labels"].items()
         assert {port["targetPort"] for port in service["spec"]["ports"]} <= ports.keys()
@@ -472,6 +476,8 @@ def test_every_container_runs_with_nothing_that_it_does_not_need(helm: Helm, val
     pods = [each["spec"]["template"]["spec"] for each in rendered if each["kind"] in ("Deployment", "Job")]
     for pod in pods:
         assert pod["securityContext"]["runAsNonRoot"] is True
+        ids = {name: value for name, value in pod["securityContext"].items() if name in ("runAsUser", "runAsGroup", "fsGroup")}
+        assert ids == values.get("podSecurityContext", {}), "OpenShift refuses a fixed ID"
         assert pod["securityContext"]["seccompProfile"] == {"type": "RuntimeDefault"}
         for each in pod["containers"]:
             assert each["securityContext"] == {
@@ -498,3 +504,42 @@ def test_an_upgrade_that_reuses_the_released_values_gets_the_new_defaults(helm: 
     values = {"networkPolicy": {"apiServerPorts": [6443]}} | added
     text = helm.said("template", "copyhold", str(chart), "--namespace", "copyhold-system", *helm.given(values))
     assert [each for each in yaml.load_all(text, yaml.CSafeLoader) if each] == helm.rendered(values)
+
+
+@pytest.mark.parametrize(
+    ("port", "sysctls"), [(10250, []), (443, [{"name": "net.ipv4.ip_unprivileged_port_start", "value": "443"}])]
+)
+def test_the_webhook_port_is_a_value(helm: Helm, port: int, sysctls: list[Manifest]) -> None:
+    """A container without root and capabilities needs a sysctl to bind a port below 1024."""
+    rendered = helm.rendered({"admission": {"port": port}})
+    assert f"--admission-listen=:{port}" in args(rendered)
+    assert container(rendered)["ports"][0] == {"name": "admission", "containerPort": port}
+    pod = named(rendered, "Deployment", "copyhold")["spec"]["template"]["spec"]
+    assert pod["securityContext"].get("sysctls", []) == sysctls
+
+
+@pytest.mark.parametrize(
+    ("values", "limit"),
+    [
+        ({}, "1Gi"),
+        ({"families": ["stakater-v2"]}, "2Gi"),
+        ({"families": ["stakater-v2"], "resources": {"limits": {"memory": "3Gi"}}}, "3Gi"),
+    ],
+)
+def test_the_memory_limit_fits_full_size_processes(helm: Helm, values: Manifest, limit: str) -> None:
+    """With the default values, no process gets less memory than it has without a container."""
+    rendered = helm.rendered(values)
+    assert container(rendered)["resources"]["limits"] == {"memory": limit}
+    (volume,) = named(rendered, "Deployment", "copyhold")["spec"]["template"]["spec"]["volumes"]
+    files, charts = int(volume["emptyDir"]["sizeLimit"].removesuffix("Mi")) * MIB, int("families" in values)
+    wanted = Budget(Share(1, WorkerLimits().memory), Share(charts, HelmLimits().data), Share(2 * charts, PullLimits().memory))
+    assert divide(int(limit.removesuffix("Gi")) << 30, wanted, files) == wanted
+
+
+@pytest.mark.parametrize("name", ["123", "no"])
+def test_a_namespace_that_looks_like_another_type_stays_a_string(helm: Helm, name: str) -> None:
+    """The default ServiceAccount, its binding and the flag agree on the namespace."""
+    rendered = helm.rendered(EVERYTHING, namespace=name)
+    assert {each["metadata"].get("namespace", name) for each in rendered} == {name}
+    assert named(rendered, "ClusterRoleBinding", "copyhold-distributor")["subjects"][0]["namespace"] == name
+    assert f"--default-service-account={name}/distributor" in args(rendered)

@@ -33,12 +33,11 @@ def test_every_package_of_ours_is_copied() -> None:
     assert set(json.loads(packages)) | {"pyproject.toml", "README.md", "LICENSE", "requirements.lock"} == set(copied())
 
 
-def test_the_user_of_the_image_is_the_one_of_the_pod() -> None:
-    """By number, so that the kubelet can see that it is not root."""
+def test_the_user_of_the_image_is_a_number() -> None:
+    """The Pod sets no user, and the kubelet can check `runAsNonRoot` only for a numeric one."""
     (user,) = [words[0] for name, words in last_stage() if name == "USER"]
-    context = yaml.safe_load(DEPLOYMENT.read_text())["spec"]["template"]["spec"]["securityContext"]
-    assert user == f"{context['runAsUser']}:{context['runAsGroup']}"
-    assert user != "0:0"
+    assert re.fullmatch(r"[1-9]\d*:[1-9]\d*", user)
+    assert "runAsUser" not in yaml.safe_load(DEPLOYMENT.read_text())["spec"]["template"]["spec"]["securityContext"]
 
 
 def test_the_image_runs_the_manager_and_takes_the_pods_arguments() -> None:

@@ -28,14 +28,15 @@ EVERYTHING: Manifest = {
         "additionalRules": [{"apiGroups": ["rbac.authorization.k8s.io"], "resources": ["clusterroles"], "verbs": ["*"]}]
     },
     "templatesV2": {"additionalRules": [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["*"]}]},
-    "charts": {"room": "1Gi"},
+    "charts": {"room": "1Gi", "memoryLimit": "3Gi"},
     "allowServiceAccounts": ["kube-system/replicator", "elsewhere/other"],
     "watch": {"kinds": WIDGETS},
     "permits": {
         "kinds": [{"apiGroup": "rbac.authorization.k8s.io", "resources": ["rolebindings"]}, *WIDGETS],
         "roles": {"requester": ["view", "edit"], "reviewer": ["admin"], "templateAuthor": []},
     },
-    "admission": {"certManager": {"enabled": True}},
+    "admission": {"port": 10250, "certManager": {"enabled": True}},
+    "podSecurityContext": {"runAsUser": 1000, "fsGroup": 1000},
     "uninstall": {"targets": "remove", "timeout": 60},
     "serviceAccountGracePeriod": 300,
     "notifications": {"secrets": ["slack", "archive"], "ports": [443, 8443]},

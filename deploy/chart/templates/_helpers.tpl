@@ -13,8 +13,9 @@ The objects of one file, as a JSON list, in the release's namespace and with its
 {{- fail (printf "files/%s is missing from the chart: run `make chart` in the Copyhold repository" $name) -}}
 {{- end -}}
 {{- $objects := list -}}
-{{- range splitList "\n---\n" ($text | replace "copyhold-system" $root.Release.Namespace) -}}
-{{- $object := fromYaml . -}}
+{{- range splitList "\n---\n" $text -}}
+{{- /* The namespace is replaced in JSON, so that a name such as 123 stays a string. */ -}}
+{{- $object := fromYaml . | toJson | replace "copyhold-system" $root.Release.Namespace | fromJson -}}
 {{- $labels := merge (include "copyhold.labels" $root | fromYaml) ($object.metadata.labels | default dict) -}}
 {{- $_ := set $object.metadata "labels" $labels -}}
 {{- $objects = append $objects $object -}}
@@ -35,7 +36,7 @@ All objects of one file as YAML documents. Called with (list $ "manager/role-man
 {{- define "copyhold.labels" -}}
 app.kubernetes.io/name: copyhold
 app.kubernetes.io/part-of: copyhold
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
@@ -47,6 +48,10 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- else -}}
 {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
 {{- end -}}
+{{- end -}}
+
+{{- define "copyhold.admissionPort" -}}
+{{ .Values.admission.port | default 9443 | int }}
 {{- end -}}
 
 {{/*
@@ -94,7 +99,7 @@ The arguments of the controller, as a JSON list.
 {{- $args = append $args (printf "--allow-service-account=%s" .) -}}
 {{- end -}}
 {{- $args = append $args (printf "--admission-service=%s/copyhold-admission:443" .Release.Namespace) -}}
-{{- $args = append $args "--admission-listen=0.0.0.0:9443" -}}
+{{- $args = append $args (printf "--admission-listen=:%s" (include "copyhold.admissionPort" .)) -}}
 {{- if .Values.admission.certManager.enabled -}}
 {{- $args = append $args "--admission-certificate=/certificate" -}}
 {{- end -}}

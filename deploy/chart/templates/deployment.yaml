@@ -7,7 +7,16 @@
 {{- $_ := set $container "image" (include "copyhold.image" .) -}}
 {{- $_ := set $container "imagePullPolicy" .Values.image.pullPolicy -}}
 {{- $_ := set $container "args" (include "copyhold.args" . | fromJsonArray) -}}
-{{- $_ := set $container "resources" .Values.resources -}}
+{{- $_ := set $container "resources" (deepCopy .Values.resources) -}}
+{{- $port := include "copyhold.admissionPort" . | int -}}
+{{- if eq $port 8080 -}}{{- fail "admission.port: the probes and metrics use port 8080; choose another port" -}}{{- end -}}
+{{- $_ := set (first $container.ports) "containerPort" $port -}}
+{{- $context := mergeOverwrite $pod.spec.securityContext (.Values.podSecurityContext | default dict | deepCopy) -}}
+{{- if and (lt $port 1024) (not $context.sysctls) -}}
+{{- /* Lets a user other than root bind the port, on IPv6 too. The Pod Security level `restricted` allows this sysctl. */ -}}
+{{- $_ := set $context "sysctls" (list (dict "name" "net.ipv4.ip_unprivileged_port_start" "value" (toString $port))) -}}
+{{- end -}}
+{{- $_ := set $pod.spec "securityContext" $context -}}
 {{- with .Values.extraEnv -}}{{- $_ := set $container "env" . -}}{{- end -}}
 {{- if .Values.admission.certManager.enabled -}}
 {{- $_ := set $container "volumeMounts" (append $container.volumeMounts (dict "name" "certificate" "mountPath" "/certificate" "readOnly" true)) -}}
@@ -17,6 +26,9 @@
 {{- if .Values.families -}}
 {{- /* Space for downloaded Helm charts. */ -}}
 {{- $_ := set (first $pod.spec.volumes).emptyDir "sizeLimit" .Values.charts.room -}}
+{{- if eq (toString (($container.resources).limits).memory) "1Gi" -}}
+{{- $_ := set $container.resources.limits "memory" (.Values.charts.memoryLimit | default "2Gi") -}}
+{{- end -}}
 {{- end -}}
 {{- if .Values.priorityClass.name -}}
 {{- $_ := set $pod.spec "priorityClassName" .Values.priorityClass.name -}}

@@ -4,7 +4,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: copyhold
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "copyhold.labels" . | nindent 4 }}
     {{- with .Values.serviceMonitor.labels }}
@@ -29,7 +29,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: copyhold
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "copyhold.labels" . | nindent 4 }}
     {{- with .Values.prometheusRule.labels }}
@@ -124,7 +124,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: copyhold-dashboard
-  namespace: {{ .namespace | default $.Release.Namespace }}
+  namespace: {{ .namespace | default $.Release.Namespace | quote }}
   labels:
     {{- merge (include "copyhold.labels" $ | fromYaml) (dig "labels" (dict "grafana_dashboard" "1") .) | toYaml | nindent 4 }}
   {{- with .annotations }}

@@ -1,5 +1,6 @@
 {{- if .Values.networkPolicy.enabled }}
 {{- $object := include "copyhold.objects" (list $ "manager/networkpolicy.yaml") | fromJsonArray | first }}
+{{- $_ := set (first (first $object.spec.ingress).ports) "port" (include "copyhold.admissionPort" . | int) }}
 {{- $ports := list }}
 {{- $numbers := .Values.networkPolicy.apiServerPorts }}
 {{- if (.Values.notifications).secrets }}

@@ -11,7 +11,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: copyhold-uninstall
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "copyhold.labels" . | nindent 4 }}
   annotations:
@@ -37,14 +37,14 @@ roleRef:
 subjects:
 - kind: ServiceAccount
   name: copyhold-uninstall
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
 ---
 # A failed Job is kept, so that you can read its log.
 apiVersion: batch/v1
 kind: Job
 metadata:
   name: copyhold-uninstall
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "copyhold.labels" . | nindent 4 }}
   annotations:
@@ -62,7 +62,7 @@ spec:
       restartPolicy: Never
       serviceAccountName: copyhold-uninstall
       securityContext:
-        {{- toYaml $pod.securityContext | nindent 8 }}
+        {{- mergeOverwrite $pod.securityContext (.Values.podSecurityContext | default dict) | toYaml | nindent 8 }}
       {{- with .Values.image.pullSecrets }}
       imagePullSecrets:
         {{- toYaml . | nindent 8 }}

@@ -17,3 +17,5 @@ patches:
     - {op: add, path: /spec/template/spec/containers/0/args/-, value: --family=stakater-v1}
     # Space for downloaded Helm charts.
     - {op: replace, path: /spec/template/spec/volumes/0/emptyDir/sizeLimit, value: 256Mi}
+    # Memory for that space, for helm and for chart pulls.
+    - {op: add, path: /spec/template/spec/containers/0/resources/limits/memory, value: 2Gi}

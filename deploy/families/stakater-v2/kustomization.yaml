@@ -21,3 +21,5 @@ patches:
       value: --template-v2-service-account=copyhold-system/copyhold-templates-v2
     # Space for downloaded Helm charts.
     - {op: replace, path: /spec/template/spec/volumes/0/emptyDir/sizeLimit, value: 256Mi}
+    # Memory for that space, for helm and for chart pulls.
+    - {op: add, path: /spec/template/spec/containers/0/resources/limits/memory, value: 2Gi}

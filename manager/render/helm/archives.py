@@ -73,6 +73,7 @@ class Archives:
         limits: PullLimits | None = None,
         *,
         latest: float = 60.0,
+        concurrent: int = PULLS,
     ) -> None:
         self._allowed, self._servers = tuple(allowed), tuple(servers)
         self._limits = limits or PullLimits()
@@ -82,7 +83,7 @@ class Archives:
         self._kept: OrderedDict[str, Archive] = OrderedDict()
         self._pulls: dict[str, asyncio.Task[Archive]] = {}
         self._failures: dict[str, tuple[float, Problem]] = {}
-        self._slots = asyncio.Semaphore(PULLS)
+        self._slots = asyncio.Semaphore(concurrent)
         self._count = 0
 
     async def get(self, chart: ChartRef) -> Archive:

@@ -1,7 +1,6 @@
 """Finds the installed helm binaries, and runs `helm template` offline, with limits and without this process's environment."""
 
 import asyncio
-import contextlib
 import errno
 import os
 import re
@@ -17,6 +16,7 @@ from typing import Final
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from manager import processes
+from manager.confine import confine_child
 from manager.render.helm.chart import Release
 
 MIB: Final = 1 << 20
@@ -188,7 +188,7 @@ async def run(command: Sequence[str], folder: str, limits: HelmLimits) -> _Said:
         cwd=folder,
     )
     try:
-        _bound(process.pid, limits)
+        confine_child({resource.RLIMIT_DATA: limits.data, resource.RLIMIT_CPU: limits.cpu, resource.RLIMIT_CORE: 0}, process.pid)
         if process.stdout is None or process.stderr is None:
             raise OSError("no pipes")
         async with asyncio.timeout(limits.wall), asyncio.TaskGroup() as group:
@@ -208,18 +208,6 @@ def _environment(folder: str, limits: HelmLimits) -> Mapping[str, str]:
     nowhere = dict.fromkeys(("HTTP_PROXY", "HTTPS_PROXY"), "http://0.0.0.0:1")
     memory = {"GOMEMLIMIT": str(limits.data * 3 // 4), "GOMAXPROCS": "2"}
     return {"PATH": os.environ.get("PATH", ""), "HOME": folder, "TMPDIR": folder, **homes, **nowhere, **memory}
-
-
-def _bound(pid: int, limits: HelmLimits) -> None:
-    """Bound a process that has just started; where the system cannot, time and output are the bounds that are left."""
-    with contextlib.suppress(OSError):  # no such file where the system has no such killer
-        Path(f"/proc/{pid}/oom_score_adj").write_text("1000")  # when memory is short, take it and not us
-    if not hasattr(resource, "prlimit"):
-        return
-    with contextlib.suppress(ProcessLookupError):  # it has ended already
-        resource.prlimit(pid, resource.RLIMIT_DATA, (limits.data, limits.data))
-        resource.prlimit(pid, resource.RLIMIT_CPU, (limits.cpu, limits.cpu))
-        resource.prlimit(pid, resource.RLIMIT_CORE, (0, 0))
 
 
 async def _whole(stream: asyncio.StreamReader, bound: int) -> bytes:

@@ -10,7 +10,7 @@ import orjson
 
 from apis.problems import Unavailable
 from manager.render.helm import binary
-from manager.render.helm.archives import Archive, Archives, RepositoryUnreachable
+from manager.render.helm.archives import PULLS, Archive, Archives, RepositoryUnreachable
 from manager.render.helm.chart import ChartRef, Release
 from manager.render.helm.pull import job as pulling
 from policy.chart_addresses import Network
@@ -24,9 +24,9 @@ KEPT: Final = 32 * (1 << 20)  # characters of results
 class Charts:
     """What renders charts. Close it, or its folder of archives stays.
 
-    Guarantees: no more than `RUNS` processes of helm; the same release of the same archive gives the same text for as long as the
-    result is kept, random values of the chart among it; an archive comes from no loopback, link-local, metadata or multicast
-    address, and from no API server, unless the address is in `allowed`.
+    Guarantees: at most `concurrent_runs` helm processes run at once. The same release of the same archive renders the same text,
+    including its random values, while the result is cached. No archive comes from a loopback, link-local, metadata or multicast
+    address, or from an API server, unless the address is in `allowed`.
     """
 
     def __init__(
@@ -38,6 +38,8 @@ class Charts:
         limits: binary.HelmLimits | None = None,
         pulls: pulling.PullLimits | None = None,
         latest: float = 60.0,
+        concurrent_runs: int = RUNS,
+        concurrent_pulls: int = PULLS,
     ) -> None:
         """`binaries` are paths of helm, those on PATH when there are none; `servers` are hosts of API servers.
 
@@ -45,8 +47,10 @@ class Charts:
         """
         self._limits = limits or binary.HelmLimits()
         self._programs = binary.Programs(binaries, self._limits)
-        self._archives = Archives([str(network) for network in allowed], servers, pulls, latest=latest)
-        self._runs = asyncio.Semaphore(RUNS)
+        self._archives = Archives(
+            [str(network) for network in allowed], servers, pulls, latest=latest, concurrent=concurrent_pulls
+        )
+        self._runs = asyncio.Semaphore(concurrent_runs)
         self._results: OrderedDict[str, str] = OrderedDict()
 
     async def render(self, release: Release) -> str:

@@ -36,7 +36,7 @@ from manager.reconcile.inventory import without_inventory
 from manager.reconcile.planner import Proposal
 from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.state import ALL_UNITS, WHOLE, LastPlan, ParentState
-from manager.stakater.library import library
+from manager.stakater.library import library, unenforced
 from manager.stakater.v2.dryrun import DryRunVerdict, dry_run
 from manager.stakater.v2.outputs import OutputValues, discover, parameters_of, read_outputs
 from manager.stakater.v2.report import build_status, resolved_parameters
@@ -216,7 +216,12 @@ class _Reconcile:
         if not disposal and not back.problems:
             self.state.retries.reset(WHOLE)
         summary = self._summary(
-            synced=synced, frozen=not synced and not left, clean=not left, disposal=disposal, outputs=back.failures
+            synced=synced,
+            frozen=not synced and not left,
+            clean=not left,
+            disposal=disposal,
+            outputs=back.failures,
+            unenforced=unenforced(self.ctx.scheduler.plan_context(self.state.parent), template),
         )
         await self._write(summary, made, back)
 

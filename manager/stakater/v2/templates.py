@@ -11,7 +11,7 @@ import structlog
 from apis.meta import Key, Manifest
 from apis.stakater.v2template import KIND
 from manager.stakater.finalizers import desired_finalizers, write
-from manager.stakater.library import TemplateLoop
+from manager.stakater.library import TemplateLoop, unenforced
 from manager.stakater.v2.check import check_template
 from policy.kube.timestamps import format_time
 from policy.stakater.v2template import TemplatePhase, TemplateVerdict, template_status
@@ -52,8 +52,11 @@ class V2TemplateLoop(TemplateLoop[_Judged]):
         elif finalizers is not None:
             log.info("Added finalizer to Template", template=KIND.title(template))
         verdict = await self._verdict(key, template)
-        await self._write_status(KIND, template, template_status(template, verdict, users, format_time(self._now())))
-        if verdict.phase is TemplatePhase.ERROR:
+        lax = unenforced(self._plan_ctx(), template)
+        await self._write_status(
+            KIND, template, template_status(template, verdict, users, format_time(self._now()), unenforced=lax)
+        )
+        if lax or verdict.phase is TemplatePhase.ERROR:
             self.later(key, REVALIDATE_DELAY)
 
     async def _verdict(self, key: Key, template: Manifest) -> TemplateVerdict:

@@ -36,7 +36,8 @@ SETTINGS = [
     pytest.param(
         "https://host.example:443", "", "0.0.0.0:9443", "", Serving(Url("host.example", 443), ("0.0.0.0", 9443)), id="elsewhere"
     ),
-    pytest.param("", "sys/copyhold:443", "", "", Serving(Service("sys", "copyhold", 443), ("0.0.0.0", 9443)), id="a Service"),
+    pytest.param("", "sys/copyhold:443", "", "", Serving(Service("sys", "copyhold", 443), ("", 9443)), id="a Service"),
+    pytest.param("", "sys/copyhold:443", ":10250", "", Serving(Service("sys", "copyhold", 443), ("", 10250)), id="only a port"),
     pytest.param(
         "",
         "sys/copyhold:443",

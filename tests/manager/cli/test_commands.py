@@ -207,7 +207,7 @@ def test_run_in_a_pod_knows_its_namespace(started: list[Any], monkeypatch: pytes
     (tmp_path / "token").write_text("x")
     monkeypatch.setattr(common, "ACCOUNT", tmp_path)
     assert call("run", "--identity", "me").exit_code == 0
-    assert started[1] == Settings(identity="me", namespace="tools", listen="0.0.0.0:8080")
+    assert started[1] == Settings(identity="me", namespace="tools", listen=":8080")
 
 
 def test_run_takes_the_names_of_notification_secrets(started: list[Any]) -> None:
@@ -266,7 +266,7 @@ def test_run_passes_on_what_concerns_families(started: list[Any]) -> None:
         template_v2_account=Identity("c", "d"),
         helm=("/opt/helm3", "/opt/helm4"),
         chart_addresses=(ip_network("10.0.0.0/8"), ip_network("::1")),
-        listen="0.0.0.0:8081",
+        listen=":8081",
     )
 
 

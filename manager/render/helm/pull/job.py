@@ -13,7 +13,7 @@ class PullLimits:
     wall: float = 30.0  # the whole pull; the parent kills
     cpu: int = 30  # the kernel kills, should the parent be gone
     connection: float = 10.0  # one connect, and one silence
-    memory: int = 768 * MIB  # address space
+    memory: int = 256 * MIB  # address space: enough for the largest index together with the largest archive
     archive: int = 32 * MIB
     unpacked: int = 64 * MIB  # all files of a chart and of the charts in it
     entries: int = 20_000  # of those
