@@ -14,7 +14,13 @@ from xdist.scheduler import LoadFileScheduling
 TESTS = Path(__file__).parent
 
 AREAS = {
-    "leases": ("*/test_lease.py", "*/test_replicas.py", "scenario/test_process.py", "policy/election/test_leases.py"),
+    "leases": (
+        "*/test_lease.py",
+        "*/test_replicas.py",
+        "*/test_slow_cluster.py",
+        "scenario/test_process.py",
+        "policy/election/test_leases.py",
+    ),
     "permits": ("*/permits/*", "manager/cli/permit/*", "manager/app/test_replica_permits.py"),
     "charts": ("manager/render/helm/*", "*/test_charts.py", "*/test_cases_charts.py"),
     "render": ("manager/render/*",),

@@ -33,6 +33,8 @@ ROOT = Path(__file__).parents[2]
 NAMESPACE, ACCOUNT = "copyhold-system", "copyhold"
 LEASES = f"/apis/coordination.k8s.io/v1/namespaces/{NAMESPACE}/leases"
 RUNNER = "runner"
+SHORT_LEASES = ("--leader-election-lease-duration=6s", "--leader-election-renew-deadline=5s", "--leader-election-retry-period=1s")
+"""For tests that wait until the Leases of a killed or paused replica have expired."""
 
 
 # The proxy.
@@ -47,6 +49,7 @@ class Sent:
     query: str
     body: bytes
     status: int = 0
+    at: float = field(default_factory=monotonic)
 
     @property
     def writes(self) -> bool:
@@ -99,6 +102,9 @@ class Proxy:
         self._busy: set[asyncio.Task[None]] = set()
         self._holds: list[Held] = []
         self._connecting = 0
+        self._refused: Callable[[Sent], bool] = lambda _sent: False
+        self._open: dict[asyncio.StreamWriter, Sent] = {}  # the last request of each connection to the server
+        self.delay: Callable[[Sent], float] = lambda _sent: 0.0  # seconds before a request is passed on
         self.sent: list[Sent] = []
         self._thread.start()
         self._server = self._run(asyncio.start_server(self._serve, "127.0.0.1", 0))
@@ -130,6 +136,16 @@ class Proxy:
         held = Held(matches, self._loop)
         self._holds.append(held)
         return held
+
+    def refuse(self, matches: Callable[[Sent], bool]) -> None:
+        """Close the connection of every such request from now on, and of those that are running."""
+
+        async def cut() -> None:
+            self._refused = matches
+            for connection in [connection for connection, sent in self._open.items() if matches(sent)]:
+                _hang_up(connection)
+
+        self._run(cut())
 
     def writes(self, since: int = 0) -> list[Sent]:
         """The writes after the first `since` requests, without the Leases and what only reports (Events)."""
@@ -177,6 +193,7 @@ class Proxy:
                 await asyncio.wait((answers,), timeout=5)
         finally:
             _hang_up(to_there)
+            self._open.pop(to_there, None)
             for task in (answers, asks):
                 task.cancel()
             await asyncio.gather(answers, asks, return_exceptions=True)
@@ -197,6 +214,11 @@ class Proxy:
                 held.sent = sent
                 held.caught.set()
                 await held.open.wait()
+            if self._refused(sent):
+                return
+            if seconds := self.delay(sent):
+                await asyncio.sleep(seconds)
+            self._open[to_there] = sent
             under_way[:] = [sent]
             to_there.write(head + body)
             await to_there.drain()
@@ -364,10 +386,10 @@ class Place:
             path.write_text(json.dumps(config))
         return path
 
-    def replica(self, *options: str, proxy: Proxy | None = None, **variables: str) -> Replica:
+    def replica(self, *options: str, proxy: Proxy | None = None, source: Path = ROOT, **variables: str) -> Replica:
         """Start one, behind a proxy that may already hold something back. It lives until it is ended or nobody asks for it.
 
-        `variables` are added to its environment.
+        `source` is the folder of the code to run, and `variables` are added to its environment.
         """
         proxy = proxy or Proxy(self.server.access)
         name = fresh("replica")
@@ -380,7 +402,7 @@ class Place:
         with log.open("wb") as out:
             process = subprocess.Popen(
                 arguments,
-                cwd=ROOT,
+                cwd=source,
                 env=environment() | variables,
                 stdin=subprocess.DEVNULL,
                 stdout=out,
@@ -399,14 +421,14 @@ class Place:
         if len(kept) > number:
             self.end()
             kept = []
-        found = kept + [self.replica() for _ in range(number - len(kept))]
+        found = kept + [self.replica(*SHORT_LEASES) for _ in range(number - len(kept))]
         for replica in found:
             replica.ready()
         self.settled(*found)
         return found
 
     def _bury(self, replica: Replica) -> None:
-        """Forget one that has ended; its member Lease too, which a new replica would trust for four seconds more."""
+        """Forget one that has ended; its member Lease too, which a new replica would trust until it expires."""
         replica.proxy.close()
         for name in self.members(replica):
             self.api.request("DELETE", f"{LEASES}/{name}").expect(200, 404)

@@ -15,11 +15,11 @@ from apis.problems import Unavailable
 from manager.election.group import ElectionGroup
 from manager.election.lease import Fence, LeaseElector, Span, lease_of
 from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Cluster, Resource
+from manager.kube.interfaces import Cluster, Event, Resource
 from policy.election.leases import Terms
 from tests.realserver.access import Access
+from tests.support import objects as stores
 from tests.support.api import Api, Manifest
-from tests.support.objects import Objects
 from tests.support.real import connect
 from tests.support.tether import tethered
 from tests.support.timeouts import scaled
@@ -27,6 +27,16 @@ from tests.support.timeouts import scaled
 LEASES = Resource("coordination.k8s.io", "v1", "Lease", "leases", namespaced=True)
 QUICK = Terms(lease=3.0, renew=0.2, retry=0.1, margin=0.3, drain=0.5, forget=3.5)
 SHARDS = {0, 1, 2, 3}
+
+
+class Objects(stores.Objects):
+    """A store whose watches stay silent, so that the replicas depend on their lists."""
+
+    async def watch(self, *args: object, **options: object) -> AsyncIterator[Event]:
+        """End after a moment, without an event."""
+        await asyncio.sleep(0.05)
+        return
+        yield
 
 
 class Clock:
@@ -181,6 +191,40 @@ async def test_a_server_that_does_not_answer_costs_the_shards():
     await replica.elector.stop()
 
 
+async def test_a_suspended_replica_leaves_its_shards_to_the_others_and_comes_back():
+    """It keeps running, without a shard and without a member Lease."""
+    objects = Objects(LEASES)
+    first, second = (Replica(kept(objects), "manager", name, terms=QUICK) for name in ("a", "b"))
+    await first.elector.start()
+    await eventually(lambda: first.held == SHARDS)
+    first.elector.suspend(suspended=True)
+    await eventually(lambda: [lease_of(lease).holder for lease in objects.objects(LEASES)] == [""] * 4)
+    await second.elector.start()
+    await eventually(lambda: second.held == SHARDS and not first.held)
+    first.elector.suspend(suspended=False)
+    await eventually(lambda: len(first.held) == len(second.held) == 2)
+    await asyncio.gather(first.elector.stop(), second.elector.stop())
+
+
+async def test_a_request_that_hangs_delays_no_other_lease():
+    """The shard of the hanging request is lost, and the others are renewed."""
+    objects = Objects(LEASES)
+    replica = Replica(kept(objects), "manager", "a", terms=Terms(lease=2.0, renew=0.1, retry=0.1, margin=0.2, drain=0.5))
+    await replica.elector.start()
+    await eventually(lambda: replica.held == SHARDS)
+    replace = objects.replace
+
+    async def hanging(resource: Resource, manifest: Manifest) -> Manifest:
+        if manifest["metadata"]["name"] == "copyhold-shard-0":
+            await eventually(lambda: 0 not in replica.held)
+        return await replace(resource, manifest)
+
+    objects.replace = hanging
+    await eventually(lambda: ("lost", 0) in replica.told)
+    assert [shard for word, shard in replica.told if word == "lost"] == [0]
+    await replica.elector.stop()
+
+
 async def test_a_busy_main_loop_does_not_lose_its_leases():
     """The thread renews while the main loop is blocked for longer than a lease."""
     objects = Objects(LEASES)
@@ -252,7 +296,7 @@ def real(server: Access) -> Callable[[], AbstractAsyncContextManager[Cluster]]:
 
 
 async def test_on_a_real_server_leaving_hands_over(server: Access, api: Api, namespace: str):
-    """Two replicas share; when one leaves, the other gets everything, and only Leases were ever written."""
+    """Two replicas share; when one leaves, the other learns it from its watch, long before its next list."""
     first, second = (Replica(real(server), namespace, name) for name in ("a", "b"))
     await first.elector.start()
     await eventually(lambda: first.held == SHARDS)
@@ -277,11 +321,11 @@ def leases(api: Api, namespace: str) -> list[Manifest]:
 ALONE = """
 import asyncio, sys
 from pathlib import Path
-from tests.manager.election.test_lease import Replica, SHARDS, eventually, real
+from tests.manager.election.test_lease import QUICK, Replica, SHARDS, eventually, real
 from tests.realserver.access import Access
 
 async def main():
-    replica = Replica(real(Access.load(Path(sys.argv[1]).read_text())), sys.argv[2], "a")
+    replica = Replica(real(Access.load(Path(sys.argv[1]).read_text())), sys.argv[2], "a", terms=QUICK)
     await replica.elector.start()
     await eventually(lambda: replica.held == SHARDS)
     print("held", flush=True)
@@ -298,7 +342,7 @@ async def test_on_a_real_server_a_crash_hands_over(server: Access, namespace: st
     process = await asyncio.create_subprocess_exec(
         *tethered(sys.executable, "-c", ALONE, str(access), namespace), stdout=subprocess.PIPE, cwd=Path(__file__).parents[3]
     )
-    second = Replica(real(server), namespace, "b")
+    second = Replica(real(server), namespace, "b", terms=QUICK)
     try:
         assert await process.stdout.readline() == b"held\n"
         await second.elector.start()

@@ -15,6 +15,7 @@ import pytest
 import uvloop
 
 from apis.problems import Invalid, Unavailable
+from manager.transport import client as client_module
 from manager.transport.client import Client, Stream
 from manager.transport.connections import Connection, Lines
 from manager.transport.endpoint import Bearer, Endpoint, Response
@@ -435,14 +436,35 @@ async def test_a_gate_that_raises_lets_nothing_through() -> None:
 
 
 @on_both_loops
-async def test_a_write_ends_before_the_time_that_remains() -> None:
-    """The timeout of a write is what remains of the Lease, if that is less."""
-    server = Server()
+async def test_a_write_lasts_until_the_gate_closes(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Each renewal of the Lease extends it, however little time remained when it was sent."""
+    monkeypatch.setattr(client_module, "GATE_PERIOD", 0.01)
+    server, remaining = Server(), [0.001] * 5 + [0.0]
     server.script = [server.silent()]
-    async with server, client(server, gate=lambda: BRIEF) as http:
-        with pytest.raises(Unavailable, match="no answer in time") as caught:
+    async with server, client(server, gate=lambda: remaining.pop(0)) as http:
+        with pytest.raises(Unavailable, match="no answer in time, this replica's Lease has expired") as caught:
             await http.request("PATCH", "/", body=b"x", timeout=scaled(60))
     assert caught.value.maybe_done
+    assert remaining == []
+
+
+@on_both_loops
+async def test_an_urgent_request_does_not_wait_behind_slow_writes() -> None:
+    """A revocation gets a connection although a slow admission webhook occupies all others."""
+    server = Server()
+    server.script = [server.silent(), server.answering(then=OK)]
+
+    async def urgently() -> int:
+        client_module.URGENT.set(True)
+        return (await http.request("DELETE", "/")).status
+
+    async with server, client(server, connections=1) as http:
+        slow = asyncio.create_task(http.request("PATCH", "/", body=b"x", timeout=scaled(60)))
+        while not server.requests:  # noqa: ASYNC110 - the server has no event for it
+            await asyncio.sleep(0.001)
+        assert await asyncio.create_task(urgently()) == 200
+        assert slow.cancel()
+        await asyncio.gather(slow, return_exceptions=True)
 
 
 # Credentials.

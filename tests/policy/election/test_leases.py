@@ -23,6 +23,7 @@ from policy.election.leases import (
     members,
     observe,
     on_drained,
+    on_event,
     on_failure,
     on_response,
     open_until,
@@ -32,6 +33,9 @@ from policy.election.leases import (
     stopping,
 )
 from policy.election.membership import owner
+
+SHORT = Terms(lease=4.0, renew=1.0, retry=0.5, margin=1.0, request=1.5)
+"""The terms of release 9dc2ae4."""
 
 ME, OTHER = "manager-0", "manager-1"
 MINE = next(shard for shard in range(99) if owner(shard, [ME, OTHER], 99) == ME)
@@ -50,7 +54,7 @@ def member_lease(identity: str, version: str = "1") -> Lease:
 
 def view(*leases: Lease, at: float = 0.0, shards: int = 99, **fields) -> ElectionState:
     """What `ME` knows that has just seen these Leases, and has beaten itself."""
-    start = ElectionState(ME, shards=shards, beaten=at, **fields)
+    start = ElectionState(ME, shards=shards, terms=SHORT, beaten=at, **fields)
     return observe(start, [member_lease(ME), *leases], at, at)
 
 
@@ -74,6 +78,8 @@ def holding(seen: ElectionState, shard: int, *, renewed: float, phase: LeasePhas
         pytest.param([shard_lease(MINE, OTHER)], MINE, 4.0, [LeaseVerb.ACQUIRE], id="nobody renewed it for a lease"),
         pytest.param([shard_lease(MINE, ME)], MINE, 0, [LeaseVerb.ACQUIRE], id="the answer to our acquisition was lost"),
         pytest.param([member_lease(OTHER), shard_lease(THEIRS, "")], THEIRS, 0, [], id="another member should have it"),
+        pytest.param([member_lease(OTHER), shard_lease(THEIRS, ME)], THEIRS, 0, [LeaseVerb.RELEASE], id="it is in our name"),
+        pytest.param([replace(shard_lease(MINE, OTHER), duration=35.0)], MINE, 34.9, [], id="its holder has longer terms"),
         pytest.param([member_lease(OTHER), shard_lease(THEIRS, "")], THEIRS, 4.0, [LeaseVerb.ACQUIRE], id="that member is dead"),
     ],
 )
@@ -152,7 +158,8 @@ def test_a_list_that_was_asked_for_before_our_write_does_not_undo_it():
 
 def test_after_a_refused_write_a_lease_is_left_alone_until_it_is_seen_again():
     """Nobody hammers a Lease with a version that is known to be old."""
-    seen = on_failure(view(shard_lease(MINE, "")), LeaseAction(LeaseVerb.ACQUIRE, shard_name(MINE), MINE), stale=True)
+    free = shard_lease(MINE, "")
+    seen = on_failure(view(free), LeaseAction(LeaseVerb.ACQUIRE, shard_name(MINE), MINE, free), stale=True)
     assert decisions(seen, 0.1, MINE) == []
     assert decisions(observe(seen, [shard_lease(MINE, "", "2")], 0.2, 0.2), 0.2, MINE) == [LeaseVerb.ACQUIRE]
 
@@ -171,6 +178,67 @@ def test_a_lease_that_somebody_deleted_is_not_free_at_once():
     gone = observe(seen, [member_lease(ME)], 1.0, 1.0)
     assert decisions(gone, 4.9, MINE) == []
     assert decisions(gone, 5.0, MINE) == [LeaseVerb.ACQUIRE]
+
+
+def test_the_newer_of_a_watch_event_and_a_response_counts():
+    """They arrive in any order."""
+    released, taken = shard_lease(MINE, "", "2"), shard_lease(MINE, OTHER, "3")
+    seen, release = view(shard_lease(MINE, ME)), LeaseAction(LeaseVerb.RELEASE, shard_name(MINE), MINE)
+    for after in (
+        on_response(on_event(seen, taken, 1.0), release, released, 0.5, 1.5),
+        on_event(on_event(seen, taken, 1.0), released, 1.5),
+        on_event(on_event(seen, taken, 1.0), taken, 1.5),
+        on_event(on_event(seen, taken, 1.0), released, 1.5, deleted=True),
+    ):
+        assert after.seen[taken.name] == ObservedLease(taken, 1.0)
+
+
+def test_a_conflict_that_the_watch_has_explained_blocks_nothing():
+    """The response to a renewal was lost, and the next renewal had the old version."""
+    before = shard_lease(MINE, ME)
+    seen = on_event(holding(view(before), MINE, renewed=0.0), shard_lease(MINE, ME, "2"), 1.0)
+    seen = on_failure(seen, LeaseAction(LeaseVerb.RENEW, before.name, MINE, before), stale=True)
+    assert decisions(seen, 1.5, MINE) == [LeaseVerb.RENEW]
+
+
+def test_a_watch_reports_deleted_leases():
+    """A member has left at once. A shard is not free until the fence of its holder has closed."""
+    seen = view(member_lease(OTHER), shard_lease(MINE, OTHER))
+    for lease in (member_lease(OTHER, "2"), shard_lease(MINE, OTHER, "3")):
+        seen = on_event(seen, lease, 1.0, deleted=True)
+    assert members(seen, 1.0) == [ME]
+    assert (decisions(seen, 4.9, MINE), decisions(seen, 5.0, MINE)) == ([], [LeaseVerb.ACQUIRE])
+
+
+def test_a_suspended_replica_releases_everything_and_does_not_exit():
+    """It is no member until it is resumed."""
+    seen = replace(holding(view(shard_lease(MINE, ME)), MINE, renewed=0.0), suspended=True)
+    assert [action.do for action in step(seen, 0.1)[1]] == [LeaseVerb.DRAIN, LeaseVerb.DELETE]
+    empty = observe(ElectionState(ME, suspended=True), [], 0.0, 0.0)
+    assert (step(empty, 1.0)[1], is_released(empty)) == ((), False)
+
+
+def test_the_default_terms_are_those_of_flux_and_cost_few_writes():
+    """A replica with all four shards renews five Leases."""
+    assert Terms.of(35, 30, 5) == Terms()
+    assert (Terms().lease, Terms().fence, Terms().retry) == (35, 30, 5)
+    assert 5 * (60 / Terms().renew + 1) <= 60
+
+
+@pytest.mark.parametrize(
+    ("times", "message"),
+    [
+        ((0.5, 0.4, 0.1), "lease duration .0.5s. must be at least 1s"),
+        ((15, 30, 5), "renew deadline .30s. must be shorter than the lease duration .15s."),
+        ((30, 30, 5), "renew deadline"),
+        ((35, 5, 5), "retry period .5s."),
+        ((35, 30, 0), "retry period .0s."),
+    ],
+)
+def test_unsafe_terms_are_refused(times, message):
+    """The message names the values."""
+    with pytest.raises(ValueError, match=message):
+        Terms.of(*times)
 
 
 def test_nothing_is_done_before_the_first_look():
@@ -220,7 +288,7 @@ class Server:
         self.leases: dict[str, Lease] = {}
         self.version = 0
 
-    def act(self, action: LeaseAction, identity: str) -> Lease | bool | None:
+    def act(self, action: LeaseAction, identity: str, duration: float) -> Lease | bool | None:
         """The stored Lease, None when it was deleted, False when it is not what the action is based on."""
         live = self.leases.get(action.name)
         if (live.version if live else None) != (action.lease.version if action.lease else None):
@@ -230,7 +298,7 @@ class Server:
             return None
         self.version += 1
         holder = "" if action.do is LeaseVerb.RELEASE else identity
-        self.leases[action.name] = Lease(action.name, holder, str(self.version), uid="u")
+        self.leases[action.name] = Lease(action.name, holder, str(self.version), uid="u", duration=duration)
         return self.leases[action.name]
 
 
@@ -264,6 +332,7 @@ class World:
     terms: Terms
     calm: float
     drains: tuple[float, ...] = (0.0, 0.5, 7.0)  # seconds that the work of a shard may take to end
+    upgraded: Terms | None = None  # the terms of every second replica
     now: float = 0.0
     server: Server = field(default_factory=Server)
     processes: list[Process] = field(default_factory=list)
@@ -308,7 +377,8 @@ class World:
         """A new replica, with a clock of its own."""
         rough = self.now < self.calm
         rate = self.random.uniform(0.9, 1.1) if rough else 1.0
-        process = Process(ElectionState(identity, SHARDS, self.terms), rate, self.random.uniform(0, 1e6))
+        terms = self.upgraded if self.upgraded and len(self.processes) % 2 else self.terms
+        process = Process(ElectionState(identity, SHARDS, terms), rate, self.random.uniform(0, 1e6))
         self.processes.append(process)
         self.look(process)
         self.turn(process)
@@ -414,7 +484,7 @@ class World:
             process.view = on_failure(process.view, action, stale=False)
             after()
 
-        self.request(process, lambda: self.server.act(action, process.view.me), done, failed)
+        self.request(process, lambda: self.server.act(action, process.view.me, process.view.terms.lease), done, failed)
 
 
 def overlaps(world: World) -> list[tuple[list[float], list[float]]]:
@@ -442,12 +512,24 @@ def simulate(seed: int, terms: Terms) -> World:
 @pytest.mark.soak
 def test_two_fences_of_one_shard_are_never_open_at_once(seed):
     """Whatever is stopped, crashes, comes late or gets lost, with clocks that differ by a fifth; and afterwards all is held."""
-    world = simulate(seed, Terms())
+    world = simulate(seed, SHORT)
     assert overlaps(world) == []
     alive = [process for process in world.processes if not process.dead and not process.view.stopping]
     for shard in range(SHARDS):
         holders = [process.view.me for process in alive if open_until(process.view, shard) is not None]
         assert holders == [owner(shard, [process.view.me for process in alive], SHARDS)]
+
+
+@settings(max_examples=25, deadline=None)
+@given(st.integers(0, 2**32))
+@pytest.mark.soak
+def test_replicas_with_different_terms_never_have_one_shard_at_once(seed):
+    """As during a rolling upgrade: each replica respects the duration that the holder has stored."""
+    world = World(Random(seed), SHORT, calm=90.0, upgraded=replace(Terms(), margin=8.0))  # clocks differ by a fifth here
+    for n in range(3):
+        world.start(f"m{n}")
+    world.run(90.0)
+    assert overlaps(world) == []
 
 
 def crash(process: Process) -> None:
@@ -465,7 +547,7 @@ def leave(process: Process) -> None:
 @given(seed=st.integers(0, 2**32), moment=st.floats(20, 21))
 def test_the_other_replica_has_all_shards_in_time(end, seconds, seed, moment):
     """Within two seconds when a replica leaves and within six when it crashes, at whatever moment between two renewals."""
-    world = World(Random(seed), Terms(), calm=0.0, drains=(0.0,))
+    world = World(Random(seed), SHORT, calm=0.0, drains=(0.0,))
     world.start("m0")
     world.start("m1")
     world.run(moment)
@@ -478,11 +560,11 @@ def test_the_other_replica_has_all_shards_in_time(end, seconds, seed, moment):
 
 def test_the_simulation_would_notice():
     """With a fence longer than the lease it finds the overlap that a margin prevents."""
-    assert any(overlaps(simulate(seed, replace(Terms(), margin=-2.0))) for seed in range(20))
+    assert any(overlaps(simulate(seed, replace(SHORT, margin=-2.0))) for seed in range(20))
 
 
 def test_the_simulation_is_not_empty():
     """Shards change hands in it, many times."""
-    world = simulate(1, Terms())
+    world = simulate(1, SHORT)
     assert sum(len(process.spans) for process in world.processes) > 10
     assert all(isinstance(seen, ObservedLease) for process in world.processes for seen in process.view.seen.values())

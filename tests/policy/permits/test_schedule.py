@@ -11,7 +11,7 @@ from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from policy.kube.timestamps import LATEST, format_time, parse_time
 from policy.permits.lifecycle import expire, fail
-from policy.permits.schedule import Action, Due, due, ending
+from policy.permits.schedule import Action, Due, due, ending, seconds_left, standby_delay
 from policy.permits.snapshot import Snapshot
 from tests.policy.permits.build import MADE, NOW, TOM, active, approved, at, begun, in_phase, permit, requested, rules, snapshot
 
@@ -187,3 +187,16 @@ def test_access_of_a_permit_that_is_being_deleted_is_pressing() -> None:
     deleted = permit(active() | {"processedItems": [ITEM]})
     deleted["metadata"] = deleted["metadata"] | {"deletionTimestamp": "2026-08-31T10:00:00Z"}
     assert ending(deleted, NOW)
+
+
+@pytest.mark.parametrize(
+    ("until", "seconds"), [(format_time(NOW + timedelta(minutes=1)), 60.0), (format_time(NOW), None), ("", None), ("soon", None)]
+)
+def test_a_standby_replica_waits_for_the_end(until: str, seconds: float | None) -> None:
+    """There is nothing to wait for without an end in the future."""
+    assert seconds_left({"status": {"active": {"until": until}}}, NOW) == seconds
+
+
+def test_a_standby_replica_retries_quickly_at_first_and_then_once_a_minute() -> None:
+    """A permit whose target cannot be deleted may be overdue for days."""
+    assert [standby_delay(attempts) for attempts in (0, 1, 2, 3, 7, 10_000)] == [1.5, 1.0, 2.0, 4.0, 60.0, 60.0]

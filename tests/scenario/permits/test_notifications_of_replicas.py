@@ -10,7 +10,7 @@ from tests.scenario.permits.test_notifications import complete
 from tests.scenario.permits.test_replicas import _unregister, ask, bindings, in_phase, space, template
 from tests.support.api import eventually
 from tests.support.names import fresh
-from tests.support.process import Place, Replica
+from tests.support.process import SHORT_LEASES, Place, Replica
 from tests.support.receiver import TOKEN, WRITTEN_KEY, Receiver
 
 __all__ = ["space"]
@@ -36,7 +36,8 @@ def test_every_transition_arrives_although_the_receiver_fails_and_the_sender_is_
     place.api.create(receiver.secret(name)).expect(201)
 
     def start() -> Replica:
-        replica = place.replica("--admission-url", "https://127.0.0.1:0", "--notification-secret", name, "--log-level", "debug")
+        options = ("--admission-url", "https://127.0.0.1:0", "--notification-secret", name, "--log-level", "debug")
+        replica = place.replica(*options, *SHORT_LEASES)
         replica.ready()
         return replica
 

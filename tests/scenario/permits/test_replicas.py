@@ -29,8 +29,8 @@ TRAIL = [
     ("Active", "ActivatedBySystem"),
     ("Expired", "ExpiredBySystem"),
 ]
-TAKEOVER = 12.0
-"""Seconds in which what a dead replica had is certainly another's, and done, on a machine that is busy."""
+TAKEOVER = 60.0
+"""Seconds in which the Leases of a dead replica expire, and another replica records the ends, on a busy machine."""
 
 
 @pytest.fixture
@@ -117,7 +117,7 @@ def reached(time: datetime) -> None:
 
 
 def test_access_ends_when_the_replica_in_charge_is_killed_at_its_end(place: Place, replicas: list[Replica], space: str) -> None:
-    """SIGKILL at `until`, of the replica that also serves admission: the other one takes back what both had given."""
+    """SIGKILL at `until`, of the replica that also serves admission: the other one revokes all access before it takes over."""
     _, victim = replicas
     template(place, space, "30s")
     for _ in range(PERMITS):
@@ -127,7 +127,8 @@ def test_access_ends_when_the_replica_in_charge_is_killed_at_its_end(place: Plac
     reached(min(parse_time(permit["status"]["active"]["until"]) for permit in active))
     victim.kill()
     reached(max(parse_time(permit["status"]["active"]["until"]) for permit in active))
-    eventually(lambda: not bindings(place, space), timeout=TAKEOVER)
+    eventually(lambda: not bindings(place, space))
+    assert len(place.shards(victim)) == 2, "access ended only after the takeover"
     over = eventually(lambda: in_phase(place, space, "Expired"), timeout=TAKEOVER)
     keys = public_keys(place.api.get(ref("v1", "ConfigMap", KEYS, NAMESPACE)).expect(200).body)
     for permit in over:

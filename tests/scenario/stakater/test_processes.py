@@ -13,7 +13,7 @@ from apis.stakater import LEGACY, V1, V2, V2_VERSION, VERSION
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.names import fresh
 from tests.support.ownership import marks
-from tests.support.process import LEASES, Place, Replica, failed_start, uninstalled
+from tests.support.process import LEASES, SHORT_LEASES, Place, Replica, failed_start, uninstalled
 from tests.support.stage import config_map, group
 from tests.support.v2 import settings
 
@@ -156,7 +156,8 @@ def v1_deployed(api: Api, home: str, template: Manifest) -> Manifest:
 
 def of_v2(families: Place) -> Replica:
     """A process for v2 alone."""
-    return families.replica("--family=stakater-v2", f"--kind={V2}", f"--template-v2-service-account={families.home}/runner")
+    account = f"--template-v2-service-account={families.home}/runner"
+    return families.replica("--family=stakater-v2", f"--kind={V2}", account, *SHORT_LEASES)
 
 
 @pytest.mark.soak
