@@ -313,6 +313,13 @@ def test_run_refuses_switches_that_it_cannot_mean(
     assert started == []
 
 
+def test_run_takes_the_lease_terms_as_durations_or_seconds(started: list[Any]) -> None:
+    """The flags have the names and the syntax of Flux's."""
+    terms = "--leader-election-lease-duration=1m30s --leader-election-renew-deadline=60 --leader-election-retry-period=500ms"
+    assert call("run", *terms.split()).exit_code == 0
+    assert (started[1].terms.lease, started[1].terms.fence, started[1].terms.retry) == (90, 60, 0.5)
+
+
 def kinds_named(*names: str) -> frozenset[Kind]:
     """Kinds by `KIND.GROUP`."""
     return frozenset(kind for kind in kinds(EVERY) if str(kind) in names)
@@ -327,6 +334,8 @@ def kinds_named(*names: str) -> frozenset[Kind]:
         pytest.param(["--kind", "ConfigMap"], "is not a kind of parent: the kinds are", id="a kind"),
         pytest.param(["--listen", "8080"], "is not ADDRESS:PORT", id="an address"),
         pytest.param(["--allow-service-account", "a/b/c"], "is not NAMESPACE/NAME", id="an account"),
+        pytest.param(["--leader-election-retry-period", "soon"], "is not a duration such as 35s", id="a duration"),
+        pytest.param(["--leader-election-lease-duration", "15s"], "renew deadline (30s) must be shorter", id="unsafe terms"),
         pytest.param(["--workers", "0"], "0 is not in the range", id="a number"),
         pytest.param(["--admission-url", "http://h:1"], "must be https://HOST:PORT", id="a URL"),
         pytest.param(["--admission-url", "https://h:1", "--admission-service", "a/b:1"], "must be omitted", id="two places"),
