@@ -119,6 +119,9 @@ def served(handle: Handle, context: SSLContext | None = None) -> Iterator[Host]:
         def do_HEAD(self) -> None:
             self.do_GET()
 
+        def do_POST(self) -> None:
+            self.do_GET()
+
         def log_message(self, *_: Any) -> None:
             """Nothing: `asked` has it."""
 

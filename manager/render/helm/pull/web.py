@@ -17,6 +17,7 @@ from urllib.parse import SplitResult, quote, urljoin, urlsplit
 
 from manager.render.helm.pull.errors import InvalidChart, Unreachable
 from manager.render.helm.pull.job import PullLimits
+from manager.transport.tls import client_context
 from policy.chart_addresses import Address, Network, refusal
 
 PORTS: Final = {"http": 80, "https": 443}
@@ -153,10 +154,7 @@ _KINDS: Final[Mapping[str, Callable[[str, int, AddressFilter, float], HTTPConnec
 @cache
 def _trust() -> ssl.SSLContext:
     """The system's authorities, or those that SSL_CERT_FILE and SSL_CERT_DIR name."""
-    context = ssl.create_default_context()
-    # Authorities without key identifiers, which Go takes, would be refused from Python 3.13 on.
-    context.verify_flags &= ~ssl.VERIFY_X509_STRICT
-    return context
+    return client_context()
 
 
 def _read(response: HTTPResponse, host: str, bound: int) -> HttpAnswer:

@@ -1,0 +1,195 @@
+"""The `oidc` auth provider against a mock issuer that rotates its refresh token."""
+
+import asyncio
+import json
+import time
+from base64 import b64decode, urlsafe_b64encode
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from pathlib import Path
+from ssl import SSLContext
+from typing import Any
+from urllib.parse import parse_qsl
+
+import pytest
+import yaml
+
+from apis.problems import Invalid, Problem, Unavailable
+from manager.kube.config import load
+from tests.manager.kube.auth.setting import CANARY, OTHER, ROOT, Ask, Setting, encoded, shown
+from tests.support.charts import Answer, Request, served
+from tests.support.proxies import forward_proxy
+
+DISCOVERY = "/.well-known/openid-configuration"
+
+
+def jwt(expiry: float) -> str:
+    """An ID token that contains the canary."""
+    return f"{CANARY}.{urlsafe_b64encode(json.dumps({'exp': expiry}).encode()).decode().rstrip('=')}.{CANARY}"
+
+
+FRESH = jwt(time.time() + 86400)
+ACCEPTED = {"authorization": f"Bearer {FRESH}"}
+
+
+def as_json(status: int = 200, **body: Any) -> Answer:
+    """A JSON response."""
+    return Answer(status, json.dumps(body).encode(), {"Content-Type": "application/json"})
+
+
+@dataclass
+class Issuer:
+    """Accepts each refresh token once. `secret` is expected in the header; without one, `client_id` is expected in the form."""
+
+    port: int = 0
+    secret: str = ""
+    forms: list[dict[str, str]] = field(default_factory=list)
+    special: dict[str, Answer] = field(default_factory=dict)
+    refreshes: int = 0
+
+    def __call__(self, request: Request) -> Answer:
+        """Respond to a request."""
+        form = dict(parse_qsl(request.rfile.read(int(request.headers.get("Content-Length", 0))).decode()))
+        self.forms += [form] if form else []
+        if request.path in self.special:
+            return self.special[request.path]
+        if request.command == "GET":
+            return as_json(token_endpoint=f"https://{request.headers['Host']}/token")
+        login = b64decode(request.headers.get("Authorization", "")[6:]).decode()
+        if not (login == f"cli:{self.secret}" if self.secret else form.get("client_id") == "cli"):
+            return as_json(401, error="invalid_client")
+        if form["refresh_token"] != f"{CANARY}-{self.refreshes}":
+            return as_json(400, error="invalid_grant", error_description=form["refresh_token"])
+        self.refreshes += 1
+        return as_json(access_token="a", id_token=FRESH, refresh_token=f"{CANARY}-{self.refreshes}")
+
+    def user(self, changes: dict[str, Any] | None = None) -> dict[str, Any]:
+        """A user whose ID token has expired."""
+        config = {
+            "idp-issuer-url": f"https://127.0.0.1:{self.port}/",
+            "idp-certificate-authority-data": encoded(ROOT.certificate),
+            "client-id": "cli",
+            "id-token": jwt(1),
+            "refresh-token": f"{CANARY}-0",
+        } | (changes or {})
+        return {"auth-provider": {"name": "oidc", "config": {key: value for key, value in config.items() if value}}}
+
+
+@pytest.fixture
+def issuer(tls: SSLContext) -> Iterator[Issuer]:
+    """The issuer, served over TLS."""
+    mock = Issuer()
+    with served(mock, tls) as host:
+        mock.port = host.port
+        yield mock
+
+
+def saved(path: str) -> dict[str, str]:
+    """The provider's settings in the file."""
+    return dict(yaml.safe_load(Path(path).read_text())["users"][0]["user"]["auth-provider"]["config"])
+
+
+@pytest.mark.parametrize("secret", ["", CANARY])
+async def test_an_expired_token_is_refreshed_once_and_saved(setting: Setting, issuer: Issuer, ask: Ask, secret: str) -> None:
+    """A public client has no secret. The kubeconfig is a link, and stays one."""
+    issuer.secret = secret
+    target, link = setting.config(issuer.user({"client-secret": secret})), setting.folder / "link"
+    link.symlink_to(target)
+    assert [await ask(f"{setting.file('empty', '')}:{link}") for _ in range(2)] == [ACCEPTED, ACCEPTED]
+    assert issuer.refreshes == 1
+    assert (
+        saved(target)
+        == issuer.user({"client-secret": secret, "id-token": FRESH, "refresh-token": f"{CANARY}-1"})["auth-provider"]["config"]
+    )
+
+
+async def test_concurrent_clients_use_the_refresh_token_once(setting: Setting, issuer: Issuer, copyhold: Ask) -> None:
+    """The controller loads its kubeconfig twice, and issuers end the session if a refresh token is reused."""
+    path = setting.config(issuer.user())
+    assert await asyncio.gather(copyhold(path), copyhold(path)) == [ACCEPTED, ACCEPTED]
+    assert issuer.refreshes == 1
+
+
+@pytest.mark.parametrize("file", ["roots", "idp.crt"])
+async def test_the_issuer_is_verified_by_the_system_or_a_file(setting: Setting, issuer: Issuer, ask: Ask, file: str) -> None:
+    """`roots` is the system's bundle."""
+    path = setting.file(file, ROOT.certificate)
+    user = issuer.user({"idp-certificate-authority-data": None, "idp-certificate-authority": file != "roots" and path})
+    assert await ask(setting.config(user)) == ACCEPTED
+
+
+@pytest.mark.parametrize("authority", [None, encoded(OTHER.certificate)], ids=["system", "other CA"])
+async def test_an_untrusted_issuer_receives_nothing(setting: Setting, issuer: Issuer, authority: str | None) -> None:
+    """The cluster's CA and its `insecure-skip-tls-verify` do not apply to the issuer."""
+    path = setting.config(issuer.user({"idp-certificate-authority-data": authority}), {"insecure-skip-tls-verify": True})
+    with pytest.raises(Unavailable, match=r"not trusted.*idp-certificate-authority"):
+        await load(path)
+    assert issuer.forms == []
+
+
+async def test_the_issuer_is_reached_through_https_proxy(
+    setting: Setting, issuer: Issuer, ask: Ask, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The cluster is on loopback, so it is not proxied."""
+    async with forward_proxy() as proxy:
+        monkeypatch.setenv("HTTPS_PROXY", f"127.0.0.1:{proxy.port}")
+        assert await ask(setting.config(issuer.user({"idp-issuer-url": f"https://idp.example.test:{issuer.port}"}))) == ACCEPTED
+    assert set(proxy.asked) == {"CONNECT idp.example.test"}
+
+
+async def test_redirects_on_the_issuer_are_followed(setting: Setting, issuer: Issuer, ask: Ask) -> None:
+    """Both the discovery and the token request are redirected."""
+    issuer.special = {DISCOVERY: Answer(302, headers={"Location": "/a"}), "/token": Answer(307, headers={"Location": "/b"})}
+    assert await ask(setting.config(issuer.user())) == ACCEPTED
+
+
+async def test_the_refresh_token_goes_to_no_other_server(setting: Setting, issuer: Issuer, tls: SSLContext) -> None:
+    """Neither a token endpoint without TLS nor a redirect receives it."""
+    with served(issuer) as plain, served(issuer, tls) as other:
+        for special in (
+            {DISCOVERY: as_json(token_endpoint=f"http://127.0.0.1:{plain.port}/token")},
+            {DISCOVERY: Answer(302, headers={"Location": f"http://127.0.0.1:{plain.port}/"})},
+            {"/token": Answer(307, headers={"Location": f"https://127.0.0.1:{other.port}/x"})},
+        ):
+            issuer.special = special
+            with pytest.raises(Invalid, match="idp-issuer-url"):
+                await load(setting.config(issuer.user()))
+    assert plain.asked == other.asked == []
+
+
+async def test_a_rotated_refresh_token_is_saved_without_an_id_token(setting: Setting, issuer: Issuer) -> None:
+    """The old one is no longer valid."""
+    issuer.special = {"/token": as_json(refresh_token="new")}
+    path = setting.config(issuer.user())
+    with pytest.raises(Invalid, match="scope `openid`"):
+        await load(path)
+    assert saved(path)["refresh-token"] == "new"
+
+
+@pytest.mark.parametrize(
+    ("changes", "special", "kind", "words"),
+    [
+        ({"refresh-token": None}, {}, Invalid, "no `refresh-token`; log in again"),
+        ({"refresh-token": None, "id-token": CANARY}, {}, Invalid, "log in again"),
+        ({"refresh-token": CANARY}, {}, Invalid, "status 400, invalid_grant"),
+        ({"client-id": None}, {}, Invalid, "client-id` is missing"),
+        ({"idp-issuer-url": f"http://{CANARY}@idp.example.test"}, {}, Invalid, "use HTTPS"),
+        ({"idp-certificate-authority-data": encoded(CANARY)}, {}, Invalid, "no PEM certificate"),
+        ({}, {DISCOVERY: Answer(404, CANARY.encode())}, Invalid, "no OpenID configuration"),
+        ({}, {DISCOVERY: Answer(302, headers={"Location": DISCOVERY})}, Invalid, "redirects too often"),
+        ({}, {"/token": as_json(400, error=CANARY)}, Invalid, "status 400"),
+        ({}, {"/token": Answer(200, CANARY.encode())}, Invalid, "refused by the issuer"),
+        ({}, {"/token": Answer(503, CANARY.encode())}, Unavailable, "status 503"),
+        ({}, {"/token": Answer(200, CANARY.encode(), {"Content-Length": "99"})}, Unavailable, "no valid HTTP response"),
+        ({}, {"/token": as_json(id_token=f"{CANARY}\nx")}, Invalid, "line break"),
+    ],
+)
+async def test_a_failed_refresh_quotes_no_token(
+    setting: Setting, issuer: Issuer, changes: dict[str, Any], special: dict[str, Answer], kind: type[Problem], words: str
+) -> None:
+    """The message names the file, the user and the cause."""
+    issuer.special = special
+    path = setting.config(issuer.user(changes))
+    with pytest.raises(kind, match=f"{path}: user 'u': .*{words}") as caught:
+        await load(path)
+    assert CANARY not in shown(caught.value)

@@ -1,0 +1,119 @@
+"""Requests and watches through HTTP, HTTPS and SOCKS5 proxies."""
+
+import asyncio
+from collections.abc import Callable
+from ssl import SSLContext
+
+import pytest
+import uvloop
+
+from apis.problems import Unavailable
+from manager.kube.config import in_cluster, load
+from manager.transport.client import Client
+from manager.transport.endpoint import Endpoint
+from tests.manager.kube.auth.setting import CANARY, OTHER, ROOT, Ask, Setting, echo, encoded, shown
+from tests.support.charts import served
+from tests.support.proxies import forward_proxy
+
+TOKEN = {"authorization": "Bearer t"}
+METHODS = {"http": "CONNECT", "https": "CONNECT", "socks5": "SOCKS"}
+LOGIN, IN_URL = f"me:{CANARY}@/".encode(), f"me:{CANARY}%40%2F"
+
+
+async def watch(endpoint: Endpoint) -> bytes:
+    """The body of a streamed response."""
+    client = Client(endpoint)
+    try:
+        async with client.stream("/") as stream:
+            return await stream.read()
+    finally:
+        await client.close()
+
+
+@pytest.mark.parametrize("host", ["api.example.test", "127.0.0.1", "[::1]"])
+@pytest.mark.parametrize("scheme", METHODS)
+async def test_proxy_url_is_used(
+    setting: Setting, ask: Ask, tls: SSLContext, scheme: str, host: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """It also applies to loopback, and the environment does not override it."""
+    monkeypatch.setenv("NO_PROXY", "*")
+    async with forward_proxy(LOGIN, tls if scheme == "https" else None) as proxy:
+        cluster = {"server": f"https://{host}:{setting.port}", "proxy-url": f"{scheme}://{IN_URL}@127.0.0.1:{proxy.port}"}
+        assert await ask(setting.config(cluster=cluster)) == TOKEN
+    assert proxy.asked == [f"{METHODS[scheme]} {host.strip('[]')}"]
+
+
+@pytest.mark.parametrize("name", ["HTTPS_PROXY", "https_proxy"])
+async def test_the_environment_selects_a_proxy(setting: Setting, ask: Ask, name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The proxy resolves the name."""
+    async with forward_proxy() as proxy:
+        monkeypatch.setenv(name, f"http://127.0.0.1:{proxy.port}")
+        assert await ask(setting.config(cluster={"server": f"https://api.example.test:{setting.port}"})) == TOKEN
+    assert proxy.asked == ["CONNECT api.example.test"]
+
+
+@pytest.mark.parametrize(("scheme", "method"), [("http", "GET"), ("socks5", "SOCKS")])
+async def test_a_server_without_tls_is_proxied(setting: Setting, ask: Ask, scheme: str, method: str) -> None:
+    """An HTTP proxy receives the request itself, and no CONNECT."""
+    with served(echo) as host:
+        async with forward_proxy(LOGIN) as proxy:
+            url = f"{scheme}://{IN_URL}@127.0.0.1:{proxy.port}"
+            await ask(setting.config(cluster={"server": f"http://api.example.test:{host.port}", "proxy-url": url}))
+    assert (proxy.asked, host.asked) == ([f"{method} api.example.test"], ["/echo"])
+
+
+@pytest.mark.parametrize("loop", [asyncio.new_event_loop, uvloop.new_event_loop], ids=["asyncio", "uvloop"])
+@pytest.mark.parametrize("scheme", METHODS)
+def test_a_pod_watches_through_a_proxy(
+    setting: Setting, tls: SSLContext, scheme: str, loop: Callable[[], asyncio.AbstractEventLoop], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The two event loops implement TLS inside TLS differently."""
+    setting.file("ca.crt", ROOT.certificate)
+    setting.file("token", "t")
+
+    async def run() -> None:
+        async with forward_proxy(tls=tls if scheme == "https" else None) as proxy:
+            monkeypatch.setenv("HTTPS_PROXY", f"{scheme}://127.0.0.1:{proxy.port}")
+            assert b"Bearer t" in await watch(in_cluster("api.example.test", setting.port, setting.folder))
+
+    with asyncio.Runner(loop_factory=loop) as runner:
+        runner.run(run())
+
+
+@pytest.mark.parametrize(
+    ("url", "cluster", "words"),
+    [
+        ("http://me:{0}@127.0.0.1:{1}", {}, "requires a valid user name and password"),
+        ("socks5://me:{0}@127.0.0.1:{1}", {}, "requires a valid user name and password"),
+        ("socks5://127.0.0.1:{1}", {}, "requires a valid user name and password"),
+        ("http://me:{0}@127.0.0.1:1", {}, "no connection to the proxy 127.0.0.1:1"),
+        ("http://me:{0}@127.0.0.1:{2}", {}, "check the scheme and the port"),
+        (
+            "http://me:{0}%40%2F@127.0.0.1:{1}",
+            {"certificate-authority-data": encoded(OTHER.certificate)},
+            "through .* not trusted",
+        ),
+    ],
+)
+async def test_a_proxy_failure_names_the_proxy(
+    setting: Setting, copyhold: Ask, url: str, cluster: dict[str, str], words: str
+) -> None:
+    """Its password is not shown, even if the proxy repeats it."""
+    async with forward_proxy(LOGIN) as proxy:
+        with pytest.raises(Unavailable, match=words) as caught:
+            await copyhold(setting.config(cluster=cluster | {"proxy-url": url.format(CANARY, proxy.port, setting.port)}))
+    assert "(from `proxy-url`)" in caught.value.message
+    assert CANARY not in shown(caught.value)
+    assert encoded(f"me:{CANARY}") not in shown(caught.value)
+
+
+async def test_an_https_proxy_is_verified(setting: Setting, tls: SSLContext) -> None:
+    """An untrusted proxy receives no password."""
+    async with forward_proxy(LOGIN, tls) as proxy:
+        url = f"https://{IN_URL}@127.0.0.1:{proxy.port}"
+        endpoint = await load(
+            setting.config(cluster={"proxy-url": url, "certificate-authority-data": encoded(OTHER.certificate)})
+        )
+        with pytest.raises(Unavailable, match=r"certificate of the proxy .* is not trusted"):
+            await watch(endpoint)
+    assert proxy.asked == []
