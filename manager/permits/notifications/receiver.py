@@ -12,6 +12,7 @@ from urllib.parse import urlsplit
 from apis.meta import Manifest
 from apis.problems import Invalid
 from apis.reasons import Reason
+from manager.transport.tls import client_context, trust
 from policy.permits.slack import slack_message
 
 KEY_PREFIX = "whsec_"
@@ -76,7 +77,7 @@ def parse_receiver(secret: Manifest | None, place: str) -> Receiver:
         raise invalid("key", f"set it to the output of `echo {KEY_PREFIX}$(openssl rand -base64 32)`, or set `format` to `slack`")
     try:
         tls = _tls(authority)
-    except (ssl.SSLError, TypeError, ValueError):
+    except ValueError:
         raise invalid("ca.crt", "set it to PEM-encoded certificates") from None
     return Receiver(url, Format(form or Format.JSON), decoded, tls, proxy)
 
@@ -100,8 +101,7 @@ def _decode_key(text: str) -> bytes:
 @lru_cache(maxsize=16)
 def _tls(authority: str) -> ssl.SSLContext:
     """Trusts the system's CAs and `authority`. It is cached, because loading them blocks the event loop."""
-    context = ssl.create_default_context()
-    context.verify_flags &= ~ssl.VERIFY_X509_STRICT  # Python 3.13 would refuse private CAs that Go and curl accept
+    context = client_context()
     if authority:
-        context.load_verify_locations(cadata=authority)
+        trust(context, authority)
     return context
