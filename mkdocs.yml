@@ -38,6 +38,7 @@ nav:
   - Guides:
       - guides/install.md
       - guides/platforms.md
+      - guides/connect.md
       - guides/upgrade.md
       - guides/uninstall.md
       - guides/copy-a-secret.md
