@@ -2,16 +2,20 @@
 
 import asyncio
 from collections.abc import Callable
+from pathlib import Path
 from ssl import SSLContext
 
 import pytest
 import uvloop
+import yaml
 
 from apis.problems import Unavailable
+from manager.kube.client import ApiCluster
 from manager.kube.config import in_cluster, load
 from manager.transport.client import Client
 from manager.transport.endpoint import Endpoint
 from tests.manager.kube.auth.setting import CANARY, OTHER, ROOT, Ask, Setting, echo, encoded, shown
+from tests.realserver.access import Access
 from tests.support.charts import served
 from tests.support.proxies import forward_proxy
 
@@ -117,3 +121,20 @@ async def test_an_https_proxy_is_verified(setting: Setting, tls: SSLContext) -> 
         with pytest.raises(Unavailable, match=r"certificate of the proxy .* is not trusted"):
             await watch(endpoint)
     assert proxy.asked == []
+
+
+@pytest.mark.parametrize("scheme", ["http", "socks5"])
+async def test_an_api_server_is_reached_through_a_proxy(server: Access, tmp_path: Path, scheme: str) -> None:
+    """The server accepts the kubeconfig's impersonation, and the requests share one tunnel."""
+    path = server.kubeconfig(tmp_path / "config", as_user="eve", groups=["auditors"])
+    document = yaml.safe_load(path.read_text())
+    async with forward_proxy() as proxy:
+        document["clusters"][0]["cluster"]["proxy-url"] = f"{scheme}://127.0.0.1:{proxy.port}"
+        path.write_text(yaml.safe_dump(document))
+        client = Client(await load(str(path), allow_as=True))
+        try:
+            users = [await ApiCluster(client).user_info() for _ in range(2)]
+        finally:
+            await client.close()
+    assert [(user["username"], user["groups"][0]) for user in users] == [("eve", "auditors")] * 2
+    assert len(proxy.asked) == 1
