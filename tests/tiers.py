@@ -14,6 +14,8 @@ from xdist.scheduler import LoadFileScheduling
 TESTS = Path(__file__).parent
 
 AREAS = {
+    "faults": ("scenario/test_random_faults.py", "scenario/test_proxied.py"),
+    "oldest": ("oldest/*",),
     "leases": (
         "*/test_lease.py",
         "*/test_replicas.py",

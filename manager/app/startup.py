@@ -10,7 +10,7 @@ from typing import TypeVar
 
 import structlog
 
-from apis.problems import Unavailable
+from apis.problems import Conflict, Gone, Problem, Stale, Unavailable
 
 log = structlog.get_logger("copyhold")
 
@@ -34,19 +34,21 @@ class Startup:
         self._reached = False
 
     async def step(self, what: str, attempt: Callable[[], Awaitable[T]]) -> T:
-        """Return the result of `attempt`, which is repeated while it is Unavailable. Raises problems that need the user."""
+        """Return the result of `attempt`, which is repeated after transient problems. Raises the problems that need the user."""
         self.waiting = [what]
         for failures in count():
             try:
                 result = await attempt()
                 break
-            except Unavailable as problem:
+            except (Gone, Conflict):
+                raise
+            except (Unavailable, Stale) as problem:  # Stale: another replica is starting too, and wrote first
                 self._failed(what, problem)
                 await self._sleep(min(LAST, FIRST * 2.0 ** min(failures, 16)))
         self.waiting, self._reached = [], True
         return result
 
-    def _failed(self, what: str, problem: Unavailable) -> None:
+    def _failed(self, what: str, problem: Problem) -> None:
         self.waiting = [f"{what}: {problem}"]
         cause = problem.__cause__
         if isinstance(cause, ssl.SSLCertVerificationError) and not self._reached:

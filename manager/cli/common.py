@@ -261,14 +261,18 @@ async def connect(
     user: str | None = None,
     groups: tuple[str, ...] = (),
     heard: Heard | None = None,
+    allow_as: bool = False,
 ) -> AsyncIterator[ApiCluster]:
-    """The cluster of a kubeconfig, within the block, as `user` if one is named. Raises Invalid, Unavailable."""
+    """The cluster of a kubeconfig, within the block, as `user` if one is named. Raises Invalid, Unavailable.
+
+    `allow_as` accepts a kubeconfig user with `as`; see `load`.
+    """
     from manager.kube.client import ApiCluster
     from manager.kube.config import load
     from manager.transport.client import Client
     from manager.transport.endpoint import As
 
-    endpoint = await load(kubeconfig, context)
+    endpoint = await load(kubeconfig, context, allow_as=allow_as)
     if user is not None:
         endpoint = replace(endpoint, credentials=As(endpoint.credentials, user, groups))
     client = Client(endpoint)

@@ -39,8 +39,8 @@ log = structlog.get_logger("copyhold")
 SYNC_TIMEOUT = 10.0
 """Seconds that a reconcile waits for the first list of a kind before it continues without the list."""
 
-REPORT_DELAY = 30.0
-"""Seconds for which the watch of a kind of target may be down before the parents report it."""
+DISTRUST_DELAY = 30.0
+"""Seconds for which the watch of a kind of target may be down before reconciles read these targets from the API server."""
 
 REPAIR_DELAY = 5.0
 """Seconds after which the repair of the admission policies is retried if the API server was unavailable."""
@@ -74,21 +74,7 @@ class Informer:
     core: bool = False  # the controller cannot work without it
     outage: Outage = field(default_factory=Outage)
     problem: Problem | None = None  # the last failure
-    report: asyncio.TimerHandle | None = None
-    reported: bool = False  # the parents report the outage
-
-
-def _report_outage(stream: Informer, state: WatchState, lost: Callable[[], None]) -> None:
-    """Call `lost` when the watch has been down for `REPORT_DELAY` seconds."""
-
-    def report() -> None:
-        stream.reported = True
-        lost()
-
-    if stream.report is not None:
-        stream.report.cancel()
-    if state is WatchState.UNAVAILABLE:
-        stream.report = asyncio.get_running_loop().call_later(REPORT_DELAY - stream.outage.seconds(monotonic()), report)
+    distrust: asyncio.TimerHandle | None = None
 
 
 class Informers:
@@ -143,8 +129,8 @@ class Informers:
             self._settling.cancel()
         tasks = [stream.task for stream in self._streams.values()] + ([self._keeping] if self._keeping else [])
         for stream in self._streams.values():
-            if stream.report is not None:
-                stream.report.cancel()
+            if stream.distrust is not None:
+                stream.distrust.cancel()
         for task in tasks:
             task.cancel()
         await asyncio.gather(*tasks, return_exceptions=True)
@@ -152,13 +138,13 @@ class Informers:
 
     @property
     def open(self) -> int:
-        """The number of running watches."""
-        return len(self._streams)
+        """The number of running watches that are not down."""
+        return sum(not stream.down for stream in self._streams.values())
 
     def refused(self, resource: Resource) -> bool:
-        """Whether the controller cannot watch this kind. Its targets are then compared only at the resync."""
+        """Whether the controller may not watch this kind. Its targets are then compared only at the resync."""
         stream = self._streams.get(("target", resource.group, resource.kind))
-        return stream is not None and (stream.refused or stream.reported)
+        return stream is not None and stream.refused
 
     def hurry(self) -> None:
         """The API server responds again: end the back-off of all failed watches."""
@@ -235,8 +221,10 @@ class Informers:
                 seen()
             if state in (WatchState.FORBIDDEN, WatchState.GONE) and lost is not None:
                 lost()
-            if lost is not None:
-                _report_outage(stream, state, lost)
+            if stream.distrust is not None:
+                stream.distrust.cancel()
+            if state is WatchState.UNAVAILABLE and lost is not None:
+                stream.distrust = asyncio.get_running_loop().call_later(DISTRUST_DELAY - stream.outage.seconds(monotonic()), lost)
             if state is not WatchState.UNAVAILABLE:
                 stream.synced.set()
 
@@ -336,10 +324,6 @@ class Informers:
         def seen() -> None:
             self._index.mark_synced(group, kind)
             self._triggers.kind_seen(group, kind)
-            stream = self._streams["target", group, kind]
-            if stream.reported:
-                stream.reported = False
-                self._triggers.kind_unseen(group, kind)  # queues the parents, which then remove the report
 
         def lost() -> None:
             self._index.mark_synced(group, kind, synced=False)

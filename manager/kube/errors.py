@@ -46,6 +46,9 @@ from apis.reasons import Reason
 LIMIT = 600
 """Characters of a message that are kept."""
 
+PAGE_DELAY = 60.0
+"""The longest Retry-After of a proxy's page that is honoured. A maintenance page may ask for hours."""
+
 NOT_SERVED = b"404 page not found"
 """The plain text with which the API server answers for a path that it does not serve. Many proxies use the same text."""
 
@@ -121,7 +124,7 @@ def unexpected(request: RequestInfo, code: int, body: bytes, *, retry_after: str
     return Unavailable(
         f"{request.subject}: the response with HTTP status {code}{quoted} is not from the Kubernetes API: "
         "check the server address, and any proxy or load balancer in front of the API server",
-        retry_after=seconds,
+        retry_after=seconds and min(seconds, PAGE_DELAY),
         maybe_done=request.write,
     )
 
@@ -293,7 +296,7 @@ def _gone(answer: _Answer) -> Problem:
     name = _text(answer.details.get("name"))
     if "could not find the requested resource" in answer.text or not (name or '" not found' in answer.text):
         return Gone(answer.message, what="kind")  # a Status that names no object
-    if name not in answer.request.subject:  # a gateway to several clusters reports its own objects in the same form
+    if kind not in (None, plural) and name not in answer.request.subject:  # as a gateway to several clusters reports a cluster
         return Unavailable(answer.message, maybe_done=answer.request.write)
     return Gone(answer.message)
 

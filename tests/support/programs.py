@@ -53,7 +53,7 @@ class Programs:
 
     def find(self) -> Path:
         """The folder that holds the programs, built if need be. Raises `Unavailable`."""
-        folder = _cache() / self.module.name / self.version
+        folder = cache() / self.module.name / self.version
         if not self.missing(folder):
             return folder
         go = shutil.which("go")
@@ -123,7 +123,8 @@ def pinned(module: Path, package: str) -> str:
     return found.group(1)
 
 
-def _cache() -> Path:
+def cache() -> Path:
+    """The folder in which this project keeps programs."""
     home = os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache"
     return Path(home) / "copyhold"
 

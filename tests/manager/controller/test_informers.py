@@ -1,13 +1,21 @@
-"""What the manager makes of the lists and events of targets."""
+"""What the manager makes of the lists and events of targets, and of watches that fail."""
 
-from typing import cast
+import asyncio
+from collections.abc import AsyncIterator, Callable
+from typing import Any, cast
+
+import pytest
+from structlog.testing import capture_logs
 
 from apis.meta import Key, Manifest
+from apis.problems import Gone, Unavailable
+from manager.controller import informers
 from manager.controller.cache import Cache
 from manager.controller.informers import Informers
 from manager.controller.queue import Queue
 from manager.controller.triggers import Triggers
-from manager.kube.interfaces import Cluster, Listing
+from manager.kube.interfaces import Cluster, Event, Listing, Resource
+from manager.kube.resources import NAMESPACES
 from manager.reconcile.index import TargetIndex
 from policy.ssa.ownership import Live
 from tests.support.build import live
@@ -34,3 +42,66 @@ def test_what_a_list_does_not_have_is_gone_unless_it_was_written_later() -> None
     assert index.live(old) is None
     assert index.live(new) is not None
     assert index.live(there) is not None
+
+
+CONFIG_MAP = Resource("", "v1", "ConfigMap", "configmaps", namespaced=True)
+
+
+class Failing:
+    """A cluster whose lists work, and whose watches of some resources fail."""
+
+    def __init__(self, namespaces: list[Manifest], /, **failures: Exception) -> None:
+        self.namespaces, self.failures = namespaces, failures
+
+    async def list(self, resource: Resource, *_: Any, **__: Any) -> Listing:
+        """Only namespaces exist."""
+        return Listing(self.namespaces if resource == NAMESPACES else [], "1")
+
+    async def watch(self, resource: Resource, *_: Any, accepted: Callable[[], None], **__: Any) -> AsyncIterator[Event]:
+        """Fail, or stay open without an event."""
+        if resource.plural in self.failures:
+            raise self.failures[resource.plural]
+        accepted()
+        yield await asyncio.get_running_loop().create_future()
+
+
+async def started(cluster: Failing, cache: Cache, index: TargetIndex) -> Informers:
+    """The watches of a controller with ConfigMaps as targets."""
+    watches = Informers(cast(Cluster, cluster), cache, index, Triggers(cache, index, Queue(), {}, frozenset()), 1, 1, None)
+    await watches.start()
+    await watches.targets([CONFIG_MAP])
+    return watches
+
+
+async def test_only_core_watches_count_as_stalled(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A deleted CRD leaves no objects to miss. The index of a target kind is not trusted while its watch is down."""
+    monkeypatch.setattr(informers, "DISTRUST_DELAY", 0.0)
+    down, index = Unavailable("503"), TargetIndex()
+    cluster = Failing([], namespaces=down, configmaps=down, tenants=Gone("404", what="kind"))
+    watches = await started(cluster, Cache(), index)
+    try:
+        async with asyncio.timeout(10):
+            while index.synced("", "ConfigMap") or not watches.stalled(0):  # noqa: ASYNC110 - bounded polling
+                await asyncio.sleep(0)
+        (line,) = watches.stalled(0)
+        assert line.startswith("the watch of namespaces has been down for ")
+        assert line.endswith(": 503")
+        assert watches.stalled(3600) == []
+    finally:
+        await watches.stop()
+
+
+async def test_an_event_that_cannot_be_handled_is_logged_and_blocks_no_other(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The watch continues."""
+    handle, cache = Informers._namespace, Cache()
+
+    def failing(self: Informers, event: Event) -> None:
+        assert event.object["metadata"]["name"] != "first"
+        handle(self, event)
+
+    monkeypatch.setattr(Informers, "_namespace", failing)
+    with capture_logs() as lines:
+        watches = await started(Failing([{"metadata": {"name": name}} for name in ("first", "second")]), cache, TargetIndex())
+        await watches.stop()
+    assert list(cache.namespaces) == ["second"]
+    assert [line["event"] for line in lines] == ["watch failed with an internal error"]

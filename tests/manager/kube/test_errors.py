@@ -21,7 +21,7 @@ from apis.problems import (
     Unavailable,
 )
 from apis.reasons import Reason
-from manager.kube.errors import ANEW, LIMIT, RequestInfo, event_problem, problem
+from manager.kube.errors import ANEW, LIMIT, PAGE_DELAY, RequestInfo, event_problem, problem, unexpected
 
 APPLY = RequestInfo("PATCH", "ConfigMap team/limits", "configmaps", apply=True)
 READ = RequestInfo("GET", "ConfigMap team/limits", "configmaps")
@@ -165,6 +165,11 @@ def test_a_manifest_that_does_not_fit_its_schema_names_the_field(message: str, w
             status('namespaces "team" not found', name="team", kind="namespaces"),
             "object",
         ),
+        (
+            RequestInfo("PATCH", "RoleBinding team/binding", "rolebindings"),
+            status('rolebindings.rbac.authorization.k8s.io "role" not found', name="role", kind="rolebindings"),
+            "object",
+        ),
         (READ, b"404 page not found\n", "kind"),
         (READ, status("the server could not find the requested resource"), "kind"),
     ],
@@ -196,6 +201,11 @@ def test_a_404_about_another_object_does_not_mean_that_the_object_is_deleted() -
 def test_a_page_is_quoted_only_if_it_is_a_plain_sentence(page: str, quoted: bool) -> None:
     """A proxy may echo the request's headers."""
     assert (page in str(problem(READ, 400, page.encode()))) is quoted
+
+
+def test_a_page_cannot_delay_a_parent_for_hours() -> None:
+    """The parent would wait long after the maintenance has ended."""
+    assert unexpected(READ, 503, b"<html>", retry_after="7200").retry_after == PAGE_DELAY
 
 
 def test_a_version_that_the_server_has_not_reached_needs_a_new_list() -> None:

@@ -1,0 +1,99 @@
+"""The main paths of `copyhold run` on the oldest supported Kubernetes, which has no ValidatingAdmissionPolicy."""
+
+from collections.abc import Iterator
+
+import pytest
+
+from manager.transport.client import READ_TIMEOUT
+from tests.oldest.assets import find
+from tests.realserver.server import RealServer
+from tests.support.api import eventually, ref
+from tests.support.permit_requests import SERVING, granted, permit_namespace, phases, request_permit
+from tests.support.policies import refused
+from tests.support.process import Place, Replica, lasts
+from tests.support.process import place as places
+from tests.support.programs import Unavailable
+from tests.support.stage import VERSION, config_map, group
+
+pytestmark = pytest.mark.soak
+
+
+@pytest.fixture(scope="module")
+def place(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Place]:
+    """That control plane, with Copyhold installed."""
+    try:
+        programs = find()
+    except Unavailable as error:
+        pytest.skip(str(error))
+    with RealServer(programs) as server, places(server, tmp_path_factory.mktemp("oldest")) as prepared:
+        yield prepared
+
+
+@pytest.fixture(scope="module")
+def replica(place: Place) -> Replica:
+    """A replica that serves admission and holds all shards."""
+    started = place.replica(*SERVING)
+    started.ready()
+    place.settled(started)
+    return started
+
+
+@pytest.mark.usefixtures("replica")
+def test_targets_are_created_protected_updated_and_deleted(place: Place) -> None:
+    """A GlobalTenantResource follows its template and the namespaces of its tenant."""
+    tenant = place.tenant()
+    first = place.namespace(tenant)
+    parent = place.parent(tenant, group(config_map("settings", {"namespace": "{{ namespace.metadata.name }}"})))
+    place.ready(parent)
+    second = place.namespace(tenant)
+    wanted = {f"{name}/settings": {"namespace": name} for name in (first, second)}
+    eventually(lambda: {key: item["data"] for key, item in place.targets(parent).items()} == wanted)
+    target = config_map("settings", namespace=first)
+    eventually(lambda: refused(place.api.merge_patch(target, {"data": {"namespace": "x"}}, dryRun="All"), "copyhold-protection"))
+    place.edit(parent, group(config_map("renamed")))
+    eventually(lambda: set(place.targets(parent)) == {f"{first}/renamed", f"{second}/renamed"})
+    place.remove(parent)
+
+
+@pytest.mark.usefixtures("replica")
+def test_a_copy_follows_its_source_and_drift_is_repaired(place: Place) -> None:
+    """The copy is not protected, so a user can change it."""
+    tenant = place.tenant()
+    namespace = place.namespace(tenant)
+    source = place.api.create(config_map("source", {"a": "1"}, place.home)).expect(201).body
+    sources = [{"apiVersion": "v1", "kind": "ConfigMap", "namespace": place.home, "name": "source"}]
+    parent = place.parent(tenant, group(namespacedItems=sources, policy={"protect": False}))
+    copy = config_map("source", namespace=namespace)
+    place.ready(parent)
+    place.api.merge_patch(source, {"data": {"a": "2"}}).expect(200)
+    eventually(lambda: place.api.get(copy).expect(200).body["data"] == {"a": "2"})
+    place.api.delete(copy).expect(200)
+    eventually(lambda: place.api.get(copy).expect(200).body["data"] == {"a": "2"})
+    place.remove(parent)
+
+
+@pytest.mark.usefixtures("replica")
+def test_admission_refuses_a_parent_in_a_reserved_namespace(place: Place) -> None:
+    """The webhook enforces the policy."""
+    parent = ref(VERSION, "TenantResource", "refused", "kube-system") | {"spec": {"resources": [{"template": "x"}]}}
+    eventually(lambda: refused(place.api.create(parent, dryRun="All"), "copyhold-accounts"))
+
+
+@pytest.mark.usefixtures("replica")
+def test_a_permit_grants_access_and_ends(place: Place) -> None:
+    """The webhook signs the request, and the controller activates and revokes it."""
+    namespace = permit_namespace(place, "10s")
+    name = eventually(lambda: request_permit(place, namespace).expect(201)).body["metadata"]["name"]
+    eventually(lambda: granted(place, namespace) == [name])
+    eventually(lambda: phases(place, namespace) == {name: "Expired"}, timeout=30)
+    assert granted(place, namespace) == []
+
+
+def test_quiet_watches_are_not_reported(replica: Replica) -> None:
+    """This server sends no bookmarks on an idle watch, so the client's read timeout passes."""
+
+    def quiet() -> None:
+        assert replica.lines("watch interrupted") == []
+        assert replica.probe("/readyz")[0] == 200
+
+    lasts(READ_TIMEOUT + 15, quiet)
