@@ -96,6 +96,7 @@ class RunOptions:
     accounts: Mapping[Family, Identity] = field(default_factory=dict)  # who acts for Templates; else the example says it
     helm: tuple[str, ...] = ()
     chart_addresses: tuple[Network, ...] = ()
+    allow_chart_digest_mismatch: bool = False
     leaving: float = field(kw_only=True)
 
     def options(self, example: Example) -> Options:
@@ -173,7 +174,11 @@ class _Runner:
             await self._refuse_to_meddle()
         elector = ExampleElector(self.example.makes())
         webhook = await self._webhook() if self.example.admitted else None
-        charts = Charts(self.run_options.helm, allowed=self.run_options.chart_addresses)
+        charts = Charts(
+            self.run_options.helm,
+            allowed=self.run_options.chart_addresses,
+            allow_digest_mismatch=self.run_options.allow_chart_digest_mismatch,
+        )
         self.stack.push_async_callback(charts.close)
         wiring = Wiring(self.endpoint, options, elector, clock=self.clock, webhook=webhook, charts=charts)
         self.manager: InProcess = await self.stack.enter_async_context(

@@ -74,11 +74,13 @@ class Archives:
         *,
         latest: float = 60.0,
         concurrent: int = PULLS,
+        allow_digest_mismatch: bool = False,
     ) -> None:
         self._allowed, self._servers = tuple(allowed), tuple(servers)
         self._limits = limits or PullLimits()
         self._room = ROOM
         self._latest = latest
+        self._allow_digest_mismatch = allow_digest_mismatch
         self._folder: TempDir | None = None
         self._kept: OrderedDict[str, Archive] = OrderedDict()
         self._pulls: dict[str, asyncio.Task[Archive]] = {}
@@ -157,8 +159,12 @@ class Archives:
         if "pulled" in said:
             good = float("inf") if chart.exact else monotonic() + self._latest
             pulled = Pulled(**said["pulled"])
+            if pulled.digest_mismatch:
+                log.warning("chart does not match the digest in its index", chart=str(chart), digest=pulled.digest)
             return Archive(into, pulled.digest, pulled.size, pulled.remote_schema, good)
         why = f"failed to pull {chart}: {said.get('unreachable') or said.get('unfit')}"
+        if "unreachable" in said and any(name.lower() in ("http_proxy", "https_proxy") and environ[name] for name in environ):
+            why += " (chart pulls do not use HTTPS_PROXY or HTTP_PROXY)"
         raise RepositoryUnreachable(why) if "unreachable" in said else Invalid(Reason.HELM_FAILED, why)
 
     def _file(self) -> Path:
@@ -180,6 +186,7 @@ class Archives:
             allowed=self._allowed,
             servers=self._servers,
             limits=self._limits,
+            allow_digest_mismatch=self._allow_digest_mismatch,
         )
 
 

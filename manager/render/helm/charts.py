@@ -40,15 +40,22 @@ class Charts:
         latest: float = 60.0,
         concurrent_runs: int = RUNS,
         concurrent_pulls: int = PULLS,
+        allow_digest_mismatch: bool = False,
     ) -> None:
         """`binaries` are paths of helm, those on PATH when there are none; `servers` are hosts of API servers.
 
         `latest` is for how many seconds a pulled version that may move is good (none named, or a constraint).
+        `allow_digest_mismatch` accepts an archive that differs from the digest in its repository's index, and logs a warning.
         """
         self._limits = limits or binary.HelmLimits()
         self._programs = binary.Programs(binaries, self._limits)
         self._archives = Archives(
-            [str(network) for network in allowed], servers, pulls, latest=latest, concurrent=concurrent_pulls
+            [str(network) for network in allowed],
+            servers,
+            pulls,
+            latest=latest,
+            concurrent=concurrent_pulls,
+            allow_digest_mismatch=allow_digest_mismatch,
         )
         self._runs = asyncio.Semaphore(concurrent_runs)
         self._results: OrderedDict[str, str] = OrderedDict()

@@ -19,8 +19,8 @@ from manager.render.helm.pull.web import AddressFilter, Web
 def pull(job: PullJob) -> Pulled:
     """Pull, look through it, write it. Raises Failure; OSError when it cannot be written."""
     web = Web(AddressFilter(job.allowed, job.servers), job.limits)
-    archive = (registry if registry.speaks(job.url) else repository).pull(web, job)
-    found = Pulled(sha256(archive).hexdigest(), len(archive), leaves(archive, job.limits))
+    archive, mismatch = (registry.pull(web, job), False) if registry.speaks(job.url) else repository.fetch(web, job)
+    found = Pulled(sha256(archive).hexdigest(), len(archive), leaves(archive, job.limits), mismatch)
     with os.fdopen(os.open(job.into, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as file:
         file.write(archive)
     return found

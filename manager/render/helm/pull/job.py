@@ -38,6 +38,7 @@ class PullJob:
     allowed: tuple[str, ...] = ()
     servers: tuple[str, ...] = ()
     limits: PullLimits = field(default_factory=PullLimits)
+    allow_digest_mismatch: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,3 +48,4 @@ class Pulled:
     digest: str
     size: int
     remote_schema: bool
+    digest_mismatch: bool = False  # the archive differs from the digest in the repository's index

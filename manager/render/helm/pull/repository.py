@@ -13,15 +13,24 @@ from manager.render.helm.pull.web import REFUSED, HttpAnswer, Web, basic, join_u
 
 
 def pull(web: Web, job: PullJob) -> bytes:
-    """The archive. Raises Failure."""
+    """The archive. Raises PullError."""
+    return fetch(web, job)[0]
+
+
+def fetch(web: Web, job: PullJob) -> tuple[bytes, bool]:
+    """The archive, and whether it differs from the digest in the index. Raises PullError, also for a difference by default."""
     index = _get(web, job, _at(job.url, "index.yaml"), job.limits.index)
     entry = _choose(job, entries(index, job.name))
     url = _at(job.url, entry.url)
     # Some repositories are an index of what is in a registry.
     archive = _from_registry(web, job, url) if registry.speaks(url) else _get(web, job, url, job.limits.archive)
-    if entry.digest and sha256(archive).hexdigest() != entry.digest:
-        raise Unreachable("the archive does not match the digest in the index")
-    return archive
+    mismatch = entry.digest not in ("", sha256(archive).hexdigest())
+    if mismatch and not job.allow_digest_mismatch:
+        raise Unreachable(
+            "the archive does not match the digest in the index; update the index with `helm repo index`, or an administrator"
+            " can accept such archives with --allow-chart-digest-mismatch (chart value charts.allowDigestMismatch)"
+        )
+    return archive, mismatch
 
 
 def _at(repository: str, name: str) -> str:
