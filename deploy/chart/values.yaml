@@ -74,6 +74,8 @@ templatesV2:
 charts:
   # The size of the volume for downloaded charts. It counts towards the container's memory limit.
   room: 256Mi
+  # Accepts an archive that does not match the digest in its repository's index, as helm does. Each such pull logs a warning.
+  allowDigestMismatch: false
   # If `families` is not empty, this limit replaces the default of `resources.limits.memory` (1Gi), because helm needs memory too.
   # It has no effect if you set `resources.limits.memory` to another value.
   memoryLimit: 2Gi

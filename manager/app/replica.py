@@ -201,6 +201,7 @@ def _charts(settings: Settings, endpoint: Endpoint, stack: contextlib.AsyncExitS
     charts = Charts(
         settings.helm,
         allowed=settings.chart_addresses,
+        allow_digest_mismatch=settings.allow_chart_digest_mismatch,
         servers=servers,
         limits=HelmLimits(data=budget.helm.each),
         pulls=PullLimits(memory=budget.pull.each),

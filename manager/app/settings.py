@@ -34,6 +34,7 @@ class Settings:
     take_over: bool = False
     helm: tuple[str, ...] = ()
     chart_addresses: tuple[Network, ...] = ()
+    allow_chart_digest_mismatch: bool = field(default=False, kw_only=True)
     namespace: str = "copyhold-system"
     listen: str = ""
     identity: str = field(default_factory=socket.gethostname)

@@ -33,6 +33,7 @@ from manager.cli.completion import completion
 from manager.cli.explain import explain
 from manager.cli.family_options import (
     chart_addresses_option,
+    digest_mismatch_option,
     family_option,
     helm_option,
     template_account_option,
@@ -161,7 +162,7 @@ def release(kind: str, name: str, namespace: str, force: bool, kubeconfig: str |
         raise click.UsageError("Missing argument 'NAME': write KIND NAME or KIND/NAME")
 
     async def work() -> int:
-        async with connect(kubeconfig, context) as cluster:
+        async with connect(kubeconfig, context, allow_as=True) as cluster:
             resource = await resolve_kind(cluster, kind)
             if resource.namespaced and not namespace:
                 raise click.UsageError(f"{resource.kind} is namespaced: add -n NAMESPACE")
@@ -224,6 +225,7 @@ def release(kind: str, name: str, namespace: str, force: bool, kubeconfig: str |
 @template_v2_account_option
 @helm_option
 @chart_addresses_option
+@digest_mismatch_option
 @default_account_option
 @namespace_option
 @failing_plainly
@@ -276,6 +278,7 @@ def up(
 @template_v2_account_option
 @helm_option
 @chart_addresses_option
+@digest_mismatch_option
 @namespace_option
 @click.option(
     "--kubeconfig",
@@ -301,6 +304,7 @@ def test(
     template_v2_account: Identity | None,
     helm: tuple[str, ...],
     chart_addresses: tuple[Network, ...],
+    allow_chart_digest_mismatch: bool,
     namespace: str,
     admission_url: str | None,
     kubeconfig: str | None,
@@ -334,7 +338,9 @@ def test(
     examples = read_all(folders)
     admission = serving(admission_url or "", "", "", "") or LOOPBACK
     accounts = by_family(template_account, template_v2_account)
-    run_options = RunOptions(keep, default_account, namespace, admission, accounts, helm, chart_addresses, leaving=timeout)
+    run_options = RunOptions(
+        keep, default_account, namespace, admission, accounts, helm, chart_addresses, allow_chart_digest_mismatch, leaving=timeout
+    )
     return in_loop(run_examples(examples, output, run_options, kubeconfig, context))
 
 

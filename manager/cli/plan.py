@@ -29,7 +29,13 @@ from manager.cli.common import (
     put,
     say,
 )
-from manager.cli.family_options import chart_addresses_option, helm_option, template_account_option, template_v2_account_option
+from manager.cli.family_options import (
+    chart_addresses_option,
+    digest_mismatch_option,
+    helm_option,
+    template_account_option,
+    template_v2_account_option,
+)
 
 if TYPE_CHECKING:
     from apis.intent import Identity
@@ -64,7 +70,8 @@ validate_option = click.option(
 def source_options(command: F) -> F:
     """Add the options from which a `PlanSources` is built."""
     cluster = (files_option, kubeconfig_option, context_option, default_account_option, allowed_accounts_option, namespace_option)
-    for option in reversed((*cluster, template_account_option, template_v2_account_option, helm_option, chart_addresses_option)):
+    charts = (helm_option, chart_addresses_option, digest_mismatch_option)
+    for option in reversed((*cluster, template_account_option, template_v2_account_option, *charts)):
         command = option(command)
     return command
 
@@ -85,6 +92,7 @@ class PlanSources:
     chart_addresses: tuple[Network, ...] = ()
     validate: bool = True
     render_only: bool = False
+    allow_chart_digest_mismatch: bool = False
 
     @property
     def accounts(self) -> Accounts:
@@ -138,7 +146,7 @@ async def looking(view: PlanSources, progress: Callable[[str], None], *, needs_p
             preview = no_preview if view.render_only else DryRun(cluster)
             if found:
                 check_enabled(found, {(each.group, each.kind) for each in await cluster.served()})
-        charts = Charts(view.helm, allowed=view.chart_addresses)
+        charts = Charts(view.helm, allowed=view.chart_addresses, allow_digest_mismatch=view.allow_chart_digest_mismatch)
         stack.push_async_callback(charts.close)
         names = parent_names(found) if view.render_only else ()
         yield Planner(reader, renderer, schemas, view.accounts, preview, datetime.now(UTC), progress, charts, names)

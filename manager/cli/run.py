@@ -22,6 +22,7 @@ from manager.cli.common import (
 )
 from manager.cli.family_options import (
     chart_addresses_option,
+    digest_mismatch_option,
     family_option,
     helm_option,
     resolve_kinds,
@@ -89,6 +90,7 @@ def _address() -> str:
 @template_v2_account_option
 @helm_option
 @chart_addresses_option
+@digest_mismatch_option
 @default_account_option
 @allowed_accounts_option
 @namespace_option

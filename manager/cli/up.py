@@ -41,6 +41,7 @@ class UpSettings:
     template_v2_account: Identity | None = None
     helm: tuple[str, ...] = ()
     chart_addresses: tuple[Network, ...] = ()
+    allow_chart_digest_mismatch: bool = False
 
     @property
     def accounts(self) -> Accounts:
@@ -79,7 +80,12 @@ async def _work(settings: UpSettings, loaded: Load, place: Path) -> None:
         for family in sorted(loaded.families - settings.families):
             say(f"copyhold: enabled --family {family}, because the files contain its kinds")
         where = endpoint(cluster.url, cluster.ca, cluster.token)
-        charts = Charts(settings.helm, allowed=settings.chart_addresses, servers=[where.host])
+        charts = Charts(
+            settings.helm,
+            allowed=settings.chart_addresses,
+            allow_digest_mismatch=settings.allow_chart_digest_mismatch,
+            servers=[where.host],
+        )
         try:
             accounts = replace(settings.accounts, families={**loaded.accounts, **settings.accounts.families})
             options = Options(accounts, families=settings.families | loaded.families)

@@ -65,7 +65,7 @@ class Access:
         from manager.kube.clock import ServerTime
 
         now = ServerTime(lambda: datetime.now(UTC), time.monotonic)
-        server = connect(self.kubeconfig, self.context, user=self.user, groups=self.groups, heard=now.heard)
+        server = connect(self.kubeconfig, self.context, user=self.user, groups=self.groups, heard=now.heard, allow_as=True)
         async with server as cluster:
             yield Session(cluster, self.namespace or cluster.client.endpoint.namespace or HOME, now)
 

@@ -2,14 +2,18 @@
 
 import json
 import subprocess
+from collections.abc import Callable
 from hashlib import sha256
 from pathlib import Path
 
 import pytest
 
+from manager.render.helm.charts import Charts, Release
 from manager.render.helm.pull.errors import Unreachable
 from manager.render.helm.pull.index import IndexEntry, entries
-from tests.support.charts import Answer, chart, served
+from tests.manager.render.helm.refusals import refused
+from tests.support.charts import Answer, Repository, chart, served
+from tests.support.logs import logged
 
 ARCHIVE = chart()
 DIGEST = sha256(ARCHIVE).hexdigest()
@@ -93,3 +97,30 @@ def test_an_invalid_alias_or_merge_is_refused(text: str) -> None:
     """Helm refuses these too."""
     with pytest.raises(Unreachable, match="not the index"):
         entries(index(text), "hello")
+
+
+async def test_a_stale_digest_needs_the_flag(
+    start: Callable[..., Charts], repository: Repository, hello: Callable[..., Release]
+) -> None:
+    """The refusal names the flag. With the flag, only a mismatch is logged as a warning."""
+    repository.add(chart(version="2.0.0"), version="2.0.0")
+    repository.add(chart(values={"greeting": "old"}))
+    repository.special["/charts/hello-1.0.0.tgz"] = lambda _: Answer(body=ARCHIVE)
+    assert "--allow-chart-digest-mismatch" in (await refused(start(), hello().chart)).message
+    lenient = start(allow_digest_mismatch=True)
+    with logged() as lines:
+        await lenient.check(hello(version="2.0.0").chart)
+        await lenient.check(hello().chart)
+    assert [line["digest"] for line in lines if "does not match" in line["event"]] == [DIGEST]
+
+
+async def test_a_pull_ignores_the_proxy_variables(
+    charts: Charts, repository: Repository, hello: Callable[..., Release], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """A proxy would resolve the host itself, so the address filter could not check it. A failure mentions that."""
+    repository.add(chart())
+    with served(lambda _: Answer(502)) as proxy:
+        monkeypatch.setenv("HTTP_PROXY", f"http://127.0.0.1:{proxy.port}")
+        await charts.check(hello().chart)
+        assert "do not use HTTPS_PROXY" in (await refused(charts, hello(version="3.0.0").chart)).message
+    assert proxy.asked == []
