@@ -34,9 +34,11 @@ class PermitStandby:
         if permit is None or not permit.kind.gated:
             self._overdue.pop(uid, None)
             return None
-        if not ending(permit.object, ctx.clock.now()) and not (holds(permit.status) and annotation.pending(permit.object)):
+        now = ctx.clock.now()  # read once, or the end could fall between two checks
+        left = seconds_left(permit.object, now)
+        if not ending(permit.object, now) and not (holds(permit.status) and annotation.pending(permit.object)):
             self._overdue.pop(uid, None)
-            return seconds_left(permit.object, ctx.clock.now())
+            return left
         attempts, due = self._overdue.setdefault(uid, (0, ctx.clock.monotonic() + standby_delay(0)))
         if ctx.clock.monotonic() >= due:
             try:
@@ -44,10 +46,10 @@ class PermitStandby:
             except Problem as problem:
                 log.warning("overdue permit not revoked", permit=str(permit), reason=str(problem.reason), message=str(problem))
             attempts, due = self._overdue[uid] = attempts + 1, ctx.clock.monotonic() + standby_delay(attempts + 1)
-        wait, left = due - ctx.clock.monotonic(), seconds_left(permit.object, ctx.clock.now())
+        wait = due - ctx.clock.monotonic()
         if left is not None and left < wait:  # an annotation that ends nothing must not delay the regular end
             del self._overdue[uid]
-            return left
+            return seconds_left(permit.object, ctx.clock.now()) or 0.0
         return wait
 
     async def _revoke(self, ctx: ReconcileContext, cached: Parent) -> None:

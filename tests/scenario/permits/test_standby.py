@@ -2,13 +2,18 @@
 
 import asyncio
 from dataclasses import replace
+from datetime import timedelta
+from itertools import chain, repeat
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
-from apis.copyhold.resourcepermit import TRANSITION
+from apis.copyhold.resourcepermit import KIND, TRANSITION
 from apis.kind import Parent
 from manager.permits.controller import leftovers, standby
+from manager.reconcile.context import Clock
+from policy.kube.timestamps import format_time, parse_time
 from tests.scenario.permits.actions import given
 from tests.scenario.permits.test_leftovers import Search, force_away, search  # noqa: F401 - a fixture
 from tests.support.api import Manifest, eventually, ref
@@ -83,6 +88,16 @@ def test_an_active_permit_is_not_revoked(permits: Permits, cached: str) -> None:
     manager.call(stand_by)
     assert [sent for sent in manager.sent if sent.method == "DELETE"] == []
     assert stage.read(ref("v1", "ConfigMap", "temporary", permits.home))
+
+
+async def test_an_end_between_two_readings_of_the_clock_is_not_missed() -> None:
+    """The timer fires within microseconds of the end."""
+    until = parse_time("2026-01-01T00:00:00Z")
+    readings = chain([until - timedelta(microseconds=1)], repeat(until))
+    status = {"phase": "Active", "active": {"until": format_time(until)}, "processedItems": [{}]}
+    ctx: Any = SimpleNamespace(clock=Clock(lambda: next(readings)))
+    permit = Parent(KIND, {"metadata": {"uid": "u"}, "status": status})
+    assert await standby.PermitStandby(None)(ctx, "u", permit) == 1e-6
 
 
 def test_the_target_of_a_deleted_permit_is_revoked_by_any_replica(permits: Permits, search: Search) -> None:  # noqa: F811
