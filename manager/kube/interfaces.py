@@ -8,7 +8,7 @@ from apis.intent import Identity
 from apis.meta import Manifest
 
 WRITE_TIMEOUT = 10.0
-"""Seconds after which a write that was sent, and whose answer was lost, can no longer land."""
+"""Seconds after which a write whose connection was closed can no longer be executed. The API server cancels it at that moment."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -202,10 +202,21 @@ def _failed(owner: Owner, decision: Decision, problem: Problem) -> Outcome:
 
 
 async def _apply(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
+    """A permit's write is cut off at its end, so that a slow admission webhook cannot delay the revocation."""
+    if options.until is None:
+        return await _write(options, owner, decision)
+    if (seconds := (options.until - options.now()).total_seconds()) <= 0:
+        raise Blocked(Reason.WAITING, f"{decision.key}: the permit has ended, so it is not applied")
+    try:
+        async with asyncio.timeout(seconds):
+            return await _write(options, owner, decision)
+    except TimeoutError as error:
+        raise Unavailable(f"{decision.key}: the permit ended before the API server responded", maybe_done=True) from error
+
+
+async def _write(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
     desired, live = decision.item.desired, decision.item.live
     assert desired is not None  # noqa: S101 - only desired targets are applied
-    if options.until is not None and options.now() >= options.until:
-        raise Blocked(Reason.WAITING, f"{decision.key}: the permit has ended, so it is not applied")
     if decision.remark:
         return await _remark(options, owner, decision)
     try:

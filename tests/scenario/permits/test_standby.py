@@ -27,8 +27,8 @@ def _short_delays(monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.setattr(module, "standby_delay", lambda attempts: 0.05 * (attempts + 1))
 
 
-def lose_shard(manager: RunningController, permit: Manifest) -> None:
-    """Assign the permit to a replica that does nothing."""
+def lose_shard(manager: RunningController, permit: Manifest, hours: float) -> None:
+    """Assign the permit to a replica that does nothing, and move the clock."""
     uid = permit["metadata"]["uid"]
 
     async def lose(controller: Any) -> None:
@@ -38,6 +38,7 @@ def lose_shard(manager: RunningController, permit: Manifest) -> None:
         only_ours = lambda ctx, other, parent: ours(ctx, other, parent if other == uid else None)  # noqa: E731
         controller.extensions = replace(controller.extensions, standby=only_ours)
         controller.lost(0, lambda other: other == uid)
+        manager.clock.forward(hours=hours)
         manager.sent.clear()
 
     manager.call(lose)
@@ -49,9 +50,7 @@ def test_access_ends_although_the_replica_of_the_permit_does_nothing(permits: Pe
     stage = permits.stage
     manager = stage.manager(permits=True)
     permit = given(permits, permits.template(defaultDuration="1h", keepFor="1h"))
-    if end == "time":
-        manager.clock.forward(hours=2)
-    lose_shard(manager, permit)
+    lose_shard(manager, permit, hours=2 if end == "time" else 0)
     if end == "status":
         permits.patch(permit, phase="Expired").expect(200)
     elif end == "annotation":
