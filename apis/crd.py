@@ -121,7 +121,9 @@ def _with_short_default(schema: Schema) -> Schema:
     default = schema["default"]
     properties = schema.get("properties")
     if isinstance(default, dict) and properties is not None:
-        said = {key: value for key, value in default.items() if value not in (None, [], {}, properties[key].get("default"))}
+        said = {
+            key: value for key, value in default.items() if value not in (None, [], {}, properties[key].get("default", value))
+        }
         return schema | {"default": said}
     if default in (None, [], {}):
         return {key: value for key, value in schema.items() if key != "default"}

@@ -8,7 +8,7 @@ from pydantic_core import CoreSchema, core_schema
 
 from apis.copyhold.labels import LabelSelector, to_selector
 from apis.copyhold.names import NamespaceNames
-from apis.copyhold.policy import ResourcePolicy
+from apis.copyhold.policy import UNSTORED_DEFAULT, ResourcePolicy
 from apis.copyhold.query import Context, Reference
 from apis.intent import Engine, Group
 from apis.meta import Manifest
@@ -91,9 +91,9 @@ class ResourceGroup(Ruled):
     """Restricts the group to the namespaces in the scope that match this selector. Defaults to all of them."""
     namespace_names: NamespaceNames | None = None
     """Restricts the group to the namespaces in the scope with these names. If `namespaceSelector` is set too, both must match."""
-    engine: Engine = Engine.JINJA
-    """`jinja`: the strings of this group are Jinja2 templates. `none`: they are applied as they are written. Use `none` for alert
-    rules, dashboards and scripts that contain `{{`."""
+    engine: Annotated[Engine, UNSTORED_DEFAULT] = Engine.JINJA
+    """`jinja` (the default): the strings of this group are Jinja2 templates. `none`: they are applied as they are written. Use
+    `none` for alert rules, dashboards and scripts that contain `{{`."""
     context: Context | None = None
     """Existing objects that the templates of this group can read."""
     targets: Annotated[tuple[Annotated[Manifest, _Shaped(_Target)], ...], Field(min_length=1, max_length=256)] | None = None

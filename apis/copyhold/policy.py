@@ -12,6 +12,12 @@ LIST_DEPTH = 6
 
 _ListPath = Annotated[str, Field(max_length=256, pattern=rf"^(\.[A-Za-z_][-A-Za-z0-9_]*){{1,{LIST_DEPTH}}}$")]
 
+UNSTORED_DEFAULT = Field(json_schema_extra=lambda schema: schema.__delitem__("default"))
+"""For a field that an earlier release does not know: its default stays out of the CRD.
+
+The API server would add the default to every existing object, and during an upgrade the old replicas would refuse them all.
+"""
+
 
 class ResourcePolicy(Ruled):
     """How the targets of a group are applied and pruned. The policy is evaluated separately for each target."""
@@ -31,9 +37,9 @@ class ResourcePolicy(Ruled):
     protect: Annotated[bool, Strict()] = True
     """Denies updates and deletion of the targets, even to administrators. Copyhold and the impersonated ServiceAccount are
     exempt."""
-    protection: Protection = Protection.OBJECT
-    """What `protect` denies. `Object`: every update. `Fields`: only updates of the fields that Copyhold applies. Both deny
-    deletion. An adopted Namespace is always protected as `Fields`, and can be deleted."""
+    protection: Annotated[Protection, UNSTORED_DEFAULT] = Protection.OBJECT
+    """What `protect` denies. `Object` (the default): every update. `Fields`: only updates of the fields that Copyhold applies.
+    Both deny deletion. An adopted Namespace is always protected as `Fields`, and can be deleted."""
     force: Annotated[bool, Strict()] = False
     """Takes over fields that another field manager owns with a different value, instead of reporting a conflict."""
     deletion: Deletion = Deletion.REMOVE
@@ -45,9 +51,9 @@ class ResourcePolicy(Ruled):
     merge_lists: Annotated[tuple[_ListPath, ...], Field(max_length=16)] | None = None
     """Paths of lists that server-side apply replaces as a whole, such as `.imagePullSecrets`. Copyhold adds its entries to these
     lists, keeps the other entries, and later removes only its own. A path consists of up to six field names."""
-    recreate: Annotated[bool, Strict()] = False
+    recreate: Annotated[bool, Strict(), UNSTORED_DEFAULT] = False
     """Deletes a target and creates it again if a change concerns an immutable field. This applies only to objects that Copyhold
-    created, and only if the API server accepts the new object in a dry run."""
+    created, and only if the API server accepts the new object in a dry run. Defaults to false."""
 
     def lower(self) -> Policy:
         """Convert to the planner's Policy."""

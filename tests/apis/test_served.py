@@ -141,14 +141,7 @@ def test_defaults_are_visible(api: Api) -> None:
     spec = _tried(api, bare).expect(201).body["spec"]
     assert (spec["scope"], spec["resyncPeriod"], spec["cordoned"]) == ("Namespace", "10m", False)
     group = spec["resources"][0]
-    assert group["policy"] == {
-        "creation": "Owner",
-        "protect": True,
-        "force": False,
-        "deletion": "Remove",
-        "protection": "Object",
-        "recreate": False,
-    }
+    assert group["policy"] == {"creation": "Owner", "protect": True, "force": False, "deletion": "Remove"}
     assert group["context"]["resources"][0]["optional"] is True
 
 

@@ -299,6 +299,12 @@ READ = ["get", "list", "watch"]
             "--service-account-grace-period=0",
             id="no grace period",
         ),
+        pytest.param(
+            {"leaderElection": {"leaseDuration": "1m30s", "retryPeriod": "500ms"}},
+            lambda manifests: [word for word in args(manifests) if word.startswith("--leader-election")],
+            ["--leader-election-lease-duration=1m30s", "--leader-election-retry-period=500ms"],
+            id="lease terms",
+        ),
         pytest.param({"families": ["stakater-v1"]}, told_of_families, ["--family=stakater-v1", ACCOUNT], id="v1"),
         pytest.param({"families": ["stakater-v2"]}, told_of_families, ["--family=stakater-v2", V2_ACCOUNT], id="v2"),
         pytest.param(

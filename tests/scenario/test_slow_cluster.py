@@ -123,12 +123,18 @@ def test_an_old_and_a_new_replica_never_both_write_for_one_parent(place: Place, 
     assert place.shards(new) == shards
     new.wake()
     lasts(3, edit)
+    assert new.terminate() == 0  # a failed rollout: the old replica continues with what the new one has stored
+    edit()
+    place.settled(old, timeout=10)
+    place.ready(*parents)
+    first, new = new, place.replica()
+    eventually(lambda: edit() or len(place.shards(new)) == 2, timeout=60)
     old.process.terminate()
     eventually(lambda: edit() or len(place.shards(new)) == 4, timeout=15)
     edit()
     place.ready(*parents)
     assert applied_for(old.proxy) & applied_for(new.proxy) == {manager_of(parent) for parent in parents}
     words = {word: shard(parent) for parent in parents for word in (parent["metadata"]["uid"], parent["metadata"]["name"])}
-    for replica, lease, sent in writers([old, new], words):
-        assert holder_at([old, new], lease, sent.at).startswith(replica.name), sent
+    for replica, lease, sent in writers([old, first, new], words):
+        assert holder_at([old, first, new], lease, sent.at).startswith(replica.name), sent
     place.remove(*parents)

@@ -324,14 +324,13 @@ spec:
                           type: boolean
                           default: true
                         protection:
-                          description: 'What `protect` denies. `Object`: every update. `Fields`: only updates of the fields
-                            that Copyhold applies. Both deny deletion. An adopted Namespace is always protected as `Fields`,
-                            and can be deleted.'
+                          description: 'What `protect` denies. `Object` (the default): every update. `Fields`: only updates
+                            of the fields that Copyhold applies. Both deny deletion. An adopted Namespace is always protected
+                            as `Fields`, and can be deleted.'
                           type: string
                           enum:
                           - Object
                           - Fields
-                          default: Object
                         force:
                           description: Takes over fields that another field manager owns with a different value, instead of
                             reporting a conflict.
@@ -365,9 +364,8 @@ spec:
                         recreate:
                           description: Deletes a target and creates it again if a change concerns an immutable field. This
                             applies only to objects that Copyhold created, and only if the API server accepts the new object
-                            in a dry run.
+                            in a dry run. Defaults to false.
                           type: boolean
-                          default: false
                       x-kubernetes-validations:
                       - fieldPath: .condition
                         message: 'the condition is empty: write a CEL expression, or omit the field to always apply the targets'
@@ -451,13 +449,12 @@ spec:
                             minLength: 1
                           maxItems: 256
                     engine:
-                      description: '`jinja`: the strings of this group are Jinja2 templates. `none`: they are applied as they
-                        are written. Use `none` for alert rules, dashboards and scripts that contain `{{`.'
+                      description: '`jinja` (the default): the strings of this group are Jinja2 templates. `none`: they are
+                        applied as they are written. Use `none` for alert rules, dashboards and scripts that contain `{{`.'
                       type: string
                       enum:
                       - jinja
                       - none
-                      default: jinja
                     context:
                       description: Existing objects that the templates of this group can read.
                       type: object

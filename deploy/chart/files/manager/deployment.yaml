@@ -1,4 +1,4 @@
-# The replicas divide the work by Leases. If one stops, the other takes over its part after four seconds.
+# The replicas divide the work by Leases. If one fails, the other takes over its part after 35 seconds.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
