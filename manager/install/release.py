@@ -17,7 +17,7 @@ from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, GROUP, PARENT_EXTRA, 
 from apis.problems import Blocked, Forbidden, Invalid, Stale
 from apis.reasons import Reason
 from manager.kube.client import ApiCluster
-from manager.kube.errors import RequestInfo, problem
+from manager.kube.errors import RequestInfo
 from manager.kube.interfaces import Resource
 from policy.ssa.ownership import applied_by, disowning, observe, orphan_patch
 
@@ -161,23 +161,21 @@ async def _patch(
     operations: list[Manifest],
     parent: str,
 ) -> None:
-    response = await cluster.client.request(
-        "PATCH",
-        resource.path(namespace, quote(name, safe=":")),
-        query=urlencode({"fieldManager": "copyhold"}),
-        headers=f"Content-Type: application/json-patch+json\r\nAccept: application/json\r\n{administrator.headers(parent)}",
-        body=orjson.dumps(operations),
-    )
-    if response.status < 300:
-        return
     place = f"{namespace}/{name}" if namespace else name
     secret = (resource.group, resource.plural) == ("", "secrets")
-    asked = RequestInfo("PATCH", f"{resource.kind} {place}", resource.plural, sensitive=secret)
-    found = problem(asked, response.status, response.body, retry_after=response.header("Retry-After"))
-    if isinstance(found, Forbidden) and found.reason == Reason.FORBIDDEN:
+    try:
+        await cluster.send(
+            RequestInfo("PATCH", f"{resource.kind} {place}", resource.plural, sensitive=secret),
+            resource.path(namespace, quote(name, safe=":")),
+            query=urlencode({"fieldManager": "copyhold"}),
+            headers=f"Content-Type: application/json-patch+json\r\nAccept: application/json\r\n{administrator.headers(parent)}",
+            body=orjson.dumps(operations),
+        )
+    except Forbidden as found:
+        if found.reason != Reason.FORBIDDEN:
+            raise
         needs = (
             "releasing an object needs the verb patch on it, and impersonate on users, groups and "
             "userextras/copyhold.dev/parent; cluster-admin has them"
         )
         raise Forbidden(f"{found}; {needs}") from found
-    raise found
