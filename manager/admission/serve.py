@@ -153,13 +153,14 @@ async def serve(
 
 
 async def _listening(server: Server, host: str, port: int) -> int:
+    shown = f"[{host}]" if ":" in host else host
     try:
         bound = await server.start(host, port)
     except OSError as error:
         why = error.strerror or type(error).__name__
         remedy = "choose another address with --admission-listen"
-        raise Invalid(Reason.INVALID, f"cannot serve admission on {host}:{port} ({why}): {remedy}") from error
-    log.info("serving admission", address=f"{host}:{bound}")
+        raise Invalid(Reason.INVALID, f"cannot serve admission on {shown}:{port} ({why}): {remedy}") from error
+    log.info("serving admission", address=f"{shown}:{bound}")
     return bound
 
 

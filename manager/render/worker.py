@@ -154,7 +154,9 @@ def _attempt(work: Callable[[], Any]) -> Any:
     except RecursionError:
         return Invalid(Reason.RENDER_FAILED, "nested too deeply to be rendered")
     except MemoryError:
-        return Invalid(Reason.RENDER_FAILED, "the template needs more memory than a render worker has")
+        return Invalid(
+            Reason.RENDER_FAILED, "the template needs more memory than a render worker has: simplify it, or reduce its inputs"
+        )
 
 
 @dataclass(slots=True)

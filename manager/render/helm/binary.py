@@ -155,7 +155,8 @@ def summarize_error(code: int, errors: str, withheld: Iterable[str], limits: Hel
     """What helm said, as one line of at most `MESSAGE` characters, without warnings and without what is withheld."""
     if code != 1:  # 1 is helm's own way to fail; anything else is the end of the process
         how = f"was ended by signal {-code}" if code < 0 else f"ended with code {code}"
-        return f"helm {how}: the chart may need more than {limits.data} bytes of memory or {limits.cpu} s of CPU"
+        more = "; raise the controller's memory limit" if limits.data < HelmLimits().data else ""
+        return f"helm {how}: the chart may need more than {limits.data} bytes of memory or {limits.cpu} s of CPU{more}"
     said = _without(errors, withheld)
     _, mark, told = said.partition("Error: ")
     text = " ".join((told if mark else said).split()).removesuffix("Use --debug flag to render out invalid YAML").strip()

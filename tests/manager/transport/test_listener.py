@@ -1,11 +1,17 @@
-"""The choice of the socket for `:PORT`. The sockets are only bound, and nothing connects to them."""
+"""IPv4 and IPv6. Sockets for all addresses are only bound, and nothing connects to them."""
 
 import errno
 import socket
+from datetime import UTC, datetime
+from pathlib import Path
 from typing import Any
 
 import pytest
 
+from manager.admission.certificates import LocalCertificates
+from manager.admission.server import Server
+from manager.kube.config import in_cluster
+from manager.transport.client import Client
 from manager.transport.listener import all_addresses
 
 
@@ -37,3 +43,22 @@ def test_a_port_that_is_taken_is_an_error() -> None:
     """The server does not fall back to one family in that case."""
     with socket.create_server(("127.0.0.1", 0)) as other, pytest.raises(OSError, match="in use"):
         all_addresses(other.getsockname()[1])
+
+
+async def test_a_pod_reaches_a_server_at_an_ipv6_address(tmp_path: Path) -> None:
+    """KUBERNETES_SERVICE_HOST has no brackets, and the certificate is checked against the address."""
+    certificates = LocalCertificates(["::1"], lambda: datetime.now(UTC))
+    await certificates.refresh()
+    (tmp_path / "ca.crt").write_text(certificates.bundle)
+    (tmp_path / "token").write_text("token")
+    server = Server({}, certificates)
+    try:
+        port = await server.start("::1", 0)
+    except OSError:
+        pytest.skip("this host has no IPv6 loopback address")
+    client = Client(in_cluster("::1", port, tmp_path))
+    try:
+        assert (await client.request("GET", "/healthz")).status == 200
+    finally:
+        await client.close()
+        await server.stop(0)
