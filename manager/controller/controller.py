@@ -146,6 +146,7 @@ class Controller:
     def gained(self) -> None:
         """This replica has acquired a shard: queue every object. Workers skip those of other shards."""
         self.informers.hurry()
+        self.informers.repair_policies()  # the previous holder may be an older version, which has restored its own policies
         self.triggers.resync()
 
     async def drain(self, shard: int, belongs: Callable[[str], bool]) -> None:

@@ -119,7 +119,7 @@ class Informers:
         self._follow("crds", CRDS, self._crd, metadata=True)
         if self._keep_policies is not None:
             for name, resource in (("policies", POLICIES), ("bindings", BINDINGS)):
-                self._follow(name, resource, self._policy, metadata=True, labels="app.kubernetes.io/managed-by=copyhold")
+                self._follow(name, resource, self.repair_policies, metadata=True, labels="app.kubernetes.io/managed-by=copyhold")
         await asyncio.gather(*(stream.synced.wait() for stream in streams))
         self._flush()
 
@@ -439,7 +439,8 @@ class Informers:
                 stream.again.set()
         self._triggers.kinds_changed()
 
-    def _policy(self, _event: Event) -> None:
+    def repair_policies(self, _event: Event | None = None) -> None:
+        """Compare the admission policies with the wanted ones in the background, if this replica is responsible for them."""
         self._unkept = True
         if self._keeping is None or self._keeping.done():
             self._keeping = asyncio.create_task(self._keep(), name="keep policies")

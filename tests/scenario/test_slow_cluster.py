@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.scenario.test_replicas import applied_for, parents_everywhere, shard
-from tests.support.api import eventually
+from tests.support.api import Manifest, eventually
 from tests.support.ownership import manager_of
 from tests.support.process import ROOT, SHORT_LEASES, Place, Proxy, Replica, Sent, lasts
 from tests.support.stage import config_map, group
@@ -102,10 +102,23 @@ def holder_at(replicas: list[Replica], lease: str, moment: float) -> str:
     return str(holders[-1])
 
 
+def policies(place: Place) -> dict[str, Manifest]:
+    """The spec of each admission policy, by name."""
+    found = place.api.list("admissionregistration.k8s.io/v1", "ValidatingAdmissionPolicy").expect(200).body["items"]
+    return {policy["metadata"]["name"]: policy["spec"] for policy in found}
+
+
 def test_an_old_and_a_new_replica_never_both_write_for_one_parent(place: Place, tenant: str, release: Path) -> None:
-    """A rolling upgrade under load, in which the new replica is paused for longer than an old Lease lasts."""
+    """A rolling upgrade under load, in which the new replica is paused for longer than an old Lease lasts.
+
+    The old replica restores its own admission policies while it is responsible for them.
+    """
+    place.replica().ready()
+    wanted = policies(place)
+    place.end()
     old = place.replica(source=release)
     place.settled(old)
+    assert policies(place) != wanted
     parents = parents_everywhere(place, tenant)
     rounds = iter(range(10_000))
 
@@ -133,6 +146,7 @@ def test_an_old_and_a_new_replica_never_both_write_for_one_parent(place: Place, 
     eventually(lambda: edit() or len(place.shards(new)) == 4, timeout=15)
     edit()
     place.ready(*parents)
+    eventually(lambda: policies(place) == wanted)
     assert applied_for(old.proxy) & applied_for(new.proxy) == {manager_of(parent) for parent in parents}
     words = {word: shard(parent) for parent in parents for word in (parent["metadata"]["uid"], parent["metadata"]["name"])}
     for replica, lease, sent in writers([old, first, new], words):
