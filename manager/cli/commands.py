@@ -162,7 +162,7 @@ def release(kind: str, name: str, namespace: str, force: bool, kubeconfig: str |
         raise click.UsageError("Missing argument 'NAME': write KIND NAME or KIND/NAME")
 
     async def work() -> int:
-        async with connect(kubeconfig, context, allow_as=True) as cluster:
+        async with connect(kubeconfig, context) as cluster:
             resource = await resolve_kind(cluster, kind)
             if resource.namespaced and not namespace:
                 raise click.UsageError(f"{resource.kind} is namespaced: add -n NAMESPACE")

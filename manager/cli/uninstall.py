@@ -109,7 +109,7 @@ def uninstall(
     _check_usage(mode, families, crds=crds, deployment=deployment)
 
     async def work() -> int:
-        async with connect(kubeconfig, context, allow_as=True) as cluster:
+        async with connect(kubeconfig, context) as cluster:
             if deployment is not None:
                 if not confirm(f"This will scale Deployment {namespace}/{deployment} to zero. Continue?", yes=yes):
                     return 2

@@ -30,7 +30,7 @@ DEFAULT = "~/.kube/config"
 async def load(kubeconfig: str | None = None, context: str | None = None, *, allow_as: bool = False) -> Endpoint:
     """The API server from the first of: `kubeconfig` or `context`, KUBECONFIG, the Pod's ServiceAccount, `~/.kube/config`.
 
-    A request can impersonate only one user. Set `allow_as` if the caller's requests impersonate no ServiceAccount; otherwise a
+    A request can impersonate only one user. Set `allow_as` if the caller's requests have no impersonation headers; otherwise a
     kubeconfig user with `as` is refused. Raises Invalid, or Unavailable if an exec plugin or an OIDC issuer fails.
     """
     named = kubeconfig or os.environ.get("KUBECONFIG")
@@ -75,8 +75,8 @@ async def from_kubeconfig(paths: str, context: str | None, *, allow_as: bool = F
     if not allow_as:
         raise Invalid(
             Reason.INVALID,
-            f"{who['entry']}: `as` cannot be used with this command, which needs impersonation for the ServiceAccounts of"
-            " parents; use a context whose user has no `as`",
+            f"{who['entry']}: `as` cannot be used with this command, because the command uses impersonation itself;"
+            " use a context whose user has no `as`",
         )
     credentials = As(endpoint.credentials, who["user"], tuple(who["groups"]), who["uid"], tuple(who["extra"]))
     return replace(endpoint, credentials=credentials)
