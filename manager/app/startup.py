@@ -24,7 +24,7 @@ UNREACHABLE = 20.0
 
 
 class Startup:
-    """Runs the steps of one start. `waiting` tells `/readyz` which step is running, and why it last failed."""
+    """Runs the steps of one start. `waiting` tells `/readyz` which step is being repeated, and why."""
 
     def __init__(self, clock: Callable[[], float] = monotonic, sleep: Callable[[float], Awaitable[None]] = asyncio.sleep) -> None:
         self.waiting: list[str] = []
@@ -35,7 +35,6 @@ class Startup:
 
     async def step(self, what: str, attempt: Callable[[], Awaitable[T]]) -> T:
         """Return the result of `attempt`, which is repeated after transient problems. Raises the problems that need the user."""
-        self.waiting = [what]
         for failures in count():
             try:
                 result = await attempt()
