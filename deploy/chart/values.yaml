@@ -76,9 +76,6 @@ charts:
   room: 256Mi
   # Accepts an archive that does not match the digest in its repository's index, as helm does. Each such pull logs a warning.
   allowDigestMismatch: false
-  # If `families` is not empty, this limit replaces the default of `resources.limits.memory` (1Gi), because helm needs memory too.
-  # It has no effect if you set `resources.limits.memory` to another value.
-  memoryLimit: 2Gi
 
 # Parents cannot name a ServiceAccount in kube-system or in the release's namespace, except the default one.
 # List further exceptions here, as NAMESPACE/NAME.
@@ -156,7 +153,8 @@ resources:
     cpu: 100m
     memory: 256Mi
   limits:
-    memory: 1Gi
+    # Defaults to 1Gi, or to 2Gi if `families` is not empty, because helm needs memory too.
+    memory: ""
 
 priorityClass:
   create: true

@@ -508,7 +508,7 @@ def test_an_upgrade_that_reuses_the_released_values_gets_the_new_defaults(helm: 
     """`helm upgrade --reuse-values` replaces the chart's defaults by the values of the installed release."""
     chart = shutil.copytree(CHART, tmp_path / "chart")
     shutil.copy(ROOT / "tests/compatibility/values-9dc2ae4.yaml", chart / "values.yaml")
-    values = {"networkPolicy": {"apiServerPorts": [6443]}} | added
+    values = {"networkPolicy": {"apiServerPorts": [6443]}, "resources": {"limits": {"memory": "1Gi"}}} | added
     text = helm.said("template", "copyhold", str(chart), "--namespace", "copyhold-system", *helm.given(values))
     assert [each for each in yaml.load_all(text, yaml.CSafeLoader) if each] == helm.rendered(values)
 
@@ -541,6 +541,13 @@ def test_the_memory_limit_fits_full_size_processes(helm: Helm, values: Manifest,
     files, charts = int(volume["emptyDir"]["sizeLimit"].removesuffix("Mi")) * MIB, int("families" in values)
     wanted = Budget(Share(1, WorkerLimits().memory), Share(charts, HelmLimits().data), Share(2 * charts, PullLimits().memory))
     assert divide(int(limit.removesuffix("Gi")) << 30, wanted, files) == wanted
+
+
+@pytest.mark.parametrize(("limits", "rendered"), [({"memory": "1Gi"}, {"memory": "1Gi"}), (None, None)])
+def test_the_memory_limit_of_the_user_is_kept(helm: Helm, limits: Manifest | None, rendered: Manifest | None) -> None:
+    """Also a limit that is too small for full-size processes, and no limit at all."""
+    values = {"families": ["stakater-v2"], "resources": {"limits": limits}}
+    assert container(helm.rendered(values))["resources"].get("limits") == rendered
 
 
 @pytest.mark.parametrize("name", ["123", "no"])

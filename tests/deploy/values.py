@@ -28,7 +28,7 @@ EVERYTHING: Manifest = {
         "additionalRules": [{"apiGroups": ["rbac.authorization.k8s.io"], "resources": ["clusterroles"], "verbs": ["*"]}]
     },
     "templatesV2": {"additionalRules": [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["*"]}]},
-    "charts": {"room": "1Gi", "memoryLimit": "3Gi"},
+    "charts": {"room": "1Gi"},
     "allowServiceAccounts": ["kube-system/replicator", "elsewhere/other"],
     "watch": {"kinds": WIDGETS},
     "permits": {

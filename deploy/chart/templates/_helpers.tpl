@@ -142,6 +142,17 @@ The arguments of the controller, as a JSON list.
 {{- end -}}
 
 {{/*
+The resources of a container as JSON. Called with (list resources limit), where the limit replaces an empty memory limit.
+*/}}
+{{- define "copyhold.resources" -}}
+{{- $resources := deepCopy (index . 0 | default dict) -}}
+{{- if eq (toString ($resources.limits).memory) "" -}}
+{{- $_ := set $resources.limits "memory" (index . 1) -}}
+{{- end -}}
+{{- toJson $resources -}}
+{{- end -}}
+
+{{/*
 RBAC rules for a list of kinds. Called with (list kinds verbs), where a kind is {apiGroup, resources}.
 */}}
 {{- define "copyhold.rules" -}}

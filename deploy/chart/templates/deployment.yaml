@@ -7,7 +7,7 @@
 {{- $_ := set $container "image" (include "copyhold.image" .) -}}
 {{- $_ := set $container "imagePullPolicy" .Values.image.pullPolicy -}}
 {{- $_ := set $container "args" (include "copyhold.args" . | fromJsonArray) -}}
-{{- $_ := set $container "resources" (deepCopy .Values.resources) -}}
+{{- $_ := set $container "resources" (include "copyhold.resources" (list .Values.resources (ternary "1Gi" "2Gi" (empty .Values.families))) | fromJson) -}}
 {{- $port := include "copyhold.admissionPort" . | int -}}
 {{- if eq $port 8080 -}}{{- fail "admission.port: the probes and metrics use port 8080; choose another port" -}}{{- end -}}
 {{- $_ := set (first $container.ports) "containerPort" $port -}}
@@ -26,9 +26,6 @@
 {{- if .Values.families -}}
 {{- /* Space for downloaded Helm charts. */ -}}
 {{- $_ := set (first $pod.spec.volumes).emptyDir "sizeLimit" .Values.charts.room -}}
-{{- if eq (toString (($container.resources).limits).memory) "1Gi" -}}
-{{- $_ := set $container.resources.limits "memory" (.Values.charts.memoryLimit | default "2Gi") -}}
-{{- end -}}
 {{- end -}}
 {{- if .Values.priorityClass.name -}}
 {{- $_ := set $pod.spec "priorityClassName" .Values.priorityClass.name -}}

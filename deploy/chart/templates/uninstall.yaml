@@ -81,7 +81,7 @@ spec:
         imagePullPolicy: {{ .Values.image.pullPolicy }}
         args: {{ toJson $args }}
         resources:
-          {{- toYaml .Values.resources | nindent 10 }}
+          {{- include "copyhold.resources" (list .Values.resources "1Gi") | fromJson | toYaml | nindent 10 }}
         securityContext:
           {{- toYaml $container.securityContext | nindent 10 }}
         volumeMounts:
