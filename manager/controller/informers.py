@@ -27,6 +27,7 @@ from apis.problems import Problem, Unavailable
 from manager.controller.cache import Cache
 from manager.controller.handlers import EventHandlers, relevant_fields, resource_of
 from manager.controller.triggers import Triggers, namespace_of
+from manager.kube.discovery import REFRESH_INTERVAL
 from manager.kube.interfaces import Cluster, Event, Listing, Resource
 from manager.kube.resources import CRDS, NAMESPACES
 from manager.kube.watch import Outage, Replace, WatchState, follow
@@ -108,6 +109,7 @@ class Informers:
         self._tenants: set[str] = set()
         self._tenancy_before = cache.tenancy
         self._settling: asyncio.TimerHandle | None = None
+        self._rediscovering: asyncio.TimerHandle | None = None
         self._keeping: asyncio.Task[None] | None = None
         self._unkept = False
 
@@ -125,12 +127,10 @@ class Informers:
 
     async def stop(self) -> None:
         """End all watches."""
-        if self._settling is not None:
-            self._settling.cancel()
+        for timer in (self._settling, self._rediscovering, *(stream.distrust for stream in self._streams.values())):
+            if timer is not None:
+                timer.cancel()
         tasks = [stream.task for stream in self._streams.values()] + ([self._keeping] if self._keeping else [])
-        for stream in self._streams.values():
-            if stream.distrust is not None:
-                stream.distrust.cancel()
         for task in tasks:
             task.cancel()
         await asyncio.gather(*tasks, return_exceptions=True)
@@ -438,6 +438,10 @@ class Informers:
             if stream.refused or not stream.synced.is_set():
                 stream.again.set()
         self._triggers.kinds_changed()
+        # If discovery was read a moment ago, these reconciles still see the old kinds.
+        if self._rediscovering is not None:
+            self._rediscovering.cancel()
+        self._rediscovering = asyncio.get_running_loop().call_later(REFRESH_INTERVAL, self._triggers.kinds_changed)
 
     def repair_policies(self, _event: Event | None = None) -> None:
         """Compare the admission policies with the wanted ones in the background, if this replica is responsible for them."""

@@ -104,7 +104,7 @@ async def test_a_page_of_a_proxy_is_never_a_fact(proxied: Proxied, request_: str
 async def test_a_page_is_not_an_empty_discovery(proxied: Proxied) -> None:
     """A kind is unknown only if the API server says so."""
     for fault in (Fault(status, body) for status in STATUSES for body in BODIES):
-        proxied.proxy.rule = first(2, fault)
+        proxied.proxy.rule = lambda _, fault=fault: fault  # type: ignore[misc]
         cluster = proxied.cluster(patience=0)
         with pytest.raises(Unavailable):
             await cluster.any_version("", "ConfigMap")
