@@ -410,7 +410,7 @@ class ApiCluster:
                 if response.status < 300:
                     return response
                 found = problem(request, response.status, response.body, retry_after=response.header("Retry-After"))
-                wait = retries.after_response(response, retried) if isinstance(found, Unavailable) else None
+                wait = retries.after_response(request.method, response, retried) if isinstance(found, Unavailable) else None
             maybe_done = maybe_done or found.maybe_done
             if wait is None or retried == retries.RETRIES or self._clock() + wait - began >= self._patience:
                 break

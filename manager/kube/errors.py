@@ -129,6 +129,11 @@ def unexpected(request: RequestInfo, code: int, body: bytes, *, retry_after: str
     )
 
 
+def is_status(body: bytes) -> bool:
+    """Whether the body is a Status, the form in which the API server reports errors."""
+    return _status(body) is not None
+
+
 def _status(body: bytes) -> dict[str, Any] | None:
     try:
         found = orjson.loads(body)

@@ -1,11 +1,18 @@
-"""Decides which failed requests are sent again, and when. These are the rules of client-go, plus a 429 without Retry-After."""
+"""Decides which failed requests are sent again, and when.
+
+These are the rules of client-go, plus a 429 without Retry-After, and a read that a proxy has answered with an error page.
+"""
 
 from apis.problems import Problem
+from manager.kube.errors import is_status
 from manager.transport.connections import Dropped, Interrupted
 from manager.transport.endpoint import Response
 
 RETRIES = 10
 """How often a request is sent again."""
+
+PAGE_RETRIES = 2
+"""How often a read is sent again after an error page. Otherwise a task of many reads would rarely succeed behind a bad proxy."""
 
 PATIENCE = 30.0
 """Seconds after the first attempt in which a request may be sent again. After that, the caller's own back-off takes over."""
@@ -14,11 +21,11 @@ FIRST, LAST = 0.25, 4.0
 """Seconds before the first retry, and at most, if the server names no delay."""
 
 
-def after_response(response: Response, retries: int) -> float | None:
-    """Seconds to wait after a 429, or after a 5xx with Retry-After. None if the response is final."""
+def after_response(method: str, response: Response, retries: int) -> float | None:
+    """Seconds to wait after a transient error response. None if the request is not repeated."""
     asked = response.header("Retry-After")
     if response.status != 429 and (response.status < 500 or asked is None):
-        return None
+        return _back_off(retries) if method == "GET" and retries < PAGE_RETRIES and not is_status(response.body) else None
     seconds = (asked or "").strip()
     return float(seconds) if seconds.isdecimal() else _back_off(retries)
 

@@ -2,11 +2,13 @@
 
 import subprocess
 import sys
+from collections import Counter
 from collections.abc import Iterator
 
 import pytest
 
 from manager.app.instrumentation import plural_of
+from manager.kube.retries import PAGE_RETRIES
 from tests.support.api import eventually
 from tests.support.fault_proxy import Fault, FaultProxy, first, is_watch
 from tests.support.permit_requests import SERVING
@@ -67,14 +69,14 @@ def test_a_replica_without_watches_is_not_ready_and_releases_its_shards(place: P
 
 
 def test_the_start_survives_a_failure_of_each_request(place: Place, proxy: FaultProxy) -> None:
-    """The first request for each resource fails, with a page that the client does not retry. The log has each warning once."""
-    failed: set[tuple[str, str]] = set()
+    """The first requests for each resource fail, more often than the client retries. The log has each warning once."""
+    requests = Counter[tuple[str, str]]()
 
     def once(sent: Sent) -> Fault:
         request = sent.method, plural_of(sent.path)
-        known = request in failed
-        failed.add(request)
-        return Fault(headers='Warning: 299 - "this cluster is old"\r\n') if known else Fault(502)
+        requests[request] += 1
+        failing = requests[request] <= (1 + PAGE_RETRIES if sent.method == "GET" else 1)
+        return Fault(502) if failing else Fault(headers='Warning: 299 - "this cluster is old"\r\n')
 
     proxy.rule = once
     replica = place.replica(*SERVING, proxy=proxy)

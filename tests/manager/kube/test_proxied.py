@@ -146,7 +146,7 @@ async def test_a_request_is_repeated_when_the_server_asks_for_it(
     [
         pytest.param(Fault(429, headers="Retry-After: 1\r\n"), 1 + retries.RETRIES, id="ten retries"),
         pytest.param(Fault(429, headers="Retry-After: 20\r\n"), 2, id="within thirty seconds"),
-        pytest.param(Fault(503), 1, id="a 5xx without Retry-After"),
+        pytest.param(Fault(503), 1, id="a write with a 5xx without Retry-After"),
         pytest.param(Fault(cut=True), 1, id="a write that was cut"),
     ],
 )
@@ -163,6 +163,15 @@ async def test_a_read_is_repeated_after_a_reset(proxied: Proxied) -> None:
     proxied.proxy.rule = first(3, Fault(cut=True))
     assert await proxied.cluster().get(CONFIG_MAP, "default", "absent") is None
     assert proxied.proxy.faults == 3
+
+
+async def test_a_read_is_repeated_twice_after_an_error_page(proxied: Proxied) -> None:
+    """The start and the recovery of an inventory need dozens of successful reads in a row."""
+    proxied.proxy.rule = first(2, Fault(502))
+    assert await proxied.cluster().get(CONFIG_MAP, "default", "absent") is None
+    proxied.proxy.rule = first(3, Fault(502))
+    with pytest.raises(Unavailable):
+        await proxied.cluster().get(CONFIG_MAP, "default", "absent")
 
 
 async def test_the_failure_of_a_retry_tells_that_the_first_attempt_may_have_been_executed(
