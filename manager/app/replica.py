@@ -111,7 +111,7 @@ async def replica(settings: Settings) -> AsyncIterator["asyncio.Future[None]"]:
     failed: asyncio.Future[None] = asyncio.get_running_loop().create_future()
     async with contextlib.AsyncExitStack() as stack:
         electing = Leases(settings, metrics)
-        client = Client(endpoint, gate=electing.gate)
+        client = Client(endpoint, spare=settings.workers * settings.width, gate=electing.gate)
         stack.push_async_callback(client.close)
         clock = ServerTime(_utc_now, time.monotonic)
         cluster = ApiCluster(client, observer=request_observer(metrics), heard=clock.heard, warn=_warn)

@@ -30,6 +30,9 @@ CONNECTIONS = 24
 TIMEOUT = 40.0
 """Seconds for a request. The API server ends a write after 34 seconds, of which an admission webhook may take 30."""
 
+SPARE_AFTER = 0.5
+"""Seconds for which a request waits for a busy connection before it opens a spare one."""
+
 GATE_PERIOD = 0.25
 """Seconds between two checks of the gate while a write waits for its response."""
 
@@ -48,11 +51,15 @@ Gate = Callable[[], float | None]
 
 
 class Client:
-    """Requests over at most `connections` connections to one endpoint; each stream has a connection of its own."""
+    """Sends requests to one endpoint over `connections` connections. Each stream has its own connection.
 
-    def __init__(self, endpoint: Endpoint, *, connections: int = CONNECTIONS, gate: Gate | None = None) -> None:
+    Up to `spare` more are opened for requests that wait behind slow ones.
+    """
+
+    def __init__(self, endpoint: Endpoint, *, connections: int = CONNECTIONS, spare: int = 0, gate: Gate | None = None) -> None:
         self.endpoint = endpoint
         self._limit = connections
+        self._spare = spare
         self._gate = gate
         self._credentials = endpoint.credentials
         self._fixed = f"Host: {endpoint.authority}\r\nUser-Agent: copyhold\r\n"
@@ -244,6 +251,7 @@ class Client:
         """The next connection that comes free, or None for the right to open one."""
         waiter: asyncio.Future[Connection | None] = loop.create_future()
         self._waiters.append(waiter)
+        timer = loop.call_later(SPARE_AFTER, self._grant_spare, waiter)
         try:
             async with asyncio.timeout_at(deadline):
                 return await waiter
@@ -255,8 +263,15 @@ class Client:
                 else:
                     self.free(connection)
             if isinstance(error, TimeoutError):
-                raise Unavailable(f"{label}: all {self._limit} connections stayed busy") from error
+                raise Unavailable(f"{label}: all {self._slots} connections stayed busy") from error
             raise
+        finally:
+            timer.cancel()
+
+    def _grant_spare(self, waiter: asyncio.Future[Connection | None]) -> None:
+        if not waiter.done() and self._slots < self._limit + self._spare:
+            self._slots += 1
+            waiter.set_result(None)
 
     async def _open(self, loop: asyncio.AbstractEventLoop, label: str, deadline: float) -> Connection:
         """Open a connection in a place that the caller has counted. Once made, the connection gives the place back itself."""

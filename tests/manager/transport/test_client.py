@@ -316,6 +316,22 @@ async def test_the_timeout_covers_the_wait_for_a_connection() -> None:
 
 
 @on_both_loops
+async def test_a_request_that_waits_behind_slow_ones_gets_a_spare_connection(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Writes behind a slow admission webhook do not block other requests, and the spare connections are limited too."""
+    monkeypatch.setattr(client_module, "SPARE_AFTER", 0.0)
+    server = Server()
+    server.script = [server.silent(), server.answering(then=OK)]
+    async with server, client(server, connections=1, spare=1) as http:
+        slow = asyncio.ensure_future(http.request("PATCH", "/", body=b"x"))
+        await server.heard.wait()
+        responses = await asyncio.gather(*(http.request("GET", "/", timeout=scaled(5)) for _ in range(3)))
+        assert [response.body for response in responses] == [b"ok"] * 3
+        assert server.connections == 2
+        slow.cancel()
+        await asyncio.gather(slow, return_exceptions=True)
+
+
+@on_both_loops
 async def test_a_server_that_is_not_there_is_unavailable() -> None:
     """Nothing was sent, so nothing was done."""
     server = Server()
