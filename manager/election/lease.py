@@ -19,7 +19,7 @@ from typing import NamedTuple
 
 import structlog
 
-from apis.meta import Manifest
+from apis.meta import GROUP, Manifest
 from apis.problems import Gone, Problem, Stale
 from manager.election.group import ElectionGroup
 from manager.kube.interfaces import Cluster, Resource
@@ -48,6 +48,9 @@ Connect = Callable[[], AbstractAsyncContextManager[Cluster]]
 """Opens a cluster with connections of its own; called, entered and left inside the thread."""
 
 API_VERSION = "coordination.k8s.io/v1"
+
+PROTOCOL = f"{GROUP}/protocol"
+"""An annotation on every Lease. Release 0.1.0 does not write it."""
 
 TICK = 0.25
 """The maximum seconds between two decisions. A decision sends no request unless one is due."""
@@ -361,6 +364,7 @@ class LeaseElector:
             "name": self._group.named(action.name),
             "namespace": self._namespace,
             "labels": self._group.labels,
+            "annotations": {PROTOCOL: "2"},
         }
         if before.version:
             metadata |= {"uid": before.uid, "resourceVersion": before.version}
@@ -423,4 +427,5 @@ def lease_of(manifest: Manifest) -> Lease:
         transitions=spec.get("leaseTransitions") or 0,
         duration=float(spec.get("leaseDurationSeconds") or 0),
         acquired=spec.get("acquireTime") or "",
+        outdated=PROTOCOL not in (metadata.get("annotations") or {}),
     )

@@ -67,6 +67,7 @@ class Lease:
     transitions: int = 0
     duration: float = 4.0
     acquired: str = ""  # wall clock, for readers only
+    outdated: bool = False  # an older release wrote it
 
 
 @dataclass(frozen=True, slots=True)
@@ -291,12 +292,18 @@ def _drain(view: ElectionState, living: list[str], now: float) -> tuple[Election
     """Tenures that another member should have begin to drain; those whose time to drain is over count as drained."""
     begun: list[LeaseAction] = []
     for shard, tenure in view.tenures.items():
-        if tenure.phase is LeasePhase.HOLDING and owner(shard, living, view.shards) != view.me:
+        if tenure.phase is LeasePhase.HOLDING and not _keeps(view, owner(shard, living, view.shards)):
             view = _with(view, shard, replace(tenure, phase=LeasePhase.DRAINING, drain_by=now + view.terms.drain))
             begun.append(LeaseAction(LeaseVerb.DRAIN, shard_name(shard), shard))
         elif tenure.phase is LeasePhase.DRAINING and now >= tenure.drain_by:
             view = _with(view, shard, replace(tenure, phase=LeasePhase.DRAINED))
     return view, begun
+
+
+def _keeps(view: ElectionState, assigned: str | None) -> bool:
+    """Whether this replica keeps a shard. An older release would revoke the permits whose signatures it cannot verify."""
+    seen = view.seen.get(member_name(assigned or ""))
+    return assigned == view.me or (not view.absent and seen is not None and seen.lease.outdated)
 
 
 def _member(view: ElectionState, now: float) -> list[LeaseAction]:

@@ -134,6 +134,7 @@ async def test_one_replica_has_all_shards_and_gives_them_back():
     await eventually(lambda: not replica.held)
     leases = [lease_of(lease) for lease in objects.objects(LEASES)]
     assert [(lease.name, lease.holder) for lease in leases] == [(f"copyhold-shard-{shard}", "") for shard in range(4)]
+    assert not any(lease.outdated for lease in leases)
 
 
 @pytest.mark.essential
@@ -359,6 +360,11 @@ def test_a_released_lease_reads_as_free():
     """The server leaves out what is empty."""
     manifest = {"metadata": {"name": "copyhold-shard-0", "resourceVersion": "7", "uid": "u"}}
     assert lease_of(manifest).holder == ""
+
+
+def test_a_lease_without_the_protocol_annotation_is_from_an_older_release():
+    """Release 0.1.0 writes no annotations."""
+    assert lease_of({"metadata": {"name": "copyhold-member-a", "resourceVersion": "7", "uid": "u"}}).outdated
 
 
 async def test_an_unavailable_discovery_is_waited_for():

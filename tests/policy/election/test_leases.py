@@ -113,6 +113,15 @@ def test_what_becomes_of_a_tenure(leases, shard, phase, now, expected):
     assert decisions(seen, now, shard) == expected
 
 
+@pytest.mark.parametrize(
+    ("fields", "expected"), [({}, []), ({"stopping": True}, [LeaseVerb.DRAIN]), ({"suspended": True}, [LeaseVerb.DRAIN])]
+)
+def test_an_older_release_gets_a_shard_only_from_a_replica_that_leaves(fields, expected):
+    """It cannot verify the permits that this release has signed, and would revoke them."""
+    seen = view(shard_lease(THEIRS, ME), replace(member_lease(OTHER), outdated=True), **fields)
+    assert decisions(holding(seen, THEIRS, renewed=0.0), 0.5, THEIRS) == expected
+
+
 def test_a_tenure_that_somebody_else_took_is_over():
     """Whatever our clock says: the server says who has it."""
     seen = holding(view(shard_lease(MINE, OTHER)), MINE, renewed=0.0)
