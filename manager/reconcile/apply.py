@@ -20,7 +20,7 @@ from manager.reconcile.plan_context import PlanRequest
 from manager.reconcile.planner import Proposal, propose, propose_nothing
 from manager.reconcile.state import WHOLE, ParentState
 from policy.kube.timestamps import format_time, parse_time
-from policy.plan.backoff import backoff, repair_delay
+from policy.plan.backoff import STALE_STEP, backoff, repair_delay
 from policy.plan.contest import contested, is_repair
 from policy.plan.decide import PRUNES, Decision
 from policy.plan.deletion import keeping_targets
@@ -67,7 +67,11 @@ async def apply_plan(ctx: ReconcileContext, state: ParentState, plan: Plan, hook
         result.merge(executed)
         if not stale:
             break
-        plan = await hooks.again(stale)
+        before, plan = plan, await hooks.again(stale)
+        # A target drops out of the new plan if its kind was just removed. Only a reconcile of its unit reports that.
+        dropped = (stale & state.records.keys()) - {decision.key for decision in plan.decisions}
+        for unit in {unit_of(decision) for decision in before.decisions if decision.key in dropped}:
+            result.requeue_after(unit, STALE_STEP)
     return result
 
 
