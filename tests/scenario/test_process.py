@@ -202,7 +202,7 @@ def test_a_port_that_is_taken_is_named_and_not_called_a_defect(place: Place) -> 
     ("file", "text", "words"),
     [
         pytest.param("absent", None, ("there is no kubeconfig at", "--kubeconfig"), id="no such file"),
-        pytest.param("broken", "{not: [yaml", ("not a valid kubeconfig",), id="not YAML"),
+        pytest.param("broken", "{not: [yaml", ("is not valid YAML at line",), id="not YAML"),
     ],
 )
 def test_a_kubeconfig_that_cannot_be_used_is_named(tmp_path: Path, file: str, text: str | None, words: tuple[str, ...]) -> None:

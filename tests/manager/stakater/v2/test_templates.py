@@ -3,6 +3,7 @@
 import asyncio
 from collections.abc import AsyncIterator, Callable
 from datetime import UTC, datetime, timedelta
+from types import SimpleNamespace
 from typing import cast
 
 import pytest
@@ -49,7 +50,7 @@ class Stand:
         self.now = datetime(2026, 9, 1, 10, tzinfo=UTC)
         self.verdict: TemplateVerdict | Exception = TemplateVerdict(dry_run="")
         self.judged = 0
-        plan_ctx = cast(Callable[[], PlanContext], lambda: None)
+        plan_ctx = cast(Callable[[], PlanContext], lambda: SimpleNamespace(instances=None))
         self.told: list[tuple[str, bool]] = []
         self.keeper = V2TemplateLoop(cast(Cluster, self.cluster), self.state, NoElection(), lambda: self.now, plan_ctx, self.tell)
 
