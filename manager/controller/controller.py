@@ -131,7 +131,7 @@ class Controller:
         await self.informers.start()
         self.triggers.resync()
         lines = [*self.options.families] * self.options.workers + [URGENT] * URGENT_WORKERS
-        work = [*map(self._work, lines), *(task() for task in self.extensions.tasks)]
+        work = [*map(self._work, lines), self.queue.review(), *(task() for task in self.extensions.tasks)]
         self._tasks.extend(map(asyncio.create_task, work))
 
     async def stop(self) -> None:

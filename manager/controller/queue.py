@@ -10,6 +10,9 @@ from policy.plan.backoff import follow
 
 K = TypeVar("K", bound=Hashable)
 
+REVIEW_PERIOD = 0.5
+"""Seconds between two checks of whether a waiting key belongs in another line."""
+
 
 @dataclass(slots=True)
 class Work:
@@ -80,6 +83,13 @@ class Queue(Generic[K]):
         self._step_out(key)
         line.keys.append(key)
         line.wake.set()
+
+    async def review(self) -> None:
+        """Until cancelled, move the waiting keys whose line has changed. A permit can end while it waits behind slow parents."""
+        while True:
+            await asyncio.sleep(REVIEW_PERIOD)
+            for key in [key for name, line in self._lines.items() for key in line.keys if self._line(key) != name]:
+                self._line_up(key)
 
     def _step_out(self, key: K) -> None:
         for line in self._lines.values():

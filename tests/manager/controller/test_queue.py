@@ -254,6 +254,22 @@ async def test_what_becomes_pressing_in_line_changes_lines() -> None:
     await asyncio.wait_for(queue.still(), scaled(1))
 
 
+async def test_a_waiting_key_changes_its_line_without_being_added_again(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A permit can end while it waits behind slow parents."""
+    monkeypatch.setattr("manager.controller.queue.REVIEW_PERIOD", 0.001)
+    pressing: set[str] = set()
+    queue: Queue[str] = Queue(lambda key: PRESSING if key in pressing else "")
+    for key in "abc":
+        queue.add(key)
+    reviewing = asyncio.create_task(queue.review())
+    for key in "bc":
+        pressing.add(key)
+        assert await asyncio.wait_for(queue.take(PRESSING), scaled(1)) == (key, WHOLE)
+        queue.done(key)
+    reviewing.cancel()
+    assert await taken(queue) == [("a", WHOLE)]
+
+
 async def test_what_is_pressing_waits_for_its_own_taker_only() -> None:
     """A pass that runs is finished first: a key has one taker at a time."""
     pressing: set[str] = set()
