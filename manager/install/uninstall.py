@@ -33,6 +33,8 @@ from manager.reconcile.recover import recover
 from manager.stakater.cleanup import unhold
 from manager.stakater.handover import hand_over
 from policy.election.leases import MEMBER_PREFIX, SHARD_PREFIX
+from policy.kube.timestamps import format_time
+from policy.permits.schedule import is_finished, kept_until
 from policy.plan.deletion import ORPHANING
 
 POLL_INTERVAL = 1.0
@@ -179,7 +181,7 @@ async def remove(cluster: ApiCluster, only: Only, tell: Tell, warn: Tell, second
         left = [parent for parent in await every(cluster, only) if parent.uid in before]
         if {parent.uid: parent.resource_version for parent in left} != before:
             changed, warned = now, False
-        if left and now - started > seconds:
+        if left and (now - started > seconds or all(map(_retained_until, left))):
             return [UninstallFailure(str(parent), _stuck(parent)) for parent in left]
         if left and now - changed > STALL_TIMEOUT and not warned:
             warned = True
@@ -190,7 +192,16 @@ async def remove(cluster: ApiCluster, only: Only, tell: Tell, warn: Tell, second
     return []
 
 
+def _retained_until(parent: Parent) -> str:
+    """Until when the controller keeps an ended permit as a record. Empty for every other parent."""
+    until = kept_until(parent.status) if parent.kind.gated and is_finished(parent.status) else None
+    return format_time(until) if until is not None and until > datetime.now(UTC) else ""
+
+
 def _stuck(parent: Parent) -> Problem:
+    if until := _retained_until(parent):
+        remedy = "save it with `copyhold permit export`, and then run `copyhold uninstall --keep --stop copyhold`"
+        return Blocked(Reason.WAITING, f"its access is revoked, but its keepFor retains it until {until}: {remedy}")
     return Unavailable(f"still exists: {_state(parent)}; check that the controller runs, and run this command again")
 
 
