@@ -26,6 +26,7 @@ from manager.cli.common import (
     namespace_option,
     plain,
     say,
+    say_warning,
     timeout_option,
     yes_option,
 )
@@ -339,7 +340,16 @@ def test(
     admission = serving(admission_url or "", "", "", "") or LOOPBACK
     accounts = by_family(template_account, template_v2_account)
     run_options = RunOptions(
-        keep, default_account, namespace, admission, accounts, helm, chart_addresses, allow_chart_digest_mismatch, leaving=timeout
+        keep,
+        default_account,
+        namespace,
+        admission,
+        accounts,
+        helm,
+        chart_addresses,
+        allow_chart_digest_mismatch,
+        say_warning,
+        leaving=timeout,
     )
     return in_loop(run_examples(examples, output, run_options, kubeconfig, context))
 

@@ -277,9 +277,14 @@ async def connect(
         endpoint = replace(endpoint, credentials=As(endpoint.credentials, user, groups))
     client = Client(endpoint)
     try:
-        yield ApiCluster(client, heard=heard, patience=PATIENCE, warn=lambda text: say(f"Warning: {text}"))
+        yield ApiCluster(client, heard=heard, patience=PATIENCE, warn=say_warning)
     finally:
         await client.close(1.0)
+
+
+def say_warning(text: str) -> None:
+    """Show a warning of the API server, as kubectl does."""
+    say(f"Warning: {text}")
 
 
 def in_loop(work: Coroutine[Any, Any, T]) -> T:

@@ -97,6 +97,7 @@ class RunOptions:
     helm: tuple[str, ...] = ()
     chart_addresses: tuple[Network, ...] = ()
     allow_chart_digest_mismatch: bool = False
+    warn: Callable[[str], None] | None = None  # receives each warning of the API server once
     leaving: float = field(kw_only=True)
 
     def options(self, example: Example) -> Options:
@@ -162,7 +163,7 @@ class _Runner:
     async def _set_up(self) -> None:
         client = Client(self.endpoint)
         self.stack.push_async_callback(client.close, 1.0)
-        self.cluster = ApiCluster(client)
+        self.cluster = ApiCluster(client, warn=self.run_options.warn)
         self.client = DynamicClient(self.cluster)
         options = self.run_options.options(self.example)
         namespace, allowed = self.run_options.namespace, options.accounts.nameable
