@@ -49,7 +49,7 @@ def test_access_ends_although_the_replica_of_the_permit_does_nothing(permits: Pe
     """The only write deletes the target. The holder of the shard records the end later."""
     stage = permits.stage
     manager = stage.manager(permits=True)
-    permit = given(permits, permits.template(defaultDuration="1h", keepFor="1h"))
+    permit = given(permits, permits.template(defaultDuration="1h", keepFor="24h"))
     lose_shard(manager, permit, hours=2 if end == "time" else 0)
     if end == "status":
         permits.patch(permit, phase="Expired").expect(200)
