@@ -23,6 +23,7 @@ from manager.permits.controller.prepare import PrepareOutcome, prepare_permit, r
 from manager.permits.controller.revoke import describe_remaining, revoke
 from manager.permits.notifications.notifier import CURSOR
 from manager.permits.signing import verify
+from manager.permits.signing.keys import Keyring
 from manager.permits.snapshot import secrets
 from manager.reconcile.apply import finish, retry_delay, set_finalizer
 from manager.reconcile.context import ReconcileContext, Result
@@ -94,6 +95,15 @@ async def verification_errors(permits: Permits, permit: Manifest) -> str:
     return "; ".join(str(finding) for finding in verify.check(permit, permits.keyring.public, known=known)[:3])
 
 
+async def requested_change(keyring: Keyring, permit: Parent, now: datetime) -> Change | None:
+    """The transition that a user has requested with the annotation, if there is one and its signature is valid."""
+    request = annotation.pending(permit.object)
+    if request is None:
+        return None
+    await keyring.learn([str(request.get("key"))])
+    return annotation.perform(permit.object | {"status": without_inventory(permit.status)}, request, keyring.verify, now)
+
+
 class _Reconcile:
     """The permit in hand. Each action answers whether there may be more to do at once."""
 
@@ -123,7 +133,8 @@ class _Reconcile:
         if self.state.records and found.action in (Action.RETAIN, Action.DELETE):
             found = Due(Action.TAKE_BACK)  # the status was wiped, and the records were recovered from the targets
         self._stands(found, now)
-        asked = None if found.action in (Action.CREATE, Action.EXPIRE) else await self._annotated(now)
+        automatic = found.action in (Action.CREATE, Action.EXPIRE)
+        asked = None if automatic else await requested_change(self.permits.keyring, parent, now)
         needs_proof = found.action not in _NEEDS_NO_PROOF if asked is None else phase_of(asked.status) is not Phase.EXPIRED
         if not parent.deleting and needs_proof and (doubt := await self._doubt()):
             return await self._distrust(doubt)
@@ -135,14 +146,6 @@ class _Reconcile:
         except Unavailable as problem:
             await self._tell_held(problem)
             raise
-
-    async def _annotated(self, now: datetime) -> Change | None:
-        """The transition that a user has requested with the annotation, if there is one."""
-        request = annotation.pending(self.permit)
-        if request is None:
-            return None
-        await self.permits.keyring.learn([str(request.get("key"))])
-        return annotation.perform(self.permit | {"status": self.status}, request, self.permits.keyring.verify, now)
 
     async def _tell_held(self, problem: Unavailable) -> None:
         """Who waits for the permit is told what holds it up, unless that passes at once."""

@@ -10,11 +10,12 @@ import structlog
 
 from apis.kind import Parent
 from apis.problems import Problem
+from manager.permits.controller.reconciler import requested_change
 from manager.permits.controller.revoke import revoke
 from manager.permits.signing.keys import Keyring
 from manager.reconcile.context import Observer, ReconcileContext
 from manager.reconcile.executor import Outcome
-from manager.reconcile.inventory import Inventory, without_inventory
+from manager.reconcile.inventory import Inventory
 from manager.reconcile.state import ParentState
 from policy.permits import annotation
 from policy.permits.schedule import ending, holds, seconds_left, standby_delay
@@ -69,13 +70,8 @@ class PermitStandby:
         """Whether the access is over, or a user has ended it with a signed annotation."""
         if ending(permit.object, ctx.clock.now()):
             return True
-        request = annotation.pending(permit.object)
-        if request is None:
-            return False
-        await self.keyring.learn([str(request.get("key"))])
-        stored = permit.object | {"status": without_inventory(permit.status)}
-        change = annotation.perform(stored, request, self.keyring.verify, ctx.clock.now())
-        return change is not None and ending(stored | {"status": permit.status | change.status}, ctx.clock.now())
+        change = await requested_change(self.keyring, permit, ctx.clock.now())
+        return change is not None and ending(permit.object | {"status": permit.status | change.status}, ctx.clock.now())
 
 
 def _report(state: ParentState, outcome: Outcome) -> None:
