@@ -19,6 +19,7 @@ from manager.admission.certificates import Certificates, FileCertificates, Local
 from manager.admission.server import Handler, Server
 from manager.admission.webhooks import EVERYWHERE, USUAL, Place, Service, Url, WebhookScope, WebhookSelection
 from manager.kube.interfaces import Cluster
+from manager.transport.proxy import authority
 
 log = structlog.get_logger("copyhold")
 
@@ -153,14 +154,13 @@ async def serve(
 
 
 async def _listening(server: Server, host: str, port: int) -> int:
-    shown = f"[{host}]" if ":" in host else host
     try:
         bound = await server.start(host, port)
     except OSError as error:
         why = error.strerror or type(error).__name__
         remedy = "choose another address with --admission-listen"
-        raise Invalid(Reason.INVALID, f"cannot serve admission on {shown}:{port} ({why}): {remedy}") from error
-    log.info("serving admission", address=f"{shown}:{bound}")
+        raise Invalid(Reason.INVALID, f"cannot serve admission on {authority(host, port)} ({why}): {remedy}") from error
+    log.info("serving admission", address=authority(host, bound))
     return bound
 
 

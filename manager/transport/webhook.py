@@ -1,6 +1,6 @@
 """Posts to a server outside the cluster. The URL is a credential, so no error contains any part of it.
 
-Unlike the API client, this supports proxies. It follows no redirect, and does not read the response body.
+It follows no redirect, and does not read the response body.
 """
 
 import os
