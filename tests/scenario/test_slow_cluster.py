@@ -9,9 +9,11 @@ from pathlib import Path
 import pytest
 
 from tests.scenario.test_replicas import applied_for, parents_everywhere, shard
+from tests.support import required_programs
 from tests.support.api import Manifest, eventually
 from tests.support.ownership import manager_of
 from tests.support.process import ROOT, SHORT_LEASES, Place, Proxy, Replica, Sent, lasts
+from tests.support.programs import Unavailable
 from tests.support.stage import config_map, group
 
 pytestmark = pytest.mark.soak
@@ -77,14 +79,18 @@ def test_a_replica_whose_watches_are_down_is_not_ready_and_releases_its_shards(p
 
 
 @pytest.fixture
-def release(tmp_path: Path) -> Path:
+def release(tmp_path: Path, pytestconfig: pytest.Config) -> Path:
     """A folder with the source of release 9dc2ae4."""
-    archive = tmp_path / "release.tar"
-    packed = subprocess.run(["git", "archive", "-o", archive, "9dc2ae4", "apis", "policy", "manager"], cwd=ROOT, check=False)
-    if packed.returncode:
-        pytest.skip("the git history does not contain release 9dc2ae4")
-    subprocess.run(["tar", "-xf", archive, "-C", tmp_path], check=True)
-    return tmp_path
+
+    def unpack() -> Path:
+        archive = tmp_path / "release.tar"
+        packed = subprocess.run(["git", "archive", "-o", archive, "9dc2ae4", "apis", "policy", "manager"], cwd=ROOT, check=False)
+        if packed.returncode:
+            raise Unavailable("the git history does not contain release 9dc2ae4")
+        subprocess.run(["tar", "-xf", archive, "-C", tmp_path], check=True)
+        return tmp_path
+
+    return required_programs.found(pytestconfig, unpack)
 
 
 def writers(replicas: list[Replica], leases: dict[str, str]) -> Iterator[tuple[Replica, str, Sent]]:
