@@ -5,7 +5,7 @@ A test that asks for `server` (or for what stands on it: `api`, `stage`) exists 
 """
 
 import gc
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Generator, Iterator
 from pathlib import Path
 
 import pytest
@@ -19,7 +19,7 @@ from tests.support.api import Api, Manifest, ref
 from tests.support.controller_rbac import families_access, manager_access
 from tests.support.crds import crds, family_crds
 from tests.support.embedded import EmbeddedServer
-from tests.support.logs import beside_output
+from tests.support.logs import isolated
 from tests.support.names import fresh
 from tests.support.policies import family_policies, policies
 from tests.support.required_programs import found
@@ -49,7 +49,6 @@ RUN = pytest.StashKey[Shared]()
 
 def pytest_configure(config: pytest.Config) -> None:
     """Know the run that this process belongs to: its own, or the one whose xdist worker it is."""
-    beside_output()
     given = getattr(config, "workerinput", {}).get("realserver")
     if given:
         tie(given[1])
@@ -73,6 +72,13 @@ def pytest_collection_finish() -> None:
     """What was collected lives as long as the process: a garbage collector that walks it again stops every thread meanwhile."""
     gc.collect()
     gc.freeze()
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_protocol() -> Generator[None, object, object]:
+    """Start each test with the same logging setup. Which test ran before it on a worker differs from run to run."""
+    with isolated():
+        return (yield)
 
 
 @pytest.fixture(scope="session", params=["embedded", "realserver"], ids=["embedded", "real"])

@@ -1,13 +1,15 @@
-"""Every test belongs to `make test` or to one area of `make soak`, and property tests draw the same examples in every run."""
+"""Every test belongs to `make test` or to one area of `make soak`, and does not depend on the tests that ran before it."""
 
 import sys
 from fnmatch import fnmatch
 from types import ModuleType
 
 import pytest
+import structlog
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from manager.telemetry.log import configure
 from tests.docs.pages import table
 from tests.tiers import AREAS, TESTS, area
 
@@ -46,3 +48,11 @@ def test_property_tests_draw_the_same_examples_whatever_was_imported_before(monk
     module.__file__ = str(TESTS.parent / "bench" / "stand.py")
     monkeypatch.setitem(sys.modules, module.__name__, module)
     assert drawn() == before
+
+
+@pytest.mark.parametrize("turn", ["first", "second"])
+def test_no_test_inherits_the_log_level_of_another(turn: str, capsys: pytest.CaptureFixture[str]) -> None:
+    """Each turn ends with the level that `copyhold test` sets for its process."""
+    structlog.get_logger().debug(turn)
+    assert turn in capsys.readouterr().err
+    configure("error")

@@ -6,8 +6,7 @@ The numbers are those of the failure cases that the project collected from other
 import base64
 import io
 import json
-import logging
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 
 import pytest
 
@@ -15,7 +14,6 @@ from manager.telemetry.log import configure
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.controller import RunningController
 from tests.support.discovery import cluster_kinds
-from tests.support.logs import beside_output
 from tests.support.ownership import GROUP, hold_of, holders, manager_of, owns
 from tests.support.policies import refused
 from tests.support.stage import RBAC, VERSION, Stage, config_map, group
@@ -470,14 +468,11 @@ HEX = CANARY.encode().hex()
 
 
 @pytest.fixture
-def logged() -> Iterator[io.StringIO]:
+def logged() -> io.StringIO:
     """What the manager logs, from debug upwards."""
-    root = logging.getLogger()
-    handlers, level, stream = root.handlers[:], root.level, io.StringIO()
+    stream = io.StringIO()
     configure("debug", json=True, stream=stream)
-    yield stream
-    beside_output()
-    root.handlers[:], root.level = handlers, level
+    return stream
 
 
 def secret(stage: Stage, name: str, **fields: object) -> Manifest:

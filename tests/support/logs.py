@@ -1,26 +1,29 @@
-"""What is logged, whatever an earlier test of the process set up: a command's level would hide lines."""
+"""The logging setup of a test. It is global, and commands that run in the test's process change it."""
 
+import logging
 import sys
-from collections.abc import Iterator, MutableMapping
+from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import Any
 
 import structlog
 
-
-def beside_output() -> None:
-    """Log as a process does that was told nothing else, but to stderr: managers log while a test reads a command's stdout."""
-    structlog.reset_defaults()
-    structlog.configure(logger_factory=lambda *_: structlog.PrintLogger(sys.stderr))
+_DEFAULTS = structlog.get_config()
 
 
 @contextmanager
-def logged() -> Iterator[list[MutableMapping[str, Any]]]:
-    """The lines that are logged within the block, of every level."""
-    before = structlog.get_config()
-    structlog.reset_defaults()
+def isolated() -> Iterator[None]:
+    """Log every level to stderr, and undo what the block configures. Not to stdout, where tests read a command's output."""
+    root = logging.getLogger()
+    handlers, level = root.handlers[:], root.level
+    _reset()
     try:
-        with structlog.testing.capture_logs() as lines:
-            yield lines
+        yield
     finally:
-        structlog.configure(**before)
+        _reset()
+        root.handlers[:] = handlers
+        root.setLevel(level)
+
+
+def _reset() -> None:
+    # Not `reset_defaults()`: a thread that logs right after it would print to stdout.
+    structlog.configure(**_DEFAULTS | {"logger_factory": lambda *_: structlog.PrintLogger(sys.stderr)})

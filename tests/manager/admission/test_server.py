@@ -9,12 +9,12 @@ from datetime import UTC, datetime
 from typing import Any
 
 import pytest
+from structlog.testing import capture_logs
 
 from apis.problems import Unavailable
 from manager.admission import server as module
 from manager.admission.certificates import LocalCertificates
 from manager.admission.server import BODY_BOUND, Handler, Server
-from tests.support.logs import logged
 from tests.support.timeouts import BRIEF
 
 Manifest = dict[str, Any]
@@ -129,7 +129,7 @@ async def test_a_handler_that_fails_allows_nothing(path: str, code: int, reason:
         await asyncio.Event().wait()
         raise AssertionError
 
-    with logged() as lines:
+    with capture_logs() as lines:
         async with serving(HANDLERS | {"/slow": slow}, answer_seconds=BRIEF) as connect:
             client = await connect()
             response = await client.review(path, object={"data": SECRET})

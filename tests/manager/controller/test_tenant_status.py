@@ -5,6 +5,7 @@ from datetime import UTC, datetime
 from typing import cast
 
 import pytest
+from structlog.testing import capture_logs
 
 from apis.copyhold.tenant import KIND
 from apis.meta import TENANT_LABEL, Manifest
@@ -13,7 +14,6 @@ from manager.controller.cache import Cache
 from manager.controller.tenant_status import TenantStatusLoop
 from manager.election.elector import NoElection
 from manager.kube.interfaces import Cluster, Resource
-from tests.support.logs import logged
 from tests.support.objects import Objects
 from tests.support.timeouts import scaled
 
@@ -59,7 +59,7 @@ async def test_a_defect_at_one_tenant_is_logged_and_stops_no_other() -> None:
     cache.tenants["broken"] = tenant() | {"metadata": {"name": "broken", "uid": "broken"}, "status": "text"}
     loop = TenantStatusLoop(cast(Cluster, cluster), cache, NoElection(), lambda: NOW)
     working = asyncio.create_task(loop.run())
-    with logged() as lines:
+    with capture_logs() as lines:
         loop.changed("broken")
         loop.changed("solar")
         await asyncio.wait_for(loop.still(), scaled(10))

@@ -3,7 +3,6 @@
 import io
 import json
 import logging
-from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -18,7 +17,6 @@ from apis.problems import Invalid
 from apis.reasons import Reason
 from manager.kube.interfaces import Event
 from manager.telemetry.log import DEPTH_BOUND, TEXT_BOUND, WITHHELD, configure
-from tests.support.logs import beside_output
 
 CANARY = "c2VjcmV0"
 
@@ -29,17 +27,6 @@ class Terminal(io.StringIO):
     def isatty(self) -> bool:
         """Say so."""
         return True
-
-
-@pytest.fixture(autouse=True)
-def _as_before() -> Iterator[None]:
-    """Leave logging as it was found."""
-    root = logging.getLogger()
-    handlers, level = list(root.handlers), root.level
-    yield
-    beside_output()
-    root.handlers[:] = handlers
-    root.setLevel(level)
 
 
 def written(event: str = "event", /, **fields: Any) -> str:

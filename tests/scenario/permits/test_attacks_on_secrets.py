@@ -3,8 +3,7 @@
 import base64
 import io
 import json
-import logging
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from pathlib import Path
 
 import pytest
@@ -14,7 +13,6 @@ from manager.cli.commands import main
 from manager.telemetry.log import configure
 from tests.scenario.permits.tampering import absent, active, look, ready_of, says
 from tests.support.api import Manifest, eventually, ref
-from tests.support.logs import beside_output
 from tests.support.permits import Permits
 
 CANARY = "hunter2-c4n4ry"
@@ -25,14 +23,11 @@ VALUE = "context.s[0].data.key"
 
 
 @pytest.fixture
-def logged() -> Iterator[io.StringIO]:
+def logged() -> io.StringIO:
     """What manager and admission log, from debug upwards."""
-    root = logging.getLogger()
-    handlers, level, stream = root.handlers[:], root.level, io.StringIO()
+    stream = io.StringIO()
     configure("debug", json=True, stream=stream)
-    yield stream
-    beside_output()
-    root.handlers[:], root.level = handlers, level
+    return stream
 
 
 def context(permits: Permits) -> Manifest:

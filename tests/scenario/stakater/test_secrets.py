@@ -4,9 +4,9 @@ from base64 import b64encode
 from collections.abc import Callable
 
 import pytest
+from structlog.testing import capture_logs
 
 from tests.support.api import Manifest, ref
-from tests.support.logs import logged
 from tests.support.stage import config_map
 from tests.support.templates import TemplateStage
 
@@ -64,7 +64,7 @@ STAGES: dict[str, Make] = {
 @pytest.mark.parametrize("make", STAGES.values(), ids=STAGES.keys())
 def test_no_stage_that_fails_tells_what_a_secret_holds(stage: TemplateStage, make: Make) -> None:
     """The status says what is wrong and where, not what stands there."""
-    with logged() as lines:
+    with capture_logs() as lines:
         manager = stage.manager()
         instance = make(stage)
         live = stage.failed(instance)

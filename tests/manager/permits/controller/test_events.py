@@ -123,12 +123,9 @@ def test_the_line_of_the_log_has_it_too():
     said = line(
         PERMIT, transition(Phase.ACTIVE, TransitionReason.ACTIVATED, SYSTEM, until="2026-03-01T12:30:00Z", digest="sha256:bb")
     )
-    before, out = structlog.get_config(), io.StringIO()
+    out = io.StringIO()
     log.configure(json=True, stream=out)
-    try:
-        structlog.get_logger().info("transition", **said)
-    finally:
-        structlog.configure(**before)
+    structlog.get_logger().info("transition", **said)
     written = json.loads(out.getvalue())
     assert "withheld" not in written
     assert (written["trail"], written["transition"], written["until"]) == (HASH, 3, "2026-03-01T12:30:00Z")
@@ -140,12 +137,9 @@ def test_the_log_line_has_the_request_the_reviewers_the_grants_and_the_period():
     life = Life()
     life.permit["spec"]["reason"] = "INC-7\nforged"
     life.active()
-    before, out = structlog.get_config(), io.StringIO()
+    out = io.StringIO()
     log.configure(json=True, stream=out)
-    try:
-        structlog.get_logger().info("permit", **line(life.permit, life.status["transitions"][-1]))
-    finally:
-        structlog.configure(**before)
+    structlog.get_logger().info("permit", **line(life.permit, life.status["transitions"][-1]))
     expected = {
         "reason": "ActivatedBySystem",
         "template": "pods",

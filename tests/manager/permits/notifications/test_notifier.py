@@ -9,6 +9,7 @@ from random import Random
 from typing import Any
 
 import pytest
+from structlog.testing import capture_logs
 
 from apis.problems import Unavailable
 from manager.kube.client import ApiCluster
@@ -22,7 +23,6 @@ from tests.manager.permits.lifecycle import BOB, Life
 from tests.realserver.access import Access
 from tests.support.api import Api, ref
 from tests.support.controller import Clock, endpoint
-from tests.support.logs import logged
 from tests.support.receiver import TOKEN, Receiver
 
 
@@ -92,7 +92,7 @@ async def test_a_failing_receiver_gets_every_message_later_and_shows_in_the_metr
     hashes = await setup.store(setup.life().requested())
     setup.receiver.respond = lambda _request: (500, {})
     setup.clock.forward(hours=1)
-    with logged() as lines:
+    with capture_logs() as lines:
         assert [await setup.deliver() for _ in range(3)] == [1, 2, 4]
     assert (setup.metric("notifications_pending"), setup.metric("notifications_total", result="failed")) == (2, 3)
     assert (setup.metric("notification_delay_seconds") or 0) >= 3599
@@ -125,7 +125,7 @@ async def test_a_rejected_message_is_kept_and_blocks_nothing(setup: Setup) -> No
     """The command in the log sends it again."""
     first, second = await setup.store(setup.life().requested())
     setup.receiver.respond = lambda request: (400 if request.id == first else 200, {})
-    with logged() as lines:
+    with capture_logs() as lines:
         await setup.deliver()
         await setup.deliver()
     assert ([request.id for request in setup.receiver.requests], setup.metric("notifications_rejected")) == ([first, second], 1)
@@ -150,7 +150,7 @@ async def test_messages_wait_for_a_missing_secret(setup: Setup) -> None:
     """The new Secret takes effect without a restart, with its format."""
     setup.api.delete(ref("v1", "Secret", "hook", setup.namespace)).expect(200)
     await setup.store(setup.life().created())
-    with logged() as lines:
+    with capture_logs() as lines:
         await setup.deliver()
     assert f"Secret {setup.namespace}/hook does not exist" in str(lines)
     assert setup.metric("notification_secret_valid") == 0

@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 from cryptography.hazmat.primitives.serialization import load_pem_public_key
+from structlog.testing import capture_logs
 
 from apis.meta import Manifest
 from apis.problems import Blocked, Gone, Stale, Unavailable
@@ -20,7 +21,6 @@ from manager.transport.client import Client
 from tests.realserver.access import Access
 from tests.support.api import Api, ref
 from tests.support.controller import endpoint
-from tests.support.logs import logged
 from tests.support.objects import Objects
 
 START = datetime(2026, 3, 1, 12, 0, 0, tzinfo=UTC)
@@ -240,7 +240,7 @@ async def test_a_namespace_that_is_not_there_is_told(world: World):
 
 async def test_nothing_of_a_key_is_logged_or_shown(world: World, api: Api):
     """Not by making, renewing or printing it."""
-    with logged() as lines:
+    with capture_logs() as lines:
         ring = await world.opened()
         first = stored(api, world.namespace, "Secret")[f"{ring.current}.key"]
         await ring.rotate()

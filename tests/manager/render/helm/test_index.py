@@ -7,13 +7,13 @@ from hashlib import sha256
 from pathlib import Path
 
 import pytest
+from structlog.testing import capture_logs
 
 from manager.render.helm.charts import Charts, Release
 from manager.render.helm.pull.errors import Unreachable
 from manager.render.helm.pull.index import IndexEntry, entries
 from tests.manager.render.helm.refusals import refused
 from tests.support.charts import Answer, Repository, chart, served
-from tests.support.logs import logged
 
 ARCHIVE = chart()
 DIGEST = sha256(ARCHIVE).hexdigest()
@@ -108,7 +108,7 @@ async def test_a_stale_digest_needs_the_flag(
     repository.special["/charts/hello-1.0.0.tgz"] = lambda _: Answer(body=ARCHIVE)
     assert "--allow-chart-digest-mismatch" in (await refused(start(), hello().chart)).message
     lenient = start(allow_digest_mismatch=True)
-    with logged() as lines:
+    with capture_logs() as lines:
         await lenient.check(hello(version="2.0.0").chart)
         await lenient.check(hello().chart)
     assert [line["digest"] for line in lines if "does not match" in line["event"]] == [DIGEST]

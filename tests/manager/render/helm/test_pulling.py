@@ -10,13 +10,13 @@ from ssl import SSLContext
 from typing import Any
 
 import pytest
+from structlog.testing import capture_logs
 
 from apis.problems import Invalid, Problem
 from manager.render.helm.charts import ChartRef, Charts, Release
 from manager.render.helm.pull import job as pulling
 from tests.manager.render.helm.refusals import RIGHT, WRONG, refused
 from tests.support.charts import Answer, Host, Login, Repository, chart, served
-from tests.support.logs import logged
 
 Hello = Callable[..., Release]
 Start = Callable[..., Charts]
@@ -295,7 +295,7 @@ async def test_closing_ends_pulls_that_are_under_way(start: Start, repository: R
 async def test_a_pull_is_one_line_of_the_log(charts: Charts, repository: Repository, hello: Hello) -> None:
     """It tells the chart, where from, its digest and size, and no credential."""
     repository.add(chart())
-    with logged() as lines:
+    with capture_logs() as lines:
         await charts.check(hello(username=RIGHT.username, password=RIGHT.password).chart)
     (line,) = lines
     assert {"event", "chart", "digest", "bytes", "seconds"} <= set(line)

@@ -3,11 +3,11 @@
 from typing import Any
 
 import pytest
+from structlog.testing import capture_logs
 
 from apis.intent import Family, Identity
 from policy.account import Accounts
 from tests.support.api import Manifest, ref
-from tests.support.logs import logged
 from tests.support.templates import TemplateStage
 from tests.support.v2 import becomes, config, message, settings
 
@@ -83,7 +83,7 @@ def test_what_a_secret_holds_is_in_no_status_no_event_and_no_log(
     stage: TemplateStage, text: str, parameters: list[Manifest], reason: str
 ) -> None:
     """Whatever is wrong with it."""
-    with logged() as lines:
+    with capture_logs() as lines:
         manager = stage.manager()
         template = stage.v2_template("app", stage.home, text, parameters=parameters, sync=REVERT)
         instance = stage.v2_instance("app", template, stage.home, secret(stage, "swordfish"))
