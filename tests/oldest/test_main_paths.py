@@ -12,20 +12,16 @@ from tests.support.permit_requests import SERVING, granted, permit_namespace, ph
 from tests.support.policies import refused
 from tests.support.process import Place, Replica, lasts
 from tests.support.process import place as places
-from tests.support.programs import Unavailable
+from tests.support.required_programs import found
 from tests.support.stage import VERSION, config_map, group
 
 pytestmark = pytest.mark.soak
 
 
 @pytest.fixture(scope="module")
-def place(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Place]:
+def place(pytestconfig: pytest.Config, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Place]:
     """That control plane, with Copyhold installed."""
-    try:
-        programs = find()
-    except Unavailable as error:
-        pytest.skip(str(error))
-    with RealServer(programs) as server, places(server, tmp_path_factory.mktemp("oldest")) as prepared:
+    with RealServer(found(pytestconfig, find)) as server, places(server, tmp_path_factory.mktemp("oldest")) as prepared:
         yield prepared
 
 
