@@ -33,6 +33,7 @@ from manager.admission.permits import is_manager
 from manager.admission.policies import API_VERSION, LABELS, MUTATING, VALIDATING, AdmissionPolicy
 from manager.admission.sync import put
 from manager.kube.interfaces import Cluster
+from manager.transport.proxy import authority
 
 NAME = "copyhold"
 NAMESPACE_NAME = "kubernetes.io/metadata.name"
@@ -90,8 +91,7 @@ class Url:
 
     def client(self, path: str) -> Manifest:
         """A `clientConfig` without its CA."""
-        host = f"[{self.host}]" if ":" in self.host else self.host
-        return {"url": f"https://{host}:{self.port}{path}"}
+        return {"url": f"https://{authority(self.host, self.port)}{path}"}
 
 
 Place = Service | Url
