@@ -16,8 +16,8 @@ from apis.kind import EVERY, Kind, Parent, parents
 from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, GROUP, PARENT_EXTRA, PARENT_PREFIX, TARGET_PREFIX, Manifest
 from apis.problems import Blocked, Forbidden, Invalid, Stale
 from apis.reasons import Reason
+from manager.kube.addressing import request_info
 from manager.kube.client import ApiCluster
-from manager.kube.errors import RequestInfo
 from manager.kube.interfaces import Resource
 from policy.ssa.ownership import applied_by, disowning, observe, orphan_patch
 
@@ -161,11 +161,9 @@ async def _patch(
     operations: list[Manifest],
     parent: str,
 ) -> None:
-    place = f"{namespace}/{name}" if namespace else name
-    secret = (resource.group, resource.plural) == ("", "secrets")
     try:
         await cluster.send(
-            RequestInfo("PATCH", f"{resource.kind} {place}", resource.plural, sensitive=secret),
+            request_info("PATCH", resource, namespace, name),
             resource.path(namespace, quote(name, safe=":")),
             query=urlencode({"fieldManager": "copyhold"}),
             headers=f"Content-Type: application/json-patch+json\r\nAccept: application/json\r\n{administrator.headers(parent)}",

@@ -21,9 +21,11 @@ from apis.meta import PARENT_EXTRA, Manifest
 from apis.problems import AlreadyExists, Blocked, Expired, Gone, Invalid, Problem, Unavailable
 from apis.reasons import Reason
 from manager.kube import retries
+from manager.kube.addressing import collection_path, object_path, request_info
 from manager.kube.discovery import Discovery
-from manager.kube.errors import RequestInfo, event_problem, problem, unexpected
+from manager.kube.errors import RequestInfo, problem, unexpected
 from manager.kube.interfaces import Actor, Applied, Event, Listing, Resource
+from manager.kube.responses import parse_event, parse_object, with_kind
 from manager.kube.warnings import Warnings
 from manager.transport.client import READ_TIMEOUT, TIMEOUT, Client
 from manager.transport.endpoint import Response
@@ -120,15 +122,15 @@ class ApiCluster:
         self, resource: Resource, namespace: str, name: str, *, actor: Actor | None = None, metadata: bool = False
     ) -> Manifest | None:
         """The object, or None when it is not there. Raises Gone when its kind is not, Forbidden, Unavailable."""
-        request = _request("GET", resource, namespace, name)
+        request = request_info("GET", resource, namespace, name)
         headers = (_METADATA if metadata else _JSON) + _acting(actor)
         try:
-            response = await self._send(request, _object(resource, namespace, name), headers=headers)
+            response = await self._send(request, object_path(resource, namespace, name), headers=headers)
         except Gone as gone:
             if gone.what == "kind":
                 raise
             return None
-        return _named(resource, _loads(request, response))
+        return with_kind(resource, parse_object(request, response))
 
     async def list(
         self,
@@ -150,17 +152,17 @@ class ApiCluster:
         raise Unavailable(f"list {resource.plural}: the continue token expired {RESTARTS} times before the last page")
 
     async def _pages(self, resource: Resource, namespace: str, selected: dict[str, str], headers: str) -> Listing:
-        request = _request("GET", resource, namespace)
-        path = _collection(resource, namespace)
+        request = request_info("GET", resource, namespace)
+        path = collection_path(resource, namespace)
         items: list[Manifest] = []
         token = ""
         while True:
             query = urlencode({**selected, "limit": PAGE} | ({"continue": token} if token else {}))
             response = await self._send(request, path, query=query, headers=headers)
-            page = _loads(request, response)
+            page = parse_object(request, response)
             if "items" not in page:
                 raise unexpected(request, response.status, response.body)
-            items += [_named(resource, item) for item in page.get("items") or ()]  # the empty list of metadata is null
+            items += [with_kind(resource, item) for item in page.get("items") or ()]  # the empty list of metadata is null
             metadata = page.get("metadata") or {}
             token = metadata.get("continue") or ""
             if not token:
@@ -181,13 +183,13 @@ class ApiCluster:
 
         Raises Expired when `since` is too old (410 as status or as event), Unavailable when the stream is cut or silent.
         """
-        request = _request("GET", resource, namespace)
+        request = request_info("GET", resource, namespace)
         seconds = int(WATCH_SECONDS * (1 + random.random() / 3))  # noqa: S311 - spreads load, guards nothing
         query = urlencode(
             _selected(labels, fields)
             | {"watch": "1", "allowWatchBookmarks": "true", "resourceVersion": since, "timeoutSeconds": str(seconds)}
         )
-        path = _collection(resource, namespace)
+        path = collection_path(resource, namespace)
         headers = _METADATA if metadata else _JSON  # a watch asked for as a list ends at once, with no event
         started = self._clock()
         stream = self.client.stream(path, query=query, headers=headers, timeout=self._timeout, read_timeout=self._silence)
@@ -201,7 +203,7 @@ class ApiCluster:
             accepted()
             async for line in stream:
                 if line:
-                    yield _event(request, resource, line)
+                    yield parse_event(request, resource, line)
 
     async def get_raw(self, path: str, *, accept: str = "application/json") -> bytes:
         """The body of a GET on any path (with its query), as the manager itself: discovery, OpenAPI, health."""
@@ -234,15 +236,15 @@ class ApiCluster:
 
         No `fieldValidation` is asked for: server-side apply refuses unknown fields by itself.
         """
-        request = _request("PATCH", resource, namespace, name, apply=True, sensitive=sensitive)
+        request = request_info("PATCH", resource, namespace, name, apply=True, sensitive=sensitive)
         response = await self._send(
             request,
-            _object(resource, namespace, name),
+            object_path(resource, namespace, name),
             query=_patch_query(manager, "true" if force else "false", dry_run=dry_run),
             headers=_APPLY + (_METADATA if metadata else _JSON) + _acting(actor) + await self._proving(proof),
             body=body,
         )
-        return Applied(response.status == 201, _named(resource, _loads(request, response)))
+        return Applied(response.status == 201, with_kind(resource, parse_object(request, response)))
 
     async def json_patch(
         self,
@@ -291,27 +293,27 @@ class ApiCluster:
         *,
         dry_run: bool = False,
     ) -> Manifest:
-        request = _request("PATCH", resource, namespace, name)
-        path = _object(resource, namespace, name, subresource)
+        request = request_info("PATCH", resource, namespace, name)
+        path = object_path(resource, namespace, name, subresource)
         query = _patch_query(manager, "", dry_run=dry_run)
         response = await self._send(request, path, query=query, headers=headers, body=orjson.dumps(patch))
-        return _named(resource, _loads(request, response))
+        return with_kind(resource, parse_object(request, response))
 
     async def create(self, resource: Resource, namespace: str, manifest: Manifest, *, dry_run: bool = False) -> Manifest:
         """POST as the manager itself; Stale when the object exists."""
         metadata = manifest.get("metadata") or {}
         generated = f"{metadata['generateName']}*" if metadata.get("generateName") else ""
-        request = _request("POST", resource, namespace, metadata.get("name") or generated)
-        path, query = _collection(resource, namespace), "dryRun=All" if dry_run else ""
+        request = request_info("POST", resource, namespace, metadata.get("name") or generated)
+        path, query = collection_path(resource, namespace), "dryRun=All" if dry_run else ""
         response = await self._send(request, path, query=query, headers=_BODY + _JSON, body=orjson.dumps(manifest))
-        return _named(resource, _loads(request, response))
+        return with_kind(resource, parse_object(request, response))
 
     async def check_create(self, resource: Resource, manifest: Manifest, *, actor: Actor | None, sensitive: bool = False) -> None:
         """A server-side dry run of a create. Raises its problems, except that the name is taken: the server checks that last."""
         namespace, name = manifest["metadata"].get("namespace") or "", manifest["metadata"]["name"]
-        request = _request("POST", resource, namespace, name, sensitive=sensitive)
+        request = request_info("POST", resource, namespace, name, sensitive=sensitive)
         headers = _BODY + _METADATA + _acting(actor)
-        path = _collection(resource, namespace)
+        path = collection_path(resource, namespace)
         with suppress(AlreadyExists):
             await self.send(request, path, query="dryRun=All", headers=headers, body=orjson.dumps(manifest))
 
@@ -319,10 +321,10 @@ class ApiCluster:
         """PUT as the manager itself; Stale when the resourceVersion is not the live one."""
         metadata = manifest.get("metadata") or {}
         namespace, name = metadata.get("namespace") or "", metadata.get("name") or ""
-        request = _request("PUT", resource, namespace, name)
-        path = _object(resource, namespace, name)
+        request = request_info("PUT", resource, namespace, name)
+        path = object_path(resource, namespace, name)
         response = await self._send(request, path, headers=_BODY + _JSON, body=orjson.dumps(manifest))
-        return _named(resource, _loads(request, response))
+        return with_kind(resource, parse_object(request, response))
 
     async def delete(
         self,
@@ -342,7 +344,7 @@ class ApiCluster:
         With `orphan` garbage collection takes the object's owner references off its dependents, and it goes after that.
         True when the object is gone at once, False when it is terminating. Raises Stale when a precondition does not hold, Gone.
         """
-        request = _request("DELETE", resource, namespace, name)
+        request = request_info("DELETE", resource, namespace, name)
         wanted = {"uid": uid, "resourceVersion": resource_version}
         options = {
             "apiVersion": "v1",
@@ -352,8 +354,8 @@ class ApiCluster:
         }
         headers = _BODY + _METADATA + _acting(actor) + await self._proving(proof)
         body = orjson.dumps(options)
-        response = await self._send(request, _object(resource, namespace, name), headers=headers, body=body, late=late)
-        left = _loads(request, response)
+        response = await self._send(request, object_path(resource, namespace, name), headers=headers, body=body, late=late)
+        left = parse_object(request, response)
         return left.get("kind") == "Status" or not (left.get("metadata") or {}).get("deletionTimestamp")
 
     # One request.
@@ -362,7 +364,7 @@ class ApiCluster:
         self, request: RequestInfo, path: str, *, query: str = "", headers: str, body: bytes | None = None
     ) -> Manifest:
         """Send any request that is answered with an object, with the same retries and checks as the other methods."""
-        return _loads(request, await self._send(request, path, query=query, headers=headers, body=body))
+        return parse_object(request, await self._send(request, path, query=query, headers=headers, body=body))
 
     async def _proving(self, proof: str) -> str:
         """The headers with which the manager acts as itself for a parent. Only who may `impersonate` the extra can send them."""
@@ -381,7 +383,7 @@ class ApiCluster:
             request, path = RequestInfo("POST", "SelfSubjectReview"), "/apis/authentication.k8s.io/v1/selfsubjectreviews"
             body = orjson.dumps({"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview"})
             answer = await self._send(request, path, headers=_BODY + _JSON, body=body)
-            self._itself = (_loads(request, answer).get("status") or {}).get("userInfo") or {}
+            self._itself = (parse_object(request, answer).get("status") or {}).get("userInfo") or {}
         return self._itself
 
     async def _send(
@@ -453,39 +455,6 @@ class ApiCluster:
             self._observer(method, path, status, self._clock() - started)
 
 
-def _request(
-    method: str, resource: Resource, namespace: str, name: str = "", *, apply: bool = False, sensitive: bool = False
-) -> RequestInfo:
-    place = f"{namespace}/{name}" if namespace else name
-    secret = sensitive or (resource.plural == "secrets" and not resource.group)
-    return RequestInfo(
-        method, f"{resource.kind} {place}" if place else resource.kind, resource.plural, sensitive=secret, apply=apply
-    )
-
-
-# Paths. A name comes from templates: it must not reach beyond its place in the path.
-
-_PLAIN = re.compile(r"[A-Za-z0-9_:.-]+")
-
-
-def _segment(text: str, what: str) -> str:
-    if _PLAIN.fullmatch(text) and text not in (".", ".."):
-        return text
-    if not text or text in (".", "..") or "/" in text or "%" in text or not text.isprintable():
-        raise Invalid(Reason.INVALID, f"{text[:80]!r} cannot be the {what} of an object")
-    return quote(text, safe="")
-
-
-def _object(resource: Resource, namespace: str, name: str, subresource: str = "") -> str:
-    # An empty part would address the collection instead, and DELETE on that deletes everything in it.
-    place = _segment(namespace, "namespace") if resource.namespaced else ""
-    return resource.path(place, _segment(name, "name"), subresource)
-
-
-def _collection(resource: Resource, namespace: str) -> str:
-    return resource.path(_segment(namespace, "namespace") if namespace else "")
-
-
 # Queries and headers.
 
 
@@ -508,41 +477,3 @@ def _impersonating(user: str, parent: str) -> str:
 
 def _acting(actor: Actor | None) -> str:
     return _impersonating(actor.identity.user, actor.parent) if actor is not None else ""
-
-
-# Answers.
-
-
-def _loads(request: RequestInfo, response: Response) -> Manifest:
-    """The object or list in a successful response. Only a DELETE may be answered with a Status."""
-    try:
-        found = orjson.loads(response.body)
-    except orjson.JSONDecodeError:
-        found = None
-    if isinstance(found, dict):
-        if found.get("kind") == "Status":
-            if request.method == "DELETE" and found.get("status") != "Failure":
-                return found
-        elif isinstance(found.get("metadata"), dict) or {"kind", "apiVersion"} <= found.keys():
-            return found
-    raise unexpected(request, response.status, response.body)
-
-
-def _named(resource: Resource, manifest: Manifest) -> Manifest:
-    """Fill in what the server left out; the object is fresh from the wire and nobody else has it yet."""
-    manifest["apiVersion"] = resource.api_version
-    manifest["kind"] = resource.kind
-    return manifest
-
-
-def _event(request: RequestInfo, resource: Resource, line: bytes) -> Event:
-    try:
-        found = orjson.loads(line)
-        kind, item = found["type"], found["object"]
-    except (orjson.JSONDecodeError, KeyError, TypeError) as error:
-        raise Unavailable(f"watch {resource.plural}: a line is not an event") from error
-    if kind == "ERROR":
-        raise event_problem(request, item)
-    if kind not in ("ADDED", "MODIFIED", "DELETED", "BOOKMARK") or not isinstance(item, dict) or "metadata" not in item:
-        raise Unavailable(f"watch {resource.plural}: a line is not an event")
-    return Event(kind, _named(resource, item))

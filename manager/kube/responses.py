@@ -1,0 +1,45 @@
+"""Reads the objects in the API server's successful responses. A body of another form is Unavailable."""
+
+import orjson
+
+from apis.meta import Manifest
+from apis.problems import Unavailable
+from manager.kube.errors import RequestInfo, event_problem, unexpected
+from manager.kube.interfaces import Event, Resource
+from manager.transport.endpoint import Response
+
+
+def parse_object(request: RequestInfo, response: Response) -> Manifest:
+    """The object or list in a successful response. Only a DELETE may be answered with a Status."""
+    try:
+        found = orjson.loads(response.body)
+    except orjson.JSONDecodeError:
+        found = None
+    if isinstance(found, dict):
+        if found.get("kind") == "Status":
+            if request.method == "DELETE" and found.get("status") != "Failure":
+                return found
+        elif isinstance(found.get("metadata"), dict) or {"kind", "apiVersion"} <= found.keys():
+            return found
+    raise unexpected(request, response.status, response.body)
+
+
+def with_kind(resource: Resource, manifest: Manifest) -> Manifest:
+    """Fill in what the server left out; the object is fresh from the wire and nobody else has it yet."""
+    manifest["apiVersion"] = resource.api_version
+    manifest["kind"] = resource.kind
+    return manifest
+
+
+def parse_event(request: RequestInfo, resource: Resource, line: bytes) -> Event:
+    """The event in one line of a watch. Raises the problem of an ERROR event, or Unavailable."""
+    try:
+        found = orjson.loads(line)
+        kind, item = found["type"], found["object"]
+    except (orjson.JSONDecodeError, KeyError, TypeError) as error:
+        raise Unavailable(f"watch {resource.plural}: a line is not an event") from error
+    if kind == "ERROR":
+        raise event_problem(request, item)
+    if kind not in ("ADDED", "MODIFIED", "DELETED", "BOOKMARK") or not isinstance(item, dict) or "metadata" not in item:
+        raise Unavailable(f"watch {resource.plural}: a line is not an event")
+    return Event(kind, with_kind(resource, item))
