@@ -54,10 +54,11 @@ Step: TypeAlias = Callable[[list[Any], VisitBudget], list[Any]]
 
 @dataclass(frozen=True, slots=True)
 class JsonPath:
-    """A path, ready to be followed. `filters`: it chooses elements by a condition, so that none may be right as well."""
+    """A parsed path."""
 
     steps: tuple[Step, ...]
-    filters: bool = False
+    filters: bool = False  # it selects elements by a condition
+    many: bool = False  # it can match several values: it has a wildcard, `..`, a filter, a slice or a union
 
     def find(self, root: Any) -> list[Any]:
         """The values at the path, in order; none when there are none, or where Go would fail. Raises TooMuch."""
@@ -86,9 +87,12 @@ def parse(text: str) -> JsonPath:
         raise BadPath(f"a path has at most {LONGEST} characters and {BRACKETS} brackets")
     if text.startswith("{") and text.endswith("}"):
         text = text[1:-1]
-    return JsonPath(tuple(_steps(text.removeprefix("$"))), filters="?(" in text)
+    many = _MANY.search(_LITERAL.sub("_", text)) is not None
+    return JsonPath(tuple(_steps(text.removeprefix("$"))), filters="?(" in text, many=many)
 
 
+_LITERAL = re.compile(r"\\.|'[^']*'|\"[^\"]*\"")
+_MANY = re.compile(r"\.[.*]|\[[^\]]*[*?:,]")
 _NAME = re.compile(r"(?:\\.|[^.\[\]\\])+")
 _SLICE = re.compile(r"(-?\d*)(?::(-?\d*))?(?::(-?\d*))?")
 _FILTER = re.compile(r"\?\((.*)\)")

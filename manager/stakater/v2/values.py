@@ -105,7 +105,7 @@ def _of_all(path: jsonpath.JsonPath, root: Manifest) -> list[Any]:
     found = _found(path, root)
     if not found and root["items"] and not path.filters:
         raise _missing("the path finds nothing in any object: correct it, or set a defaultValue")
-    return found
+    return found[0] if found and not path.many and isinstance(found[0], list) else found
 
 
 def _found(path: jsonpath.JsonPath, root: Manifest) -> list[Any]:

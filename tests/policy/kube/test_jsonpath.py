@@ -98,6 +98,18 @@ def test_a_path_is_short(path: str):
         parse(path)
 
 
+@pytest.mark.parametrize("path", [".a[*]", ".a.*", "..a", ".a[?(@.b)]", ".a[0:1]", ".a[0,1]", "['a','b']", "{.a[ * ].b}"])
+def test_path_can_match_several_values(path: str):
+    """The form of the path decides this, not the number of matches."""
+    assert parse(path).many
+
+
+@pytest.mark.parametrize("path", [".items", ".a[0].b", ".a[-1]", r".a.b\.c", r".a.b\..c", "['a:b']", ".a.b:c"])
+def test_path_matches_one_value_at_most(path: str):
+    """Special characters in a name have no meaning."""
+    assert not parse(path).many
+
+
 def test_a_path_knows_whether_it_chooses():
     """What is chosen by a condition may rightly be nothing."""
     assert [parse(path).filters for path in (".items[*].a", ".items[?(@.a)].b")] == [False, True]

@@ -245,6 +245,7 @@ NAMES = {"apiVersion": "v1", "kind": "ConfigMap", "jsonPath": ".items[*].metadat
             id="one namespace",
         ),
         pytest.param([], reference(objectFieldRef=NAMES), [], id="no objects"),
+        pytest.param([], reference(objectFieldRef={**NAMES, "jsonPath": ".items"}), [], id=".items without objects"),
         pytest.param(
             [namespace("team-a", team="red"), namespace("other")],
             reference(
