@@ -16,7 +16,8 @@ class OutputSource(Published):
     kind: Text
     """The kind of the objects."""
     namespace: str | None = None
-    """The namespace of the objects. It can be a JSONPath in braces that reads `parameters` or `instance`."""
+    """The namespace of the objects. It can be a JSONPath in braces that reads `parameters` or `instance`.
+    `from` defaults to the instance's namespace, and `fromAll` to all namespaces. It is ignored for cluster-scoped kinds."""
 
 
 class NamedSource(OutputSource):
@@ -32,7 +33,8 @@ class OutputField(Published):
     name: Text
     """The key in `status.outputs`. It must be unique across all outputs of the Template."""
     json_path: Text
-    """The location of the value, as a JSONPath in braces: `{.spec.clusterIP}`."""
+    """The location of the value, as a JSONPath in braces: `{.spec.clusterIP}`. A path with `[*]`, `..`, a filter
+    or a slice always gives a JSON list, which is `[]` if nothing matches."""
 
 
 class Output(Published):
@@ -63,6 +65,7 @@ class Output(Published):
     """A list in the `from` object, as a JSONPath in braces. `fields` are then read from each element of the list."""
     key_template: Text | None = None
     """The key of each result in `status.outputs.<field>`, as a JSONPath in braces. It reads the object or, with `forEach`,
-    the element. Defaults to the name of the object, or to the index of the element."""
+    the element and its index `{.__index}`. Defaults to the name with `from`, to `NAMESPACE/NAME` with `fromAll` (the name
+    for a cluster-scoped kind), and to the index with `forEach`."""
     fields: Annotated[tuple[OutputField, ...], Field(min_length=1, json_schema_extra=BY_NAME)]
     """The values to publish."""

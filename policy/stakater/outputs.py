@@ -1,12 +1,11 @@
 """Extracts the `outputs` of a v2 Template. It reads only objects that the instance applied, and never the data of a Secret.
 
-Results are keyed by object name, or by `<namespace>/<name>` if two objects of `fromAll` have the same name. With `forEach`, they
-are keyed by the element's index from 0. `keyTemplate` computes the key from the object or element instead.
+The default key of a result is the object's name with `from`, `<namespace>/<name>` with `fromAll`, and the element's index with
+`forEach`. `keyTemplate` computes the key from the object or element instead.
 """
 
 import re
-from collections import Counter
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -24,8 +23,10 @@ LIMIT = 64 * 1024
 MAX_VISITS = 100_000
 """Values that all outputs of an instance may look at together: whoever reads them waits for that."""
 
+INDEX = "__index"
+"""The field in which `keyTemplate` finds the index of an element of `forEach`."""
+
 _PARAMETER = re.compile(r"\.parameters(?:\.([A-Za-z0-9_-]+)|\[['\"]([^'\"]+)['\"]\])")
-_SEVERAL = re.compile(r"\*|\.\.|\?\(|\[[^\]'\"]*[:,][^\]'\"]*\]")
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,7 +52,8 @@ def visible_parameters(resolved: Iterable[Mapping[str, Any]]) -> dict[str, Any]:
 def sources(output: Manifest, context: Manifest, there: Collection[Ref], home: str, budget: VisitBudget) -> list[Ref]:
     """The objects that an output reads, among those that are `there`. Raises Invalid, naming the output and what to do.
 
-    Without a namespace `from` means the instance's own (`home`), and `fromAll` all of them.
+    Without a namespace `from` means the instance's own (`home`), and `fromAll` all of them. The namespace is ignored for a
+    cluster-scoped kind.
     """
     wanted = output.get("from") or output.get("fromAll") or {}
     title = f"output {output.get('name')!r}"
@@ -60,9 +62,9 @@ def sources(output: Manifest, context: Manifest, there: Collection[Ref], home: s
     namespace = _text(wanted.get("namespace") or "", context, f"{title}: namespace", budget)
     alike = [ref for ref in there if (ref.group, ref.kind) == (group, kind)]
     if "fromAll" in output:
-        return sorted((ref for ref in alike if namespace in ("", ref.namespace)), key=lambda ref: ref.key)
+        return sorted((ref for ref in alike if not namespace or ref.namespace in (namespace, "")), key=lambda ref: ref.key)
     name = _text(wanted.get("name") or "", context, f"{title}: name", budget)
-    found = [ref for ref in alike if ref.name == name and ref.namespace in ((namespace,) if namespace else (home, ""))]
+    found = [ref for ref in alike if ref.name == name and ref.namespace in (namespace or home, "")]
     if not found:
         raise Invalid(Reason.INVALID, f"{title}: this instance has no {kind} {name!r}: name an object that the Template renders")
     return found[:1]
@@ -71,12 +73,14 @@ def sources(output: Manifest, context: Manifest, there: Collection[Ref], home: s
 def extract(output: Manifest, objects: Sequence[Manifest], budget: VisitBudget) -> Extracted:
     """The fields of one output, from its objects as they are now."""
     title = f"output {output.get('name')!r}"
+    if "from" in output and not objects:
+        kind = output["from"].get("kind")
+        return Extracted(failures=(f"{title}: its {kind} does not exist: set sync.mode of the Template to revert to create it",))
     try:
-        keyed = dict(_keyed(output, objects, title, budget))
+        keyed, failures = _keyed(output, objects, title, budget)
     except Invalid as problem:
         return Extracted(failures=(str(problem),))
     values: dict[str, dict[str, str]] = {}
-    failures: list[str] = []
     for each in output.get("fields") or ():
         found: dict[str, str] = {}
         for key, root in keyed.items():
@@ -108,38 +112,40 @@ def join_outputs(several: Iterable[Extracted]) -> Extracted:
 # Keys.
 
 
-def _keyed(output: Manifest, objects: Sequence[Manifest], title: str, budget: VisitBudget) -> Iterator[tuple[str, Any]]:
+def _keyed(output: Manifest, objects: Sequence[Manifest], title: str, budget: VisitBudget) -> tuple[dict[str, Any], list[str]]:
+    """The objects or elements by key, and a failure for each one that has no key. Raises Invalid for a duplicate key."""
     roots = [_without_secrets(manifest) for manifest in objects]
-    named = _elements(output, roots, title, budget) if output.get("forEach") else _by_name(roots)
-    template = output.get("keyTemplate")
-    seen: set[str] = set()
-    for key, root in named:
-        chosen = _text(template, root, f"{title}: keyTemplate", budget) if template else key
-        if chosen in seen:
+    path, template = output.get("forEach"), output.get("keyTemplate")
+    if path:
+        roots = _elements(path, roots, f"{title}: forEach", budget)
+    keyed: dict[str, Any] = {}
+    failures: list[str] = []
+    for index, root in enumerate(roots):
+        key = str(index) if path else _name(root["metadata"], qualified="fromAll" in output)
+        if template:
+            fields = {**(root if isinstance(root, dict) else {}), INDEX: index} if path else root
+            try:
+                key = _text(template, fields, f"{title}: keyTemplate of {'element ' if path else ''}{key}", budget)
+            except Invalid as problem:
+                failures.append(str(problem))
+                continue
+        if key in keyed:
             raise Invalid(
-                Reason.INVALID, f"{title}: {chosen!r} is the key of two results: set a keyTemplate that makes the keys unique"
+                Reason.INVALID, f"{title}: {key!r} is the key of two results: set a keyTemplate that makes the keys unique"
             )
-        seen.add(chosen)
-        yield chosen, root
+        keyed[key] = root
+    return keyed, failures
 
 
-def _elements(output: Manifest, roots: Sequence[Manifest], title: str, budget: VisitBudget) -> list[tuple[str, Any]]:
-    where = f"{title}: forEach"
-    found = [each for root in roots for each in _found(output["forEach"], root, where, budget)]
-    if len(found) == 1 and isinstance(found[0], list) and not _SEVERAL.search(output["forEach"]):
-        found = found[0]
-    return [(str(place), each) for place, each in enumerate(found)]
+def _elements(path: str, roots: Sequence[Manifest], where: str, budget: VisitBudget) -> list[Any]:
+    """The elements that `forEach` selects. The path may name a list, or the elements of a list."""
+    found = [each for root in roots for each in _found(path, root, where, budget) if each is not None]
+    return [element for each in found for element in (each if isinstance(each, list) else [each])]
 
 
-def _by_name(roots: Sequence[Manifest]) -> list[tuple[str, Any]]:
-    names = Counter(root["metadata"]["name"] for root in roots)
-    return [(_name(root["metadata"], alone=names[root["metadata"]["name"]] == 1), root) for root in roots]
-
-
-def _name(metadata: Manifest, *, alone: bool) -> str:
-    """What is called as nothing else keeps its key, whatever comes beside it."""
+def _name(metadata: Manifest, *, qualified: bool) -> str:
     name: str = metadata["name"]
-    return name if alone else f"{metadata.get('namespace', '')}/{name}"
+    return f"{metadata['namespace']}/{name}" if qualified and metadata.get("namespace") else name
 
 
 def _without_secrets(manifest: Manifest) -> Manifest:
@@ -156,16 +162,18 @@ def _without_secrets(manifest: Manifest) -> Manifest:
 
 
 def _value(path: str, root: Any, where: str, budget: VisitBudget) -> str:
-    """A scalar as its text; a list, a map, or what a path with several ends finds, as JSON."""
+    """The value at a path. A path that can match several values gives a JSON list, even if it matches one value or none."""
     found = _found(path, root, where, budget)
+    if parse(path[1:-1]).many:
+        return text(found)
     if not found:
         raise Invalid(Reason.INVALID, f"{where}: the object has no value at {path} yet")
-    return text(found if _SEVERAL.search(path) else found[0])
+    return text(found[0])
 
 
 def text(value: Any) -> str:
-    """A value as the status shows it: text as it is, everything else as JSON."""
-    return value if isinstance(value, str) else orjson.dumps(value).decode()
+    """A value as the status shows it: a string as it is, and everything else as JSON with sorted keys, as Go writes it."""
+    return value if isinstance(value, str) else orjson.dumps(value, option=orjson.OPT_SORT_KEYS).decode()
 
 
 def _found(path: str, root: Any, where: str, budget: VisitBudget) -> list[Any]:

@@ -252,7 +252,8 @@ spec:
                           minLength: 1
                         namespace:
                           description: The namespace of the objects. It can be a JSONPath in braces that reads `parameters`
-                            or `instance`.
+                            or `instance`. `from` defaults to the instance's namespace, and `fromAll` to all namespaces. It
+                            is ignored for cluster-scoped kinds.
                           type: string
                         name:
                           description: The name of the object. It can be a JSONPath in braces that reads `parameters` or `instance`.
@@ -275,7 +276,8 @@ spec:
                           minLength: 1
                         namespace:
                           description: The namespace of the objects. It can be a JSONPath in braces that reads `parameters`
-                            or `instance`.
+                            or `instance`. `from` defaults to the instance's namespace, and `fromAll` to all namespaces. It
+                            is ignored for cluster-scoped kinds.
                           type: string
                     forEach:
                       description: A list in the `from` object, as a JSONPath in braces. `fields` are then read from each
@@ -284,8 +286,8 @@ spec:
                       minLength: 1
                     keyTemplate:
                       description: The key of each result in `status.outputs.<field>`, as a JSONPath in braces. It reads the
-                        object or, with `forEach`, the element. Defaults to the name of the object, or to the index of the
-                        element.
+                        object or, with `forEach`, the element and its index `{.__index}`. Defaults to the name with `from`,
+                        to `NAMESPACE/NAME` with `fromAll` (the name for a cluster-scoped kind), and to the index with `forEach`.
                       type: string
                       minLength: 1
                     fields:
@@ -303,7 +305,8 @@ spec:
                             type: string
                             minLength: 1
                           jsonPath:
-                            description: 'The location of the value, as a JSONPath in braces: `{.spec.clusterIP}`.'
+                            description: 'The location of the value, as a JSONPath in braces: `{.spec.clusterIP}`. A path
+                              with `[*]`, `..`, a filter or a slice always gives a JSON list, which is `[]` if nothing matches.'
                             type: string
                             minLength: 1
                       minItems: 1

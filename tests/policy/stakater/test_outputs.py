@@ -59,6 +59,8 @@ def extract(wanted: dict[str, Any], objects: list[dict[str, Any]], looks: int = 
         pytest.param({"from": source(name="{.parameters.name}")}, [SERVICE], id="named by a parameter"),
         pytest.param({"from": source(name="{.parameters.name}", namespace="team-b")}, [ELSEWHERE], id="in another namespace"),
         pytest.param({"from": source("Namespace", name="team-c")}, [NAMESPACE], id="cluster-scoped"),
+        pytest.param({"from": source("Namespace", name="team-c", namespace=HOME)}, [NAMESPACE], id="namespace is ignored"),
+        pytest.param({"fromAll": source("Namespace", namespace=HOME)}, [NAMESPACE], id="fromAll ignores it too"),
         pytest.param({"fromAll": source()}, [OTHER, SERVICE, ELSEWHERE], id="all of a kind, everywhere"),
         pytest.param({"fromAll": source(namespace="{.instance.namespace}")}, [OTHER, SERVICE], id="all of a kind, at home"),
         pytest.param({"fromAll": source("Pod")}, [], id="none of a kind"),
@@ -95,12 +97,49 @@ def test_the_key_of_a_single_object_is_its_name() -> None:
     assert extract(output(**{"from": source(name="web")}), [service()]).values == {"ip": {"web": "10.0.0.7"}}
 
 
-def test_objects_of_one_name_are_told_apart_by_their_namespaces() -> None:
-    """Where a name is there once it suffices, also beside others that share theirs: its readers find it as before."""
-    one = extract(output(fromAll=source()), [service(), service("db")])
-    two = extract(output(fromAll=source()), [service(), service("db"), service(namespace="team-b")])
-    assert set(one.values["ip"]) == {"web", "db"}
-    assert set(two.values["ip"]) == {"team-a/web", "team-b/web", "db"}
+def test_the_default_key_of_from_all_has_the_namespace_if_the_kind_is_namespaced() -> None:
+    """The key of an object does not depend on the other objects."""
+    assert set(extract(output(fromAll=source()), [service(), service("db")]).values["ip"]) == {"team-a/web", "team-a/db"}
+    namespace = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "team-c"}, "status": {"phase": "Active"}}
+    wanted = output(fromAll=source("Namespace"), fields=[{"name": "phase", "jsonPath": "{.status.phase}"}])
+    assert extract(wanted, [namespace]) == Extracted({"phase": {"team-c": "Active"}})
+
+
+def test_a_deleted_source_is_unresolved_but_from_all_may_find_nothing() -> None:
+    """The inventory can still list an object that a user has deleted."""
+    assert extract(output(fromAll=source()), []) == Extracted()
+    (failure,) = extract(output(**{"from": source(name="web")}), []).failures
+    assert failure.startswith("output 'endpoint': its Service does not exist")
+
+
+@pytest.mark.parametrize("path", ["{.status.missing}", "{.status.missing[*]}", "{.status.empty}", "{.status.unset}"])
+def test_for_each_without_elements_is_resolved_and_has_no_entries(path: str) -> None:
+    """The list may be missing, empty or null."""
+    wanted = output(**{"from": source(name="web"), "forEach": path, "keyTemplate": "{.__index}"})
+    assert extract(wanted, [service(status={"empty": [], "unset": None})]) == Extracted()
+
+
+@pytest.mark.parametrize(
+    ("path", "key", "ports"),
+    [
+        ("{.spec.ports}", "p{.__index}", {"p0": "80", "p1": "443"}),
+        ("{.spec.ports[*]}", "{.name}-{.__index}", {"http-0": "80", "https-1": "443"}),
+        ("{.spec.ports[?(@.port>80)]}", "{.__index}", {"0": "443"}),
+        ("{..ports}", "{ .__index }", {"0": "80", "1": "443"}),
+    ],
+)
+def test_the_key_template_of_for_each_can_use_the_index(path: str, key: str, ports: dict[str, str]) -> None:
+    """The index counts the selected elements from 0."""
+    fields = [{"name": "port", "jsonPath": "{.port}"}]
+    wanted = output(**{"from": source(name="web"), "forEach": path, "keyTemplate": key, "fields": fields})
+    assert extract(wanted, [service()]) == Extracted({"port": ports})
+
+
+def test_an_object_without_a_key_does_not_hide_the_other_objects() -> None:
+    """The message names the object."""
+    found = extract(output(fromAll=source(), keyTemplate="{.status.zone}"), [service(status={"zone": "a"}), service("db")])
+    assert found.values == {"ip": {"a": "10.0.0.7"}}
+    assert [failure.partition(": {")[0] for failure in found.failures] == ["output 'endpoint': keyTemplate of team-a/db"]
 
 
 def test_for_each_goes_through_a_list_of_one_object() -> None:
@@ -128,6 +167,16 @@ def test_two_results_never_share_a_key() -> None:
         ("{.spec.ports[*].port}", "[80,443]"),
         ("{.spec.ports[?(@.name=='http')].port}", "[80]"),
         ("{.spec.ports[0]}", '{"name":"http","port":80}'),
+        ("{.metadata}", '{"name":"web","namespace":"team-a"}'),
+        ("{.spec.ports[0:1].port}", "[80]"),
+        ("{.spec.ports[0,1].port}", "[80,443]"),
+        ("{..clusterIP}", '["10.0.0.7"]'),
+        ("{.status.loadBalancer.ingress[*].ip}", "[]"),
+        ("{.spec.ports[*].nodePort}", "[]"),
+        ("{.spec.ports[?(@.name=='ftp')].port}", "[]"),
+        ("{.spec.ports[5:].port}", "[]"),
+        ("{.status.*}", "[]"),
+        ("{..nodePort}", "[]"),
     ],
 )
 def test_a_scalar_is_shown_as_it_is_and_all_else_as_json(path: str, value: str) -> None:
@@ -139,13 +188,13 @@ def test_a_scalar_is_shown_as_it_is_and_all_else_as_json(path: str, value: str) 
 def test_what_is_not_there_yet_is_said_and_hides_nothing_else() -> None:
     """An address that a cloud has not given yet."""
     fields = [
-        {"name": "ip", "jsonPath": "{.status.loadBalancer.ingress[*].ip}"},
+        {"name": "ip", "jsonPath": "{.status.loadBalancer.ingress[0].ip}"},
         {"name": "inner", "jsonPath": "{.spec.clusterIP}"},
     ]
     found = extract(output(fields=fields, **{"from": source(name="web")}), [service(status={"loadBalancer": {}})])
     assert found.values == {"inner": {"web": "10.0.0.7"}}
     assert found.failures == (
-        "output 'endpoint': field 'ip' of web: the object has no value at {.status.loadBalancer.ingress[*].ip} yet",
+        "output 'endpoint': field 'ip' of web: the object has no value at {.status.loadBalancer.ingress[0].ip} yet",
     )
 
 

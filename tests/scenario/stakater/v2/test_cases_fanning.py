@@ -142,7 +142,7 @@ def test_case_b35_an_address_that_the_server_gave_is_read_back(stage: TemplateSt
     consumer = stage.namespace("consumer-a")
     service = {"apiVersion": "v1", "kind": "Service", "name": "{.parameters.name}"}
     fields = [
-        {"name": "ip", "jsonPath": "{.status.loadBalancer.ingress[*].ip}"},
+        {"name": "ip", "jsonPath": "{.status.loadBalancer.ingress[0].ip}"},
         {"name": "clusterIP", "jsonPath": "{.spec.clusterIP}"},
     ]
     template = stage.v2_template(
@@ -163,5 +163,5 @@ def test_case_b35_an_address_that_the_server_gave_is_read_back(stage: TemplateSt
     assigned = {"loadBalancer": {"ingress": [{"ip": "192.0.2.1"}, {"ip": "192.0.2.2"}]}}
     stage.api.merge_patch(edge, {"status": assigned}, subresource="status").expect(200)
     live = becomes(stage, instance, {"OutputsResolved": ("True", "AllOutputsResolved")})
-    assert live["status"]["outputs"] == {"clusterIP": {"edge": address}, "ip": {"edge": '["192.0.2.1","192.0.2.2"]'}}
+    assert live["status"]["outputs"] == {"clusterIP": {"edge": address}, "ip": {"edge": "192.0.2.1"}}
     assert conditions(live)["Synced"] == ("False", "Frozen")

@@ -43,7 +43,7 @@ def test_outputs_of_all_objects_and_of_all_elements(stage: TemplateStage) -> Non
     template = stage.v2_template("app", stage.home, text, parameters=NAME, outputs=declared, sync={"mode": "revert"})
     instance = stage.v2_instance("app", template, stage.home, name="svc")
     live = becomes(stage, instance, {"OutputsResolved": ("True", "AllOutputsResolved"), "Ready": ("True", "Reconciled")})
-    assert outputs(live) == {"a": {"one": "1", "two": "2"}, "port": {"http": "80", "https": "443"}}
+    assert outputs(live) == {"a": {f"{stage.home}/one": "1", f"{stage.home}/two": "2"}, "port": {"http": "80", "https": "443"}}
     edit(stage, template, outputs=None)
     eventually(lambda: _without(stage, instance))
 
@@ -106,7 +106,7 @@ def test_an_output_that_cannot_be_read_for_a_moment_stays_as_it_was(stage: Templ
         return outage.pop() if outage and (call.verb, call.name) == ("get", "app") else None
 
     manager = stage.wrapped_manager(lambda cluster: Faulty(cluster, judge))
-    declared = [{"name": "all", "fromAll": CONFIGS, "fields": [{"name": "a", "jsonPath": "{.data.a}"}]}]
+    declared = [{"name": "app", "from": CONFIGS | {"name": "app"}, "fields": [{"name": "a", "jsonPath": "{.data.a}"}]}]
     template = stage.v2_template("app", stage.home, settings("app"), outputs=declared)
     instance = stage.v2_instance("app", template, stage.home)
     becomes(stage, instance, {"OutputsResolved": ("True", "AllOutputsResolved"), "Synced": ("False", "Frozen")})
