@@ -57,7 +57,7 @@ class Auth(Published):
     """The credentials for a chart repository."""
 
     secret_ref: SecretRef | None = None
-    """The Secret that contains `username` and `password`, or `.dockerconfigjson` for a registry."""
+    """The Secret that contains `username` and `password` (or `token`), or `.dockerconfigjson` for a registry."""
 
 
 class Repository(Published):
@@ -126,10 +126,12 @@ class NamespaceList(Published):
 
 
 class AllowDeny(Published):
-    """Namespaces that are allowed."""
+    """Namespaces that are allowed or denied by name."""
 
     allow: NamespaceList | None = None
-    """The namespaces that are allowed."""
+    """The namespaces that are allowed. If omitted, all namespaces are allowed, except those in `deny`."""
+    deny: NamespaceList | None = None
+    """The namespaces that are denied, even if `allow` or the selector matches them."""
 
 
 class TargetNamespaces(Published):
@@ -203,9 +205,9 @@ class TemplateStatus(Published):
     observed_generation: int | None = None
     """The `metadata.generation` that this status is based on."""
     phase: str | None = None
-    """`Valid`, `Invalid` (the Template must be edited) or `Error` (the chart cannot be fetched)."""
+    """`Valid`, `Invalid` (the Template must be edited) or `Error` (the chart cannot be pulled or rendered)."""
     conditions: Conditions = ()
-    """The Valid, SourceAccessible, DryRunRendered and Deleting conditions."""
+    """The Valid, ParametersValid, SourceAccessible, DryRunRendered, EnforcementActive and Deleting conditions."""
 
 
 class Template(Published):

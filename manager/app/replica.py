@@ -51,7 +51,7 @@ from manager.render.pool import Renderer
 from manager.render.wire import WorkerLimits
 from manager.stakater import coexistence
 from manager.stakater.admission.handlers import handlers as template_handlers
-from manager.stakater.admission.hooks import configurations
+from manager.stakater.admission.hooks import configurations, name_of
 from manager.stakater.library import library
 from manager.stakater.metrics import TemplateMetrics
 from manager.telemetry.events import Recorder
@@ -163,7 +163,10 @@ async def replica(settings: Settings) -> AsyncIterator["asyncio.Future[None]"]:
             permits=served,
             charts=charts,
         )
-        if settings.admission is not None:
+        unregistered = library(controller.scheduler.plan_context()).unregistered
+        if settings.admission is None:
+            unregistered.add(name_of(Family.V2))
+        else:
             asked = dict(template_handlers(cluster, settings.families, settings.accounts))
             if settings.native:
                 asked |= handlers(cluster, renderer, permits.keyring.sign, clock, policies=standing)
@@ -174,7 +177,7 @@ async def replica(settings: Settings) -> AsyncIterator["asyncio.Future[None]"]:
                 asked,
                 namespace=settings.namespace,
                 holds=partial(electing.holder.holds, POLICIES),
-                unregistered=library(controller.scheduler.plan_context()).unregistered,
+                unregistered=unregistered,
                 asked=WebhookSelection(
                     settings.native, standing if settings.native else (), partial(configurations, settings.families)
                 ),

@@ -44,7 +44,6 @@ class V2Reason(StrEnum):
     OUTPUTS_FAILED = "OutputResolutionFailed"
     SYNC_ACTIVE = "SyncActive"
     FROZEN = "Frozen"
-    UNENFORCED = "StrictNotEnforced"
     RECONCILED = "Reconciled"
 
 
@@ -52,7 +51,7 @@ SYNC_ACTIVE = "drift watches and enforcement are active"
 FROZEN = "sync.mode is off: the objects are not updated; set sync.mode of the Template to revert or strict to apply again"
 UNENFORCED = (
     "sync.mode is strict, but the webhook that denies changes is not registered, so changes are only reverted:"
-    " see the controller's log, or set sync.mode of the Template to revert"
+    " check the controller's log and its --admission-service, or set sync.mode of the Template to revert"
 )
 
 STAGE_OF: Mapping[Reason, Stage] = {
@@ -156,7 +155,7 @@ def _extras(summary: Summary) -> Iterator[_Row]:
     if summary.frozen:
         yield "Synced", "False", V2Reason.FROZEN, FROZEN
     elif summary.unenforced:
-        yield "Synced", "False", V2Reason.UNENFORCED, UNENFORCED
+        yield "Synced", "True", V2Reason.SYNC_ACTIVE, UNENFORCED
     elif summary.synced:
         yield "Synced", "True", V2Reason.SYNC_ACTIVE, SYNC_ACTIVE
 

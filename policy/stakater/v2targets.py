@@ -5,28 +5,36 @@ from collections.abc import Mapping
 from apis.meta import Ref
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
-from apis.stakater.v2template import EVERYWHERE, TargetNamespaces
+from apis.stakater.v2template import EVERYWHERE, NamespaceList, TargetNamespaces
 
 
 def check_target(targets: TargetNamespaces | None, template: Ref, namespace: str, labels: Mapping[str, str]) -> None:
     """Raise Blocked(NamespaceNotPermitted) when an instance in this namespace may not use the Template."""
     if not is_permitted(targets, template, namespace, labels):
         message = (
-            f"Namespace {namespace} is not permitted to instantiate Template {template.namespace}/{template.name}.\n"
+            f"Namespace {namespace} is not permitted to instantiate Template {template.namespace}/{template.name}. "
             "Check Template's targetNamespaces configuration"
         )
         raise Blocked(Reason.NAMESPACE_NOT_PERMITTED, message)
 
 
 def is_permitted(targets: TargetNamespaces | None, template: Ref, namespace: str, labels: Mapping[str, str]) -> bool:
-    """Is it listed, or selected by its labels? Without `targetNamespaces` it is the Template's own namespace alone."""
+    """Whether a namespace may use the Template: `explicit` or the selector allows it, and `explicit.deny` does not list it.
+
+    Without `targetNamespaces`, only the Template's own namespace may. An `explicit` without `allow` allows all namespaces.
+    """
     if targets is None:
         return namespace == template.namespace
-    allow = targets.explicit.allow if targets.explicit else None
-    listed = allow.literal if allow else ()
-    if EVERYWHERE in listed or namespace in listed:
-        return True
+    if (explicit := targets.explicit) is not None:
+        if explicit.deny is not None and _lists(explicit.deny, namespace):
+            return False
+        if explicit.allow is None or _lists(explicit.allow, namespace):
+            return True
     return targets.selector is not None and targets.selector.lower().matches(labels)
+
+
+def _lists(names: NamespaceList, namespace: str) -> bool:
+    return EVERYWHERE in names.literal or namespace in names.literal
 
 
 def check_output(ref: Ref, reserved: frozenset[str], source: str) -> None:

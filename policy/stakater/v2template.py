@@ -6,12 +6,14 @@ from enum import StrEnum
 from typing import Any
 
 from apis.meta import Manifest
+from apis.reasons import Reason
 from policy.kube.conditions import condition
+from policy.stakater.frozen import mode
 from policy.stakater.v2status import UNENFORCED, V2Reason
 
 
 class TemplatePhase(StrEnum):
-    """`Invalid`: its author must act. `Error`: something outside of the cluster does not answer."""
+    """`Invalid` means that the spec is wrong. `Error` means that the chart cannot be pulled or rendered."""
 
     VALID = "Valid"
     INVALID = "Invalid"
@@ -20,25 +22,23 @@ class TemplatePhase(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class TemplateVerdict:
-    """What a look at a Template found; each text says what is wrong, and "" that nothing is.
-
-    `structural`: the spec does not fit together (SpecInvalid), rather than a text in it that cannot be read. `source` None: it
-    has no chart, or nobody looked. `dry_run` None: nobody tried; `open_parameters` are those without a literal, for which a dry
-    run is skipped.
-    """
+    """The result of validating a Template. Each message is empty if its check passed, and None if the check did not run."""
 
     invalid: str = ""
-    structural: bool = False
-    source: str | None = None
+    structural: bool = False  # `invalid` is about the fields of the spec, and not about the text of a template
+    source: str | None = None  # why the chart cannot be pulled
     dry_run: str | None = None
-    open_parameters: tuple[str, ...] = ()
+    open_parameters: tuple[str, ...] = ()  # the dry run was skipped, because these parameters have no default
+    bad_default: bool = False  # `invalid` is about the default of a parameter
+    bad_values: bool = False  # `invalid` is about `helm.valuesTemplate`
+    warning: str = ""  # an error of the dry run that an instance may not have
 
     @property
     def phase(self) -> TemplatePhase:
-        """The one word that sums it up."""
-        if self.invalid or self.dry_run:
+        """The value of `status.phase`."""
+        if self.invalid or (self.dry_run and self.source is None):
             return TemplatePhase.INVALID
-        return TemplatePhase.ERROR if self.source else TemplatePhase.VALID
+        return TemplatePhase.ERROR if self.source or self.dry_run else TemplatePhase.VALID
 
 
 def template_status(template: Manifest, verdict: TemplateVerdict, users: int, now: str, *, unenforced: bool = False) -> Manifest:
@@ -49,7 +49,9 @@ def template_status(template: Manifest, verdict: TemplateVerdict, users: int, no
     }
     rows = [*_rows(verdict), *([_blocked(users)] if users and template["metadata"].get("deletionTimestamp") else [])]
     if unenforced:
-        rows.append(("StrictEnforced", "False", V2Reason.UNENFORCED, UNENFORCED))
+        rows.append(("EnforcementActive", "False", "WebhookInactive", UNENFORCED))
+    elif mode(template) == "strict":
+        rows.append(("EnforcementActive", "True", "WebhookActive", ""))
     return {
         "observedGeneration": generation,
         "phase": str(verdict.phase),
@@ -71,16 +73,24 @@ def _blocked(users: int) -> _Row:
 
 def _rows(verdict: TemplateVerdict) -> Iterator[_Row]:
     yield _valid(verdict)
+    if verdict.bad_default:
+        yield "ParametersValid", "False", Reason.INVALID_PARAMETER, verdict.invalid
+    elif not verdict.structural:
+        yield "ParametersValid", "True", V2Reason.PARAMETERS, ""
+    if verdict.bad_values:
+        for skipped in ("SourceAccessible", "DryRunRendered"):
+            yield skipped, "False", "ValidationFailed", "not checked, because helm.valuesTemplate is invalid"
     if verdict.source:
         yield "SourceAccessible", "False", "RepositoryUnreachable", verdict.source
     elif verdict.source is not None:
         yield "SourceAccessible", "True", "RepositoryReachable", ""
     if verdict.open_parameters:
-        yield "DryRunRendered", "False", "DryRunSkipped", _skipped(verdict.open_parameters)
+        yield "DryRunRendered", "False", "DryRunSkipped", _skipped(verdict.open_parameters, verdict.warning)
     elif verdict.dry_run:
         yield "DryRunRendered", "False", "RenderFailed", verdict.dry_run
     elif verdict.dry_run is not None:
-        yield "DryRunRendered", "True", "RenderSucceeded", ""
+        warning = verdict.warning and f"an instance that uses the defaults will fail: {verdict.warning}"
+        yield "DryRunRendered", "True", "RenderSucceeded", warning
 
 
 def _valid(verdict: TemplateVerdict) -> _Row:
@@ -93,5 +103,6 @@ def _valid(verdict: TemplateVerdict) -> _Row:
     return "Valid", "True", "ValidationSucceeded", ""
 
 
-def _skipped(parameters: Sequence[str]) -> str:
-    return f"the Template was not rendered, because these parameters have no literal value: {', '.join(parameters)}"
+def _skipped(parameters: Sequence[str], warning: str) -> str:
+    tried = f"; rendering with placeholder values failed: {warning}" if warning else ""
+    return f"the Template was not rendered, because these parameters have no literal value: {', '.join(parameters)}{tried}"

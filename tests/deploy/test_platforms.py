@@ -74,7 +74,8 @@ def test_a_strict_template_reports_that_its_webhook_is_refused(installed: tuple[
         api.get(ref("admissionregistration.k8s.io/v1", "MutatingWebhookConfiguration", "copyhold")).expect(200)
         api.create(template).expect(201)
         api.create(instance).expect(201)
-        eventually(lambda: conditions(api, instance).get("Synced") == ("False", "StrictNotEnforced"), timeout=60)
-        eventually(lambda: conditions(api, template).get("StrictEnforced") == ("False", "StrictNotEnforced"))
+        eventually(lambda: conditions(api, instance).get("Synced") == ("True", "SyncActive"), timeout=60)
+        assert "changes are only reverted" in str(api.get(instance).body["status"])
+        eventually(lambda: conditions(api, template).get("EnforcementActive") == ("False", "WebhookInactive"))
         assert conditions(api, instance)["Ready"] == ("True", "Reconciled")
         assert controller.end() == 0

@@ -82,8 +82,8 @@ spec:
                             type: object
                             properties:
                               secretRef:
-                                description: The Secret that contains `username` and `password`, or `.dockerconfigjson` for
-                                  a registry.
+                                description: The Secret that contains `username` and `password` (or `token`), or `.dockerconfigjson`
+                                  for a registry.
                                 type: object
                                 required:
                                 - name
@@ -161,7 +161,17 @@ spec:
                     type: object
                     properties:
                       allow:
-                        description: The namespaces that are allowed.
+                        description: The namespaces that are allowed. If omitted, all namespaces are allowed, except those
+                          in `deny`.
+                        type: object
+                        properties:
+                          literal:
+                            description: Names of namespaces. `*` matches all namespaces.
+                            type: array
+                            items:
+                              type: string
+                      deny:
+                        description: The namespaces that are denied, even if `allow` or the selector matches them.
                         type: object
                         properties:
                           literal:
@@ -337,10 +347,11 @@ spec:
                 type: integer
                 format: int64
               phase:
-                description: '`Valid`, `Invalid` (the Template must be edited) or `Error` (the chart cannot be fetched).'
+                description: '`Valid`, `Invalid` (the Template must be edited) or `Error` (the chart cannot be pulled or rendered).'
                 type: string
               conditions:
-                description: The Valid, SourceAccessible, DryRunRendered and Deleting conditions.
+                description: The Valid, ParametersValid, SourceAccessible, DryRunRendered, EnforcementActive and Deleting
+                  conditions.
                 type: array
                 items:
                   description: One aspect of the state of the object.

@@ -1,13 +1,16 @@
-"""Validates a v2 Template without an instance. It is also rendered if its literal values are sufficient."""
+"""Validates a v2 Template without an instance. It is also rendered with its defaults, and a chart with placeholders too."""
 
 import re
+from collections.abc import Mapping
+from dataclasses import replace
 from datetime import datetime
-from typing import Final
+from typing import Any, Final
 
 from apis.intent import Family
 from apis.meta import Manifest
 from apis.problems import Invalid, Problem, Unavailable
-from apis.stakater.v2template import KIND, Helm, TemplateSpec
+from apis.reasons import Reason
+from apis.stakater.v2template import KIND, Helm, ParameterType, TemplateSpec
 from manager.kube.interfaces import Actor
 from manager.reconcile.plan_context import PlanContext
 from manager.stakater.library import library
@@ -21,47 +24,61 @@ from policy.stakater.v2template import TemplateVerdict
 INSTANCE: Final = "instance"
 """Who instantiates in a dry run."""
 
+PLACEHOLDERS: Final[Mapping[ParameterType | None, Any]] = {
+    None: "placeholder",
+    ParameterType.STRING: "placeholder",
+    ParameterType.NUMBER: "1",
+    ParameterType.BOOL: "true",
+    ParameterType.ARRAY: [],
+    ParameterType.OBJECT: {},
+}
+"""The value of a parameter without a default in the dry run of a chart, by the parameter's type."""
+
 _LABEL: Final = re.compile(r"\.labels\.(\w+)")
 
 
 async def check_template(plan_ctx: PlanContext, template: Manifest, now: datetime) -> TemplateVerdict:
-    """What is wrong with a Template (specification, 4.6 and 4.7); nothing is applied.
-
-    A dry run needs a literal for every parameter; a chart is pulled in any case. Raises Unavailable for what passes by itself.
-    """
+    """Validate a Template without applying anything. Raises Unavailable for a temporary error."""
     try:
         spec: TemplateSpec = KIND.parse(template).spec
         check_literals(spec.parameters)
         write_options(spec.sync)
     except Invalid as problem:
-        return TemplateVerdict(invalid=str(problem), structural=True)
+        return TemplateVerdict(invalid=str(problem), structural=True, bad_default=problem.reason is Reason.INVALID_PARAMETER)
     name, text = (GOTEMPLATE, spec.gotemplate) if spec.helm is None else (VALUES, spec.helm.values_template)
     (unreadable,) = await plan_ctx.renderer.goparse([(name, text or "")])
     if unreadable is not None:
-        return TemplateVerdict(invalid=_said(unreadable))
+        return TemplateVerdict(invalid=_said(unreadable), bad_values=spec.helm is not None)
     engines = _engines(plan_ctx, template, now)
     context = _context(spec, template, text or "")
     if spec.helm is not None:
         return await _chart(engines, spec, spec.helm, context)
-    if context is None:
+    if _open(spec):
         return TemplateVerdict(open_parameters=_open(spec))
-    return TemplateVerdict(dry_run=await _dry_run(engines, spec, context))
+    failure = await _dry_run(engines, spec, context)
+    # A missing key does not make the Template invalid, because an instance may set a map that has it.
+    if failure and not await _dry_run(engines, spec, replace(context, missing_error=False)):
+        return TemplateVerdict(dry_run="", warning=failure)
+    return TemplateVerdict(dry_run=failure)
 
 
-async def _chart(engines: Engines, spec: TemplateSpec, helm: Helm, context: TemplateData | None) -> TemplateVerdict:
-    if context is not None:
+async def _chart(engines: Engines, spec: TemplateSpec, helm: Helm, context: TemplateData) -> TemplateVerdict:
+    """Check the values, pull the chart, and render it. A failure that a placeholder may have caused is only a warning."""
+    guessed = _open(spec)
+    if not guessed:
         try:
             await engines.values(helm, context)
         except Problem as problem:
-            return TemplateVerdict(invalid=_said(problem))
+            return TemplateVerdict(invalid=_said(problem), bad_values=True)
     try:
         charts, chart = await engines.chart(helm)
         await charts.check(chart)
     except Problem as problem:
         return TemplateVerdict(source=f"source access failed: {problem}")
-    if context is None:
-        return TemplateVerdict(source="", open_parameters=_open(spec))
-    return TemplateVerdict(source="", dry_run=await _dry_run(engines, spec, context))
+    failure = await _dry_run(engines, spec, context)
+    if failure and guessed:
+        return TemplateVerdict(source="", open_parameters=guessed, warning=failure)
+    return TemplateVerdict(source="", dry_run=failure)
 
 
 async def _dry_run(engines: Engines, spec: TemplateSpec, context: TemplateData) -> str:
@@ -83,12 +100,11 @@ def _open(spec: TemplateSpec) -> tuple[str, ...]:
     return tuple(one.name for one in spec.parameters if one.value is None)
 
 
-def _context(spec: TemplateSpec, template: Manifest, text: str) -> TemplateData | None:
-    """An instance that gives nothing and has every label that the text names; None where a parameter has no literal."""
-    if _open(spec):
-        return None
+def _context(spec: TemplateSpec, template: Manifest, text: str) -> TemplateData:
+    """The data of a dry run: the defaults or placeholders, and an instance with every label that the text reads."""
     labels = dict.fromkeys(_LABEL.findall(text), INSTANCE)
-    return TemplateData(literals(spec.parameters), INSTANCE, template["metadata"].get("namespace") or "", labels)
+    values = literals(spec.parameters) | {one.name: PLACEHOLDERS[one.type] for one in spec.parameters if one.value is None}
+    return TemplateData(values, INSTANCE, template["metadata"].get("namespace") or "", labels)
 
 
 def _engines(plan_ctx: PlanContext, template: Manifest, now: datetime) -> Engines:

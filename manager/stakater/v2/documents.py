@@ -33,12 +33,13 @@ class TemplateData:
     labels: Mapping[str, str] = field(default_factory=dict)
     secret: bool = False
     withheld: frozenset[str] = frozenset()
+    missing_error: bool = True  # whether reading a missing key is an error
 
     def job(self, name: str, text: str) -> GoJob:
-        """A template of this text over the context; a parameter that nobody declares is an error."""
+        """A template of this text over the context."""
         instance = {"name": self.name, "namespace": self.namespace, "labels": dict(self.labels)}
         data = {"parameters": dict(self.parameters), "instance": instance}
-        return GoJob(name, text, data, missing_error=True, secret=self.secret)
+        return GoJob(name, text, data, missing_error=self.missing_error, secret=self.secret)
 
 
 @dataclass(frozen=True, slots=True)

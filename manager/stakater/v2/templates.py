@@ -14,7 +14,7 @@ from manager.stakater.finalizers import desired_finalizers, write
 from manager.stakater.library import TemplateLoop, unenforced
 from manager.stakater.v2.check import check_template
 from policy.kube.timestamps import format_time
-from policy.stakater.v2template import TemplatePhase, TemplateVerdict, template_status
+from policy.stakater.v2template import TemplateVerdict, template_status
 
 log = structlog.get_logger("copyhold")
 
@@ -33,7 +33,7 @@ class _Judged:
 
     def passed(self, now: datetime) -> bool:
         """May it be another one by now, although the Template is the same?"""
-        return self.verdict.phase is TemplatePhase.ERROR and (now - self.at).total_seconds() >= REVALIDATE_DELAY
+        return bool(self.verdict.source) and (now - self.at).total_seconds() >= REVALIDATE_DELAY
 
 
 class V2TemplateLoop(TemplateLoop[_Judged]):
@@ -56,7 +56,7 @@ class V2TemplateLoop(TemplateLoop[_Judged]):
         await self._write_status(
             KIND, template, template_status(template, verdict, users, format_time(self._now()), unenforced=lax)
         )
-        if lax or verdict.phase is TemplatePhase.ERROR:
+        if lax or verdict.source:
             self.later(key, REVALIDATE_DELAY)
 
     async def _verdict(self, key: Key, template: Manifest) -> TemplateVerdict:

@@ -12,6 +12,7 @@ from policy.stakater.v2targets import check_output, check_target, is_permitted
 
 TEMPLATE = Ref("templates.v2.stakater.com", "v2alpha1", "Template", "foo", "foo-template")
 TENANTS = {"selector": {"matchLabels": {"kind": "tenant"}}}
+DENIED = {"deny": {"literal": ["sandbox"]}}
 LISTED = {"explicit": {"allow": {"literal": ["shared-platform"]}}}
 
 
@@ -31,6 +32,14 @@ LISTED = {"explicit": {"allow": {"literal": ["shared-platform"]}}}
         pytest.param({**LISTED, **TENANTS}, "team-x", {}, False, id="neither"),
         pytest.param({"selector": {}}, "any", {}, True, id="an empty selector selects all"),
         pytest.param({}, "foo", {}, False, id="neither list nor selector allows nothing"),
+        pytest.param({"explicit": {}}, "any", {}, True, id="an empty explicit allows all"),
+        pytest.param({"explicit": {"allow": {}}}, "any", {}, False, id="an empty allow list allows nothing"),
+        pytest.param({"explicit": DENIED}, "team-a", {}, True, id="deny alone allows the others"),
+        pytest.param({"explicit": DENIED}, "sandbox", {}, False, id="denied"),
+        pytest.param({"explicit": {"deny": {"literal": ["*"]}}}, "any", {}, False, id="all are denied"),
+        pytest.param({"explicit": DENIED | LISTED["explicit"]}, "team-a", {}, False, id="neither denied nor listed"),
+        pytest.param({"explicit": DENIED | {"allow": {"literal": ["*"]}}}, "sandbox", {}, False, id="deny wins over allow"),
+        pytest.param({"explicit": DENIED, **TENANTS}, "sandbox", {"kind": "tenant"}, False, id="deny wins over the selector"),
     ],
 )
 def test_a_namespace_is_allowed_by_name_or_by_label(targets: Any, namespace: str, labels: dict[str, str], allowed: bool) -> None:
@@ -45,7 +54,7 @@ def test_the_refusal_names_both_and_the_remedy() -> None:
         check_target(None, TEMPLATE, "team-x", {})
     assert caught.value.reason is Reason.NAMESPACE_NOT_PERMITTED
     assert str(caught.value) == (
-        "Namespace team-x is not permitted to instantiate Template foo/foo-template.\n"
+        "Namespace team-x is not permitted to instantiate Template foo/foo-template. "
         "Check Template's targetNamespaces configuration"
     )
 

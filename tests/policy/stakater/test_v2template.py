@@ -7,6 +7,7 @@ import pytest
 from policy.stakater.v2template import TemplatePhase, TemplateVerdict, template_status
 
 NOW = "2026-09-01T10:00:00Z"
+PARAMETERS = ("ParametersValid", "True", "AllParametersResolved")
 LATER = "2026-09-01T11:00:00Z"
 
 
@@ -27,19 +28,19 @@ def rows(verdict: TemplateVerdict, users: int = 0, **metadata: Any) -> list[tupl
         pytest.param(
             TemplateVerdict(dry_run=""),
             "Valid",
-            [("Valid", "True", "ValidationSucceeded"), ("DryRunRendered", "True", "RenderSucceeded")],
+            [("Valid", "True", "ValidationSucceeded"), PARAMETERS, ("DryRunRendered", "True", "RenderSucceeded")],
             id="a Go template whose parameters all have literals",
         ),
         pytest.param(
             TemplateVerdict(open_parameters=("name",)),
             "Valid",
-            [("Valid", "True", "ValidationSucceeded"), ("DryRunRendered", "False", "DryRunSkipped")],
+            [("Valid", "True", "ValidationSucceeded"), PARAMETERS, ("DryRunRendered", "False", "DryRunSkipped")],
             id="a parameter without a literal",
         ),
         pytest.param(
             TemplateVerdict(invalid="template: app:1: unexpected EOF"),
             "Invalid",
-            [("Valid", "False", "ValidationFailed")],
+            [("Valid", "False", "ValidationFailed"), PARAMETERS],
             id="a text that cannot be parsed",
         ),
         pytest.param(
@@ -51,7 +52,7 @@ def rows(verdict: TemplateVerdict, users: int = 0, **metadata: Any) -> list[tupl
         pytest.param(
             TemplateVerdict(dry_run="document 1 has no kind"),
             "Invalid",
-            [("Valid", "False", "ValidationFailed"), ("DryRunRendered", "False", "RenderFailed")],
+            [("Valid", "False", "ValidationFailed"), PARAMETERS, ("DryRunRendered", "False", "RenderFailed")],
             id="a dry run that gives no objects",
         ),
         pytest.param(
@@ -59,6 +60,7 @@ def rows(verdict: TemplateVerdict, users: int = 0, **metadata: Any) -> list[tupl
             "Valid",
             [
                 ("Valid", "True", "ValidationSucceeded"),
+                PARAMETERS,
                 ("SourceAccessible", "True", "RepositoryReachable"),
                 ("DryRunRendered", "True", "RenderSucceeded"),
             ],
@@ -67,17 +69,69 @@ def rows(verdict: TemplateVerdict, users: int = 0, **metadata: Any) -> list[tupl
         pytest.param(
             TemplateVerdict(source="source access failed: failed to pull chart: unauthorized"),
             "Error",
-            [("Valid", "Unknown", "RepositoryUnreachable"), ("SourceAccessible", "False", "RepositoryUnreachable")],
+            [("Valid", "Unknown", "RepositoryUnreachable"), PARAMETERS, ("SourceAccessible", "False", "RepositoryUnreachable")],
             id="a repository that does not answer",
+        ),
+        pytest.param(
+            TemplateVerdict(invalid="expected number", structural=True, bad_default=True),
+            "Invalid",
+            [("Valid", "False", "SpecInvalid"), ("ParametersValid", "False", "InvalidParameter")],
+            id="a default of the wrong type",
+        ),
+        pytest.param(
+            TemplateVerdict(invalid="must be a YAML mapping", bad_values=True),
+            "Invalid",
+            [
+                ("Valid", "False", "ValidationFailed"),
+                PARAMETERS,
+                ("SourceAccessible", "False", "ValidationFailed"),
+                ("DryRunRendered", "False", "ValidationFailed"),
+            ],
+            id="invalid values",
+        ),
+        pytest.param(
+            TemplateVerdict(source="", dry_run="helm failed"),
+            "Error",
+            [
+                ("Valid", "False", "ValidationFailed"),
+                PARAMETERS,
+                ("SourceAccessible", "True", "RepositoryReachable"),
+                ("DryRunRendered", "False", "RenderFailed"),
+            ],
+            id="a chart that cannot be rendered",
         ),
     ],
 )
 def test_each_finding_has_its_phase_and_its_conditions(
     verdict: TemplateVerdict, phase: str, conditions: list[tuple[str, str, str]]
 ) -> None:
-    """Invalid is the author's fault, Error that of something outside."""
+    """Invalid is about the spec, and Error is about the chart."""
     assert template_status(template(), verdict, 0, NOW)["phase"] == phase
     assert rows(verdict) == conditions
+
+
+@pytest.mark.parametrize(
+    ("mode", "unenforced", "expected"),
+    [("strict", False, [("True", "WebhookActive")]), ("strict", True, [("False", "WebhookInactive")]), ("revert", False, [])],
+)
+def test_a_strict_template_reports_whether_its_webhook_is_registered(
+    mode: str, unenforced: bool, expected: list[tuple[str, str]]
+) -> None:
+    """The other modes do not have the condition."""
+    given = template() | {"spec": {"sync": {"mode": mode}}}
+    found = template_status(given, TemplateVerdict(), 0, NOW, unenforced=unenforced)["conditions"]
+    assert [(each["status"], each["reason"]) for each in found if each["type"] == "EnforcementActive"] == expected
+
+
+@pytest.mark.parametrize(
+    "verdict",
+    [TemplateVerdict(dry_run="", warning="no key"), TemplateVerdict(source="", open_parameters=("a",), warning="no key")],
+)
+def test_a_warning_of_the_dry_run_is_shown_and_the_template_stays_valid(verdict: TemplateVerdict) -> None:
+    """The author sees a typo before the first instance fails."""
+    status = template_status(template(), verdict, 0, NOW)
+    assert status["phase"] == "Valid"
+    assert status["conditions"][-1]["message"].endswith(": no key")
 
 
 def test_a_template_in_use_says_in_the_published_words_why_it_stays() -> None:

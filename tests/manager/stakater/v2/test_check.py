@@ -40,11 +40,12 @@ async def verdict(bench: Bench, given: Manifest) -> TemplateVerdict:
             id="it does not parse",
         ),
         pytest.param(
-            template("{{ .parameters.nope }}", NAME),
+            template("# {{ .parameters.no }}", NAME),
             TemplateVerdict(
-                dry_run='template: gotemplate:1:14: executing "gotemplate" at <.parameters.nope>: map has no entry for key "nope"'
+                dry_run="",
+                warning='template: gotemplate:1:16: executing "gotemplate" at <.parameters.no>: map has no entry for key "no"',
             ),
-            id="nobody declares it",
+            id="a missing key is a warning",
         ),
         pytest.param(
             template("a: {{ .parameters.name }}", NAME),
@@ -53,7 +54,9 @@ async def verdict(bench: Bench, given: Manifest) -> TemplateVerdict:
         ),
         pytest.param(
             template(POD, {**NAME, "type": "number"}),
-            TemplateVerdict(invalid='parameter "name" type mismatch: expected number, got "x"', structural=True),
+            TemplateVerdict(
+                invalid='parameter "name" type mismatch: expected number, got "x"', structural=True, bad_default=True
+            ),
             id="a literal of another type",
         ),
         pytest.param(template(POD, {**NAME, "required": True}), TemplateVerdict(dry_run=""), id="required, with a literal"),
@@ -97,21 +100,34 @@ VALUES = "name: {{ .parameters.name }}"
         pytest.param(
             template(None, OPEN, helm=helm(valuesTemplate=VALUES)),
             Recorder(),
-            TemplateVerdict(source="", open_parameters=("name",)),
-            (1, []),
-            id="a parameter is open: pulled alone",
+            TemplateVerdict(source="", dry_run=""),
+            (1, ["name: placeholder"]),
+            id="a parameter without a default gets a placeholder",
+        ),
+        pytest.param(
+            template(None, {**OPEN, "type": "number"}, helm=helm(valuesTemplate=VALUES)),
+            Recorder(text="a: 1"),
+            TemplateVerdict(
+                source="",
+                open_parameters=("name",),
+                warning="helm, line 1: apiVersion and kind must be strings that are not empty",
+            ),
+            (1, ["name: 1"]),
+            id="a failure with a placeholder is a warning",
         ),
         pytest.param(
             template(None, NAME, helm=helm(valuesTemplate="- {{ .parameters.name }}")),
             Recorder(),
-            TemplateVerdict(invalid="helm.valuesTemplate: must be a YAML mapping, but is a list: write `name: value` pairs"),
+            TemplateVerdict(
+                invalid="helm.valuesTemplate: must be a YAML mapping, but is a list: write `name: value` pairs", bad_values=True
+            ),
             (0, []),
             id="values that are no mapping: not even pulled",
         ),
         pytest.param(
             template(None, OPEN, helm=helm(valuesTemplate="{{ if }}")),
             Recorder(),
-            TemplateVerdict(invalid="template: helm.valuesTemplate:1: missing value for if"),
+            TemplateVerdict(invalid="template: helm.valuesTemplate:1: missing value for if", bad_values=True),
             (0, []),
             id="values that do not parse",
         ),

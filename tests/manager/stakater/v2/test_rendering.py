@@ -88,7 +88,7 @@ async def test_what_was_resolved_is_told_with_its_source(bench: Make) -> None:
             template("{{ nonsense", {"name": "a", "required": True}, targetNamespaces={"selector": {"matchLabels": {"a": "b"}}}),
             instance(),
             Reason.NAMESPACE_NOT_PERMITTED,
-            "Namespace team-a is not permitted to instantiate Template foo/app.\nCheck Template's targetNamespaces configuration",
+            "Namespace team-a is not permitted to instantiate Template foo/app. Check Template's targetNamespaces configuration",
             id="not allowed here",
         ),
         pytest.param(

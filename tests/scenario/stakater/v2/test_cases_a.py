@@ -33,7 +33,10 @@ def test_case_b01_a_template_with_defaults_is_valid_and_rendered_for_trial(stage
     """Before anybody uses it: every parameter has a literal."""
     stage.manager()
     live = stage.phase(foo_template(stage, stage.namespace("team-a")), "Valid")
-    assert conditions(live) == {"Valid": ("True", "ValidationSucceeded"), "DryRunRendered": ("True", "RenderSucceeded")}
+    assert (
+        conditions(live).items()
+        >= {"Valid": ("True", "ValidationSucceeded"), "DryRunRendered": ("True", "RenderSucceeded")}.items()
+    )
     assert live["status"]["observedGeneration"] == 1
 
 

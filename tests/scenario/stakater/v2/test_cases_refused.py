@@ -54,7 +54,7 @@ def test_case_b17_a_namespace_that_is_not_listed_is_refused_when_it_is_reconcile
     assert list(conditions(live)) == ["TemplateResolved", "TargetNamespaceAllowed", "Ready"]
     for type_ in ("TargetNamespaceAllowed", "Ready"):
         assert message(live, type_) == (
-            f"Namespace {stranger} is not permitted to instantiate Template {provider}/{template['metadata']['name']}.\n"
+            f"Namespace {stranger} is not permitted to instantiate Template {provider}/{template['metadata']['name']}. "
             "Check Template's targetNamespaces configuration"
         )
     made = config(instance["metadata"]["name"], stranger)

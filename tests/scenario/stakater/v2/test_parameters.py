@@ -80,7 +80,7 @@ def test_a_namespace_that_loses_its_label_keeps_what_it_has(stage: TemplateStage
     [
         pytest.param("{{ .parameters.a", {"Valid": ("False", "ValidationFailed")}, id="it cannot be parsed"),
         pytest.param(
-            "{{ .parameters.none }}",
+            '{{ fail "no" }}',
             {"Valid": ("False", "ValidationFailed"), "DryRunRendered": ("False", "RenderFailed")},
             id="it cannot be rendered",
         ),
