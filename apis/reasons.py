@@ -87,7 +87,9 @@ class Reason(StrEnum):
     OVERRIDE_NOT_ALLOWED = "OverrideNotAllowed"
     TEMPLATE_EXECUTION_FAILED = "TemplateExecutionFailed"
     APPLY_FAILED = "ApplyFailed"
+    INVALID_DELETION_POLICY = "InvalidDeletionPolicy"
     DISPOSAL_FAILED = "DisposalFailed"
+    DELETION_BLOCKED = "DeletionBlocked"  # the instance is being deleted, and an object cannot be deleted or released
     REPOSITORY_UNREACHABLE = "RepositoryUnreachable"
     CONTROLLER_TAKEN = "ControllerTaken"  # another controller already owns the object
     TAKEN_OVER = "TakenOver"  # another existing instance manages the object
@@ -121,6 +123,7 @@ AUTHOR = frozenset(
         Reason.INVALID_PARAMETER,
         Reason.OVERRIDE_NOT_ALLOWED,
         Reason.TEMPLATE_EXECUTION_FAILED,
+        Reason.INVALID_DELETION_POLICY,
     }
 )
 """Reasons that only an edit of the parent can fix. They make the parent Stalled."""

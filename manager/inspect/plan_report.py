@@ -18,7 +18,9 @@ from manager.dryrun.preview import Preview
 from manager.reconcile.plan_context import UnitProblem
 from policy.plan.decide import Decision, Verb
 
-QUIET = frozenset({Reason.ABSENT, Reason.CONDITION_NOT_MET, Reason.REPLACED, Reason.TERMINATING, Reason.UNCHANGED})
+QUIET = frozenset(
+    {Reason.ABSENT, Reason.CONDITION_NOT_MET, Reason.DELETING, Reason.REPLACED, Reason.TERMINATING, Reason.UNCHANGED}
+)
 """Reasons to skip that are no failure."""
 
 

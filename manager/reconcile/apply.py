@@ -200,6 +200,8 @@ def settle_outcome(ctx: ReconcileContext, state: ParentState, outcome: Outcome) 
         result.waits.add(Wait(resource_of(desired), desired.ref.namespace, desired.ref.name, desired.unit))
     if isinstance(outcome.problem, Conflict):
         ctx.observer.conflict(state.parent)
+    if outcome.wrote and decision.reason == Reason.INVALID_DELETION_POLICY:
+        ctx.observer.event(state.parent, "Warning", decision.reason, f"{decision.key}: {decision.message}")
     ctx.scheduler.settled(state, outcome)
     ctx.observer.settled(state, outcome)
     return result
@@ -207,9 +209,11 @@ def settle_outcome(ctx: ReconcileContext, state: ParentState, outcome: Outcome) 
 
 def _waits(state: ParentState, decision: Decision, reason: Reason) -> bool:
     """Whether a target waits for a change of an object that no other watch covers."""
+    live = decision.item.live
     if reason in (Reason.CONDITION_NOT_MET, Reason.CONDITION_FAILED):
-        live = decision.item.live
         return live is None or live.held_by(state.parent.manager) is None
+    if reason == Reason.TERMINATING and state.parent.kind.target_finalizer:  # the object of a deleted v2 instance may remain
+        return live is not None and live.held_by(state.parent.manager) is None
     return reason in (Reason.FOREIGN, Reason.FIELD_TAKEN, Reason.TAKEN_OVER, Reason.CONTROLLER_TAKEN, Reason.AWAITING_RESTORE)
 
 

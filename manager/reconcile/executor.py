@@ -26,7 +26,7 @@ from manager.reconcile.ssa import (
     write,
 )
 from policy.kube.timestamps import format_time
-from policy.plan.decide import Decision, Owner, Verb
+from policy.plan.decide import Decision, Owner, Verb, after_delete
 from policy.plan.order import Plan, steps
 from policy.plan.records import joined_record, settle
 from policy.plan.write_options import has_merged, marks_update, member
@@ -299,7 +299,7 @@ async def _remove(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
         gone = await let_loose(options.cluster, owner, decision)
     if gone:
         return Outcome(decision, None, wrote=True)
-    waiting = replace(decision, verb=Verb.SKIP, reason=Reason.TERMINATING, message="waiting until the object is deleted")
+    waiting = after_delete(decision.item, owner)
     return Outcome(decision, settle(waiting, owner), live=replace(live, terminating=True), wrote=True)
 
 
@@ -337,6 +337,8 @@ async def _orphan(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
         return Outcome(decision, None)
     if live is not None and found["metadata"]["uid"] != live.uid:
         raise Stale(f"{key} was replaced while it was being orphaned")
+    if live is not None and owner.finalizer and observe(found).retention != live.retention:
+        raise Stale(f"the deletion policy of {key} changed after it was planned")
     operations = orphan_patch(found, owner.manager, exists=options.exists)
     if len(operations) > 1:
         found = await options.cluster.json_patch(

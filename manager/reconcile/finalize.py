@@ -91,7 +91,7 @@ async def _missing(ctx: ReconcileContext, account: str) -> bool:
 
 def _is_going(record: Record) -> bool:
     """Whether the deletion of a target is done, or needs nothing more from Copyhold."""
-    return bool(record.gone) or (record.ok and record.reason == Reason.TERMINATING)
+    return bool(record.gone) or (record.ok and record.reason in (Reason.TERMINATING, Reason.DELETING))
 
 
 async def prune_unguarded(ctx: ReconcileContext, state: ParentState, last: Parent, prune: Prune) -> None:

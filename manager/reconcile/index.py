@@ -1,6 +1,6 @@
 """The index of managed objects, filled by metadata watches. It needs about a hundred bytes for each object.
 
-Each object is one string: "<uid> <resourceVersion> <t or -> [=<controller UID>] [/<finalizer>...] <holding>...".
+Each object is one string: "<uid> <resourceVersion> <t or -><retention> [=<controller UID>] [/<finalizer>...] <holding>...".
 A holding is "<manager><c or a><O, F or -><L or -><digest>". Field managers and finalizers are stored as numbers, because
 all targets of a parent have the same ones.
 """
@@ -10,6 +10,7 @@ from collections.abc import Iterable, Iterator
 from apis.intent import Protection
 from apis.meta import Key, Manifest, older
 from policy.ssa.ownership import Holding, Live, observe
+from policy.ssa.retention import Retention
 
 _MARKS = {"created": "c", "adopted": "a"}
 _WORDS = {short: word for word, short in _MARKS.items()}
@@ -98,18 +99,19 @@ class TargetIndex:
         holds = map(self._pack_holding, live.holdings)
         owner = (f"={live.controller}",) if live.controller else ()
         kept = (f"/{self._number(name)}" for name in live.finalizers)
-        return " ".join((live.uid, live.version, "t" if live.terminating else "-", *owner, *kept, *holds))
+        flags = ("t" if live.terminating else "-") + live.retention
+        return " ".join((live.uid, live.version, flags, *owner, *kept, *holds))
 
     def _pack_holding(self, hold: Holding) -> str:
         protection = hold.protection[0] if hold.protection in _PROTECTIONS.values() else "-"
         return f"{self._number(hold.manager)}{_MARKS.get(hold.mark, 'a')}{protection}{'L' if hold.lists else '-'}{hold.fields}"
 
     def _unpack(self, line: str) -> Live:
-        uid, version, terminating, *rest = line.split(" ")
+        uid, version, flags, *rest = line.split(" ")
         controller = rest.pop(0)[1:] if rest and rest[0].startswith("=") else ""
         kept = tuple(self._names[int(part[1:])] for part in rest if part.startswith("/"))
         holds = tuple(self._holding(part) for part in rest[len(kept) :])
-        return Live(uid, version, terminating == "t", holds, kept, controller)
+        return Live(uid, version, flags[0] == "t", holds, kept, controller, retention=Retention(flags[1]))
 
     def _holding(self, text: str) -> Holding:
         at = next(place for place, letter in enumerate(text) if not letter.isdigit())

@@ -13,7 +13,9 @@
 | yes | yes | yes | Apply Drifted or Changed; Conflict FieldTaken; Skip Unchanged, Terminating |
 | yes | yes | by the shared manager, for another living parent | Conflict TakenOver |
 | any | going, and our finalizer holds it | yes | Remove Terminating |
+| no | going, and only other finalizers block it | yes, by a v2 instance | Skip Deleting: the removal counts as done |
 | no, Orphan | yes | yes | Orphan |
+| no | yes, with an annotation that keeps it | yes, by a v2 instance | Orphan; InvalidDeletionPolicy for an unknown value |
 | no | yes | yes, created | Remove; Release while another parent manages it, or if the cluster needs it |
 | no | yes | yes, adopted | Release |
 | no | yes | not any more | Skip Replaced |
@@ -32,10 +34,12 @@ from apis.meta import Key, Manifest
 from apis.problems import Problem
 from apis.reasons import Reason
 from apis.record import Record
+from apis.stakater.marks import DELETION_POLICY
 from policy.kube.cluster_objects import belongs_to_cluster
 from policy.ssa.origin import Origin
 from policy.ssa.ownership import Holding, Live, field_manager
 from policy.ssa.payload import Desired, payload
+from policy.ssa.retention import Retention
 
 
 class Verb(StrEnum):
@@ -59,6 +63,10 @@ FOREIGN = "the object exists and was not created by this parent: delete it, or s
 
 TAKEN_OVER = "another instance manages the object: use another name, or delete that instance"
 """The message for an object that another parent manages through a field manager that both parents share."""
+
+_WAITING = "waiting until the object is deleted"
+
+UNKNOWN_POLICY = f"it is not deleted, because {DELETION_POLICY} is neither Delete nor Orphan: delete it if you do not need it"
 
 TRIED = frozenset({Reason.FIELD_TAKEN, Reason.CONTROLLER_TAKEN})
 """Conflicts that only an attempted write reveals. The write is retried when the object, the payload or `force` changes."""
@@ -213,7 +221,7 @@ def _claim(item: Item, desired: Desired, live: Live) -> Decision:
 
 
 def _let_go(item: Item, owner: Owner) -> Decision:
-    live, record = item.live, item.record
+    live = item.live
     if live is not None and _lingers(live, owner):
         return Decision(item, Verb.REMOVE, Reason.TERMINATING, created=True)
     if not item.known:
@@ -222,10 +230,27 @@ def _let_go(item: Item, owner: Owner) -> Decision:
         return Decision(item, Verb.SKIP, Reason.ABSENT)
     if not _ours(item, owner) or _taken_over(item, owner) or _given_away(live, owner):
         return Decision(item, Verb.SKIP, Reason.REPLACED)
+    if live.terminating and owner.finalizer not in live.finalizers:
+        return after_delete(item, owner)
     if live.terminating or item.namespace_terminating:
-        return Decision(item, Verb.SKIP, Reason.TERMINATING, "waiting until the object is deleted")
-    created = _created(item, owner)
-    if record is not None and record.policy.deletion == Deletion.ORPHAN:
+        return Decision(item, Verb.SKIP, Reason.TERMINATING, _WAITING)
+    return _prune(item, live, owner)
+
+
+def after_delete(item: Item, owner: Owner) -> Decision:
+    """The decision for a target that was deleted and still exists. A v2 instance does not wait for other finalizers."""
+    others = item.live is not None and any(name != owner.finalizer for name in item.live.finalizers)
+    done = bool(owner.finalizer) and others and item.desired is None
+    return Decision(item, Verb.SKIP, Reason.DELETING if done else Reason.TERMINATING, _WAITING)
+
+
+def _prune(item: Item, live: Live, owner: Owner) -> Decision:
+    """Choose how to prune a managed object. A delete is pinned to this version, so it cannot miss a new annotation."""
+    created, record = _created(item, owner), item.record
+    retention = live.retention if owner.finalizer else Retention.DELETE
+    if retention is Retention.INVALID:
+        return Decision(item, Verb.ORPHAN, Reason.INVALID_DELETION_POLICY, UNKNOWN_POLICY, created=created)
+    if retention is Retention.KEEP or (record is not None and record.policy.deletion == Deletion.ORPHAN):
         return Decision(item, Verb.ORPHAN, Reason.NOT_WANTED, created=created)
     if created and item.held and (item.successor or not owner.temporary):
         return Decision(item, Verb.RELEASE, Reason.HELD_BY_ANOTHER, created=created)

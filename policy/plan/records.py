@@ -69,7 +69,7 @@ def _let_go(decision: Decision) -> Record | None:
         return None
     if decision.reason == Reason.UNRESOLVED:
         return None if _never_created(record, decision.item.condition) else record
-    waits = decision.reason == Reason.TERMINATING
+    waits = decision.reason in (Reason.TERMINATING, Reason.DELETING)
     return replace(record, ok=waits, reason=decision.reason, message=_cut(decision.message))
 
 

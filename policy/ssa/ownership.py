@@ -22,9 +22,10 @@ from apis.meta import (
     Manifest,
     split_api_version,
 )
-from apis.stakater.marks import OUTPUT_FINALIZER, STRICT
+from apis.stakater.marks import INSTANCE_KEYS, OUTPUT_FINALIZER, STRICT
 from policy.ssa.origin import Origin, origins, protection_in, unguarded
 from policy.ssa.payload import digest_of, is_mark
+from policy.ssa.retention import Retention, retention_of
 
 MANAGER_PREFIX = f"{GROUP}/"
 
@@ -74,6 +75,7 @@ class Live:
     origins: tuple[Origin, ...] = field(default=(), compare=False)  # only if the object was read; the index omits them
     lists: bool = field(default=False, compare=False)  # the same: any parent, proven or not, has merged entries into lists
     unguarded: bool = False  # it has origin annotations that any user may have written
+    retention: Retention = Retention.DELETE  # only v2 instances act on it
 
     def held_by(self, manager: str) -> Holding | None:
         """The hold of this manager, if it is proven."""
@@ -97,6 +99,7 @@ def observe(manifest: Manifest) -> Live:
         origins=tuple(origins(metadata)),
         lists=any(key.startswith(LISTS_PREFIX) for key in metadata.get("annotations") or ()),
         unguarded=bool(unguarded(metadata)),
+        retention=retention_of(metadata),
     )
 
 
@@ -222,10 +225,14 @@ def orphan_patch(manifest: Manifest, manager: str, *, exists: Callable[[str], bo
 
 
 def _let_loose(manifest: Manifest) -> list[Manifest]:
-    """What would keep a target of v2 from being changed or deleted, although nobody manages it any more."""
-    strict = STRICT in (manifest["metadata"].get("labels") or {})
-    label = [{"op": "remove", "path": f"/metadata/labels/{_escape(STRICT)}"}] if strict else []
-    return [*label, *without_finalizer(manifest, OUTPUT_FINALIZER)]
+    """The operations that remove the labels, the annotation and the finalizer of a v2 instance from its target."""
+    keys = (
+        {"op": "remove", "path": pointer(("metadata", place, key))}
+        for place in ("labels", "annotations")
+        for key in manifest["metadata"].get(place) or {}
+        if key == STRICT or key in INSTANCE_KEYS
+    )
+    return [*keys, *without_finalizer(manifest, OUTPUT_FINALIZER)]
 
 
 def disowning(manifest: Manifest, holder: str, *, exists: Callable[[str], bool]) -> list[Manifest]:

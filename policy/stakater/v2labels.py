@@ -4,19 +4,21 @@ from hashlib import sha256
 
 from apis.intent import WriteOptions
 from apis.meta import GROUP, Manifest
-from apis.stakater import V2
-from apis.stakater.marks import OUTPUT_FINALIZER, STRICT
+from apis.problems import Invalid
+from apis.reasons import Reason
+from apis.stakater.marks import DELETION_POLICY, HELM_RESOURCE_POLICY, INSTANCE_KEYS, OUTPUT_FINALIZER, STRICT
+from apis.stakater.marks import INSTANCE as INSTANCE
+from apis.stakater.marks import INSTANCE_NAME as INSTANCE_NAME
+from apis.stakater.marks import INSTANCE_NAMESPACE as INSTANCE_NAMESPACE
+from apis.stakater.marks import INSTANCE_REF as INSTANCE_REF
+from apis.stakater.marks import INSTANCE_UID as INSTANCE_UID
 from apis.stakater.v2template import Mode, Sync
 from policy.plan.write_options import restore_identity
 from policy.ssa.paths import parse
+from policy.ssa.retention import Retention, retention_of
 
-INSTANCE_UID = f"{V2}/instance-uid"
-INSTANCE_NAME = f"{V2}/instance-name"
-INSTANCE_NAMESPACE = f"{V2}/instance-namespace"
-INSTANCE = f"{V2}/instance"
-INSTANCE_REF = f"{V2}/instance-ref"
-
-KEEP = (f"{V2}/", OUTPUT_FINALIZER)
+KEEP = (*INSTANCE_KEYS, OUTPUT_FINALIZER)
+"""What `sync.ignoreFields` cannot change."""
 
 LONGEST = 63
 """Characters of a label value."""
@@ -46,8 +48,16 @@ def add_labels(manifest: Manifest, instance: Manifest, mode: Mode) -> Manifest:
 
 
 def is_stamp(key: str) -> bool:
-    """Is it a label or annotation that says whose a target of v2 is, or how it is guarded? Nobody else has a say in these."""
-    return f"{GROUP}/" in key or key.startswith(f"{V2}/")
+    """Whether only Copyhold may change this label or annotation of a v2 target. The deletion policy is not one of them."""
+    return f"{GROUP}/" in key or key in INSTANCE_KEYS
+
+
+def check_deletion_policy(manifest: Manifest, source: str) -> None:
+    """Raise Invalid if a rendered object has an unknown deletion policy. The message omits the value, which may be secret."""
+    if retention_of(manifest["metadata"]) is Retention.INVALID:
+        what = f"{source}: {manifest['kind']} {manifest['metadata']['name']}"
+        message = f"{what}: the annotation {DELETION_POLICY} has an unknown value: set it to Delete or Orphan in the Template"
+        raise Invalid(Reason.INVALID_DELETION_POLICY, message)
 
 
 def restamped(manifest: Manifest, wanted: Manifest) -> Manifest:
@@ -63,12 +73,19 @@ def label_value(name: str) -> str:
     return f"{name[: LONGEST - 1 - len(digest)]}-{digest}"
 
 
-def write_options(sync: Sync | None, *, secret: bool = False) -> WriteOptions:
+def write_options(sync: Sync | None, *, secret: bool = False, manifest: Manifest | None = None) -> WriteOptions:
     """How the targets are written: what is there is taken, and fields that others may change keep what they hold.
 
     `secret`: a parameter may come from a Secret. Raises Invalid for an entry of `sync.ignoreFields` that is no path.
+    If the `manifest` asks to keep its object, that annotation is applied even if an ignored path covers it.
     """
     ignored = sync.ignore_fields if sync else ()
     for path in ignored:
         parse(path)
-    return WriteOptions(take=True, ignore=ignored, secret=secret, keep=KEEP)
+    annotations = (manifest["metadata"].get("annotations") if manifest else None) or {}
+    keeping = (
+        key
+        for key in (DELETION_POLICY, HELM_RESOURCE_POLICY)
+        if retention_of({"annotations": {key: annotations.get(key)}}) is Retention.KEEP
+    )
+    return WriteOptions(take=True, ignore=ignored, secret=secret, keep=(*KEEP, *keeping))

@@ -63,6 +63,7 @@ STAGE_OF: Mapping[Reason, Stage] = {
     Reason.TEMPLATE_EXECUTION_FAILED: Stage.RENDERED,
     Reason.REPOSITORY_UNREACHABLE: Stage.RENDERED,
     Reason.HELM_FAILED: Stage.RENDERED,
+    Reason.INVALID_DELETION_POLICY: Stage.APPLIED,
 }
 """Which stage a problem of making out the documents belongs to."""
 
@@ -94,6 +95,8 @@ class Summary:
     outputs: tuple[str, ...] | None = None
     count: int = 0
     unenforced: bool = False  # the mode is strict, but its webhook is not registered
+    deleting: bool = False  # the instance is being deleted
+    terminating: tuple[str, ...] = ()  # a line for each pruned object that waits for another controller's finalizer
 
     @property
     def good(self) -> bool:
@@ -165,8 +168,14 @@ def _ready(summary: Summary) -> _Row:
         return "Ready", "False", summary.failure.reason, summary.failure.message
     if summary.disposal:
         message = summarize(f"{len(summary.disposal)} resources could not be removed", list(summary.disposal.values()))
-        return "Ready", "False", Reason.DISPOSAL_FAILED, message
-    return "Ready", "True", V2Reason.RECONCILED, f"reconciled {summary.count} resources"
+        return "Ready", "False", Reason.DELETION_BLOCKED if summary.deleting else Reason.DISPOSAL_FAILED, message
+    waiting = f"; {still_terminating(summary.terminating)}" if summary.terminating else ""
+    return "Ready", "True", V2Reason.RECONCILED, f"reconciled {summary.count} resources{waiting}"
+
+
+def still_terminating(lines: Collection[str]) -> str:
+    """The message about pruned objects that wait for another controller's finalizer."""
+    return summarize(f"{len(lines)} deleted resources are still terminating", lines)
 
 
 def summarize(head: str, lines: Collection[str]) -> str:
@@ -184,7 +193,7 @@ def rendered_resources(records: Mapping[Key, Record], disposal: Collection[Key])
     What no server has confirmed yet is left out, and so is what is gone and only remembered for a write that may still land.
     Beyond the bound of the status those stay that need somebody's eyes.
     """
-    shown = [record for record in records.values() if record.uid and not record.gone]
+    shown = [record for record in records.values() if record.uid and not record.gone and record.reason != Reason.DELETING]
     failed = {record.key for record in shown if record.key in disposal or not record.ok}
     chosen = sorted(shown, key=lambda record: (record.key not in failed, _identity(record)))[:RENDERED_LIMIT]
     return [_entry(record, failed=record.key in failed) for record in sorted(chosen, key=_identity)]
@@ -225,15 +234,15 @@ def line(key: Key, record: Record | None) -> str:
 
 
 def undisposed(records: Mapping[Key, Record], leaving: Iterable[Key], kept: Callable[[Key], Collection[str]]) -> dict[Key, str]:
-    """A line for each object that should be gone, and that something keeps: a refusal, or a finalizer (`kept` knows them).
+    """A line for each object whose removal failed, or that waits for other finalizers. `kept` returns those finalizers.
 
-    What only takes its time, as a Pod that may end in peace, is no failure.
+    An object that only needs time, such as a Pod in its grace period, has no line.
     """
     found: dict[Key, str] = {}
     for key in sorted(leaving):
         record = records[key]
         if not record.ok:
             found[key] = line(key, record)
-        elif record.reason == Reason.TERMINATING and (finalizers := kept(key)):
+        elif record.reason == Reason.DELETING and (finalizers := kept(key)):
             found[key] = f"{key}: finalizers block its deletion: {', '.join(finalizers)}"
     return found

@@ -70,6 +70,7 @@ V2_REASONS = (
     *(STAGE_OF.keys() - {Reason.HELM_FAILED, Reason.REPOSITORY_UNREACHABLE}),
     Reason.APPLY_FAILED,
     Reason.DISPOSAL_FAILED,
+    Reason.DELETION_BLOCKED,
 )
 
 

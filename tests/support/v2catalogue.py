@@ -6,6 +6,9 @@ from tests.support.v2scenario import Row, ScenarioStep, V2Scenario, World
 
 FAILED = ("False", "ApplyFailed")
 UNDISPOSED = ("False", "DisposalFailed")
+RETRY = {"metadata": {"annotations": {"reconcile.stakater.com/timestamp": "now"}}}
+"""Triggers a reconcile of an instance that may already be deleted."""
+
 UNRENDERED = ("False", "TemplateExecutionFailed")
 NOT_FOUND = ("False", "TemplateNotFound")
 
@@ -101,13 +104,13 @@ RENDERS = (
 
 REMOVALS = (
     Row(
-        "an orphan that a foreign finalizer keeps: Failed, tried again, healed by itself",
+        "an orphan that a foreign finalizer keeps: its removal counts as done",
         documents(_one(), TWO),
         (
             ScenarioStep(_begin, BOTH),
             ScenarioStep(
                 lambda tale: (tale.hold("two"), tale.render(_one())),
-                World(BOTH.there, UNDISPOSED, {"one": "", "two": "Failed"}),
+                World(BOTH.there, listed={"one": ""}),
             ),
             ScenarioStep(lambda tale: let_go(tale.stage, tale.target("two")), ONE),
         ),
@@ -130,10 +133,10 @@ REMOVALS = (
         (
             ScenarioStep(_begin, BOTH),
             ScenarioStep(
-                lambda tale: (tale.hold("two"), tale.delete()),
-                World({"two": "1"}, UNDISPOSED, {"two": "Failed"}),
+                lambda tale: (tale.keep("two"), tale.delete()),
+                World({"two": "1"}, ("False", "DeletionBlocked"), {"two": "Failed"}),
             ),
-            ScenarioStep(lambda tale: let_go(tale.stage, tale.target("two")), World(ready=None)),
+            ScenarioStep(lambda tale: (tale.give("two"), tale.stage.api.merge_patch(tale.instance, RETRY)), World(ready=None)),
         ),
     ),
     Row(

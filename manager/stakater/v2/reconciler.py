@@ -51,6 +51,7 @@ from policy.stakater.v2status import (
     failure_of,
     line,
     not_applied,
+    still_terminating,
     track_kinds,
     tracked_kinds,
     undisposed,
@@ -189,10 +190,13 @@ class _Reconcile:
             state.put_all(await discover(self.ctx.cluster, state.parent, tracked_kinds(self.tracked)))
         self.result.merge(await prune_all(self.ctx, state, self._remember))
         self.result.merge(await give_up_without_account(self.ctx, state))
+        if terminating := self._undisposed(self._deleted()):
+            self.ctx.observer.event(state.parent, "Normal", Reason.TERMINATING, still_terminating(terminating.values()))
+        self._forget_deleted()
         if state.records:
             disposal = self._undisposed(state.records)
             self.result.requeue_after(WHOLE, SLOW_RETRY_DELAY)
-            await (self._write(self._summary(disposal=disposal)) if disposal else self._remember())
+            await (self._write(self._summary(disposal=disposal, deleting=True)) if disposal else self._remember())
             return
         self.result.merge(await finish(self.ctx, state))
 
@@ -204,7 +208,8 @@ class _Reconcile:
 
     async def _succeed(self, made: RenderedInstance | None, template: Manifest) -> None:
         """Everything is applied; `made` None: it was so once, and is frozen since."""
-        left = self.state.records.keys() - self.state.last_plan.wanted
+        deleted = self._deleted()
+        left = self.state.records.keys() - self.state.last_plan.wanted - deleted
         synced = mode(template) != "off"
         back = await self._look_back(made, template, frozen=not synced)
         if back.problems and _passing(back.problems, self._again(back.problems)):
@@ -220,10 +225,21 @@ class _Reconcile:
             frozen=not synced and not left,
             clean=not left,
             disposal=disposal,
+            terminating=tuple(self._undisposed(deleted).values()),
             outputs=back.failures,
             unenforced=unenforced(self.ctx.scheduler.plan_context(self.state.parent), template),
         )
+        if summary.frozen:  # a frozen instance would never update these records
+            self._forget_deleted()
         await self._write(summary, made, back)
+
+    def _deleted(self) -> frozenset[Key]:
+        """The pruned objects that exist only because of another controller's finalizer. Their removal counts as done."""
+        return frozenset(key for key, record in self.state.records.items() if record.reason == Reason.DELETING)
+
+    def _forget_deleted(self) -> None:
+        for key in self._deleted():
+            self.state.put(key, None)
 
     async def _look_back(self, made: RenderedInstance | None, template: Manifest, *, frozen: bool) -> OutputValues:
         shown = resolved_parameters(made) if made is not None else ()

@@ -19,7 +19,7 @@ from manager.render.documents import Document
 from manager.stakater.library import library
 from manager.stakater.v2.documents import Engines, TemplateData, executing
 from manager.stakater.v2.values import SECRETS, ValueReader
-from policy.stakater.v2labels import add_labels, write_options
+from policy.stakater.v2labels import add_labels, check_deletion_policy, write_options
 from policy.stakater.v2parameters import check, resolve
 from policy.stakater.v2targets import check_output, check_target
 from policy.tenancy import Unit, labels_of
@@ -88,11 +88,12 @@ async def _documents(
     documents = await engines.documents(spec, context)
     for document in documents:
         check_output(Ref.of(document.manifest), plan_ctx.reserved, document.source)
+        check_deletion_policy(document.manifest, document.source)
     return [
         replace(
             document,
             manifest=add_labels(document.manifest, parent.object, spec.mode),
-            write_options=write_options(spec.sync, secret=bool(secrets)),
+            write_options=write_options(spec.sync, secret=bool(secrets), manifest=document.manifest),
         )
         for document in documents
     ]

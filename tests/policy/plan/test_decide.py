@@ -20,6 +20,7 @@ from policy.plan.records import settle
 from policy.ssa.origin import Origin
 from policy.ssa.ownership import Live
 from policy.ssa.payload import Desired
+from policy.ssa.retention import Retention
 from tests.support.build import FIELDS, INSTANCE, ME, OTHER, OWNER, SHARED_MANAGER, hold, item, live, record, want
 
 WANT = want()
@@ -47,6 +48,8 @@ GONE = "no | no | -"
 UNKNOWN = "not known | any | any"
 ANOTHERS = "yes | yes | by the shared manager, for another living parent"
 GOING = "any | going, and our finalizer holds it | yes"
+KEPT = "no | yes, with an annotation that keeps it | yes, by a v2 instance"
+LEFT_TO_OTHERS = "no | going, and only other finalizers block it | yes, by a v2 instance"
 RESTORED = "yes | yes | restored"
 RESTORED_FALSE = "yes, condition false | yes | restored"
 
@@ -705,6 +708,28 @@ ROWS = [
         "it is for the other instance to let it go",
         id="another instance's, and going",
         owner=INSTANCE,
+    ),
+    *(
+        row(of, item(None, there, record(INSTANCE_WANT)), verb, reason, why, id=why, owner=INSTANCE)
+        for of, there, verb, reason, why in (
+            (KEPT, replace(live(INSTANCE_HOLD), retention=Retention.KEEP), Verb.ORPHAN, Reason.NOT_WANTED, "annotated to stay"),
+            (
+                KEPT,
+                replace(live(INSTANCE_HOLD), retention=Retention.INVALID),
+                Verb.ORPHAN,
+                Reason.INVALID_DELETION_POLICY,
+                "an unknown policy deletes nothing",
+            ),
+            (GOING, replace(LINGERING, retention=Retention.KEEP), Verb.REMOVE, Reason.TERMINATING, "a deletion cannot be undone"),
+            (
+                LEFT_TO_OTHERS,
+                replace(LINGERING, finalizers=("example.com/hold",)),
+                Verb.SKIP,
+                Reason.DELETING,
+                "an instance does not wait for another controller",
+            ),
+            (CREATED, replace(LINGERING, finalizers=()), Verb.SKIP, Reason.TERMINATING, "an instance waits for a grace period"),
+        )
     ),
 ]
 

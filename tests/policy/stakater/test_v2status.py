@@ -96,9 +96,9 @@ def test_what_is_rendered_can_only_fail_to_be_applied() -> None:
     assert failure == StageFailure(Stage.APPLIED, "ApplyFailed", "KindUnknown: Widget is not served")
 
 
-def test_every_stage_before_applying_has_a_reason_that_leads_to_it() -> None:
+def test_every_stage_has_a_reason_that_leads_to_it() -> None:
     """The table of reasons leaves no stage without a way to fail."""
-    assert set(STAGE_OF.values()) == set(Stage) - {Stage.APPLIED}
+    assert set(STAGE_OF.values()) == set(Stage)
 
 
 def test_a_synced_instance_says_that_drift_is_watched_in_the_published_words() -> None:
@@ -200,7 +200,7 @@ def test_a_kind_that_was_ever_rendered_is_never_forgotten() -> None:
             id="a removal that was refused",
         ),
         pytest.param(
-            record(reason=Reason.TERMINATING),
+            record(reason=Reason.DELETING),
             ("example.com/hold",),
             "ConfigMap team-a/settings: finalizers block its deletion: example.com/hold",
             id="a finalizer of somebody else",
@@ -208,7 +208,7 @@ def test_a_kind_that_was_ever_rendered_is_never_forgotten() -> None:
         pytest.param(record(reason=Reason.TERMINATING), (), "", id="a Pod that ends in peace"),
     ],
 )
-def test_only_what_something_keeps_is_a_failed_disposal(one: Record, finalizers: tuple[str, ...], line: str) -> None:
-    """Time is no failure; a refusal and a foreign finalizer are."""
+def test_a_refusal_and_another_finalizer_are_reported(one: Record, finalizers: tuple[str, ...], line: str) -> None:
+    """A grace period is not."""
     found = undisposed({one.key: one}, [one.key], lambda _key: finalizers)
     assert found == ({one.key: line} if line else {})

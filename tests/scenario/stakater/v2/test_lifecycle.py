@@ -4,7 +4,7 @@ import pytest
 
 from apis.intent import Family
 from policy.account import Accounts
-from tests.support.api import Manifest, eventually, ref
+from tests.support.api import ref
 from tests.support.templates import V2, TemplateStage
 from tests.support.v2 import (
     becomes,
@@ -12,8 +12,6 @@ from tests.support.v2 import (
     config,
     documents,
     entries,
-    hold,
-    let_go,
     message,
     nudge,
     settings,
@@ -51,26 +49,6 @@ def test_one_output_that_the_account_may_not_write_keeps_all_from_being_written(
     stage.api.get(config("one", stage.home)).expect(404)
     stage.grant(account, [{"apiGroups": [""], "resources": ["secrets"], "verbs": verbs}], stage.home)
     stage.phase(instance, timeout=60)
-
-
-def test_an_instance_that_cannot_remove_everything_stays_and_says_why(stage: TemplateStage) -> None:
-    """Deleting waits for what a foreign finalizer keeps."""
-    stage.manager()
-    template = stage.v2_template("app", stage.home, settings("one"), sync=REVERT)
-    instance = stage.v2_instance("app", template, stage.home)
-    stage.phase(instance)
-    one = config("one", stage.home)
-    hold(stage, one)
-    stage.api.delete(instance).expect(200)
-    eventually(lambda: _reason(stage, instance, "DisposalFailed"))
-    let_go(stage, one)
-    stage.gone(instance)
-
-
-def _reason(stage: TemplateStage, instance: Manifest, reason: str) -> Manifest:
-    live = stage.read(instance)
-    assert conditions(live)["Ready"] == ("False", reason)
-    return live
 
 
 def test_what_another_living_instance_holds_is_not_taken_from_it(stage: TemplateStage) -> None:

@@ -1,0 +1,24 @@
+"""Reads the annotations that keep an object of a v2 instance in the cluster when the instance no longer wants it."""
+
+from enum import StrEnum
+
+from apis.meta import Manifest
+from apis.stakater.marks import DELETION_POLICY, HELM_RESOURCE_POLICY
+
+
+class Retention(StrEnum):
+    """What the annotations of an object ask for. The index of targets stores the value."""
+
+    DELETE = "d"
+    KEEP = "k"
+    INVALID = "i"  # the deletion policy is neither Delete nor Orphan
+
+
+def retention_of(metadata: Manifest) -> Retention:
+    """One annotation is enough to keep the object. Like `helm uninstall`, this ignores case and spaces in Helm's annotation."""
+    annotations = metadata.get("annotations") or {}
+    policy, helm = annotations.get(DELETION_POLICY), annotations.get(HELM_RESOURCE_POLICY)
+    if policy not in (None, "Delete", "Orphan"):
+        return Retention.INVALID
+    keep = policy == "Orphan" or (isinstance(helm, str) and helm.strip().lower() == "keep")
+    return Retention.KEEP if keep else Retention.DELETE
