@@ -135,7 +135,7 @@ class Instance:
 class WriteOptions:
     """How a target is written if plain server-side apply is not enough. Template Operator's APIs use these options."""
 
-    retain: bool = False  # keep a field that is no longer rendered; null removes it
+    retain: bool = False  # keep a field that is no longer rendered, except a data key; null removes it
     take: bool = False  # treat an adopted object as created, so that pruning deletes it
     owner: Manifest | None = None  # the controller owner reference for created objects
     yields: tuple[str, str, str] | None = None  # apiVersion, kind and name of a controller that `owner` may replace

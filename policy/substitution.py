@@ -4,6 +4,7 @@
 case-insensitive. Other names take the instance's value or the Template's default. An unknown reference is left unchanged.
 """
 
+import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
@@ -13,7 +14,15 @@ from apis.reasons import Reason
 TENANT_LABEL = "stakater.com/tenant"
 """The label of a namespace that names its tenant."""
 
+EXPRESSION = re.compile(r"\$\{\{([^{}]*)\}\}")
+"""`${{NAME}}`. It is an expression only if it is the whole string."""
+
 _METADATA = "namespace.metadata."
+
+
+def is_null(value: str) -> bool:
+    """Whether an expression with this value is null, which removes its field."""
+    return value.strip() in ("", "~", "null", "Null", "NULL")
 
 
 @dataclass(frozen=True, slots=True)

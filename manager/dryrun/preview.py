@@ -26,7 +26,7 @@ from manager.reconcile.live import resource_of
 from manager.reconcile.ssa import actor_for, check_recreate, send_apply, stored_entries
 from policy.plan.decide import Decision, Owner, Verb, to_apply
 from policy.plan.rejections import claim, leftovers, recreates, with_remedy
-from policy.plan.write_options import PreparedApply, lacks_owner, looks, prepare_apply, reclaimed_entries, without
+from policy.plan.write_options import PreparedApply, as_sole_owner, lacks_owner, looks, prepare_apply, reclaimed_entries, without
 from policy.ssa.fields import step
 from policy.ssa.merge_lists import Lists
 from policy.ssa.payload import SERVER_SET, is_mark
@@ -102,7 +102,7 @@ class DryRun:
         assert desired is not None  # noqa: S101 - the table applies only what is desired
         resource, key, actor = resource_of(desired), decision.key, actor_for(owner)
         before = await self._cluster.get(resource, key.namespace, key.name, actor=actor) if decision.item.live else None
-        if before is not None and decision.former:
+        if before is not None and (decision.former or as_sole_owner(decision, owner, before) != before):
             return _simulated(decision, owner, before)  # the patch that precedes the apply has no dry run
         try:
             writing = _writing(decision, owner, before, await stored_entries(self._cluster, owner, decision, before or {}))
@@ -161,6 +161,7 @@ def _simulated(decision: Decision, owner: Owner, live: Manifest) -> Preview:
     if decision.verb == Verb.APPLY:
         entries = reclaimed_entries(decision, owner, live)
         live = live | {"metadata": live["metadata"] | {"managedFields": entries}}
+        live = as_sole_owner(decision, owner, live)
     try:
         writing = _writing(decision, owner, live)
     except Blocked as problem:

@@ -1,8 +1,8 @@
 """The index of managed objects, filled by metadata watches. It needs about a hundred bytes for each object.
 
 Each object is one string: "<uid> <resourceVersion> <t or -><retention> [=<controller UID>] [/<finalizer>...] <holding>...".
-A holding is "<manager><c or a><O, F or -><L or -><digest>". Field managers and finalizers are stored as numbers, because
-all targets of a parent have the same ones.
+A holding is "<manager><c or a><O, F or -><L or -><digest>:<data keys>". Field managers and finalizers are stored as
+numbers, because all targets of a parent have the same ones.
 """
 
 from collections.abc import Iterable, Iterator
@@ -104,7 +104,8 @@ class TargetIndex:
 
     def _pack_holding(self, hold: Holding) -> str:
         protection = hold.protection[0] if hold.protection in _PROTECTIONS.values() else "-"
-        return f"{self._number(hold.manager)}{_MARKS.get(hold.mark, 'a')}{protection}{'L' if hold.lists else '-'}{hold.fields}"
+        flags = f"{_MARKS.get(hold.mark, 'a')}{protection}{'L' if hold.lists else '-'}"
+        return f"{self._number(hold.manager)}{flags}{hold.fields}:{hold.data_keys}"
 
     def _unpack(self, line: str) -> Live:
         uid, version, flags, *rest = line.split(" ")
@@ -116,7 +117,8 @@ class TargetIndex:
     def _holding(self, text: str) -> Holding:
         at = next(place for place, letter in enumerate(text) if not letter.isdigit())
         mark, protection, lists = text[at], text[at + 1], text[at + 2]
-        return Holding(self._names[int(text[:at])], _WORDS[mark], text[at + 3 :], _PROTECTIONS.get(protection, ""), lists == "L")
+        manager, (fields, _, keys) = self._names[int(text[:at])], text[at + 3 :].rpartition(":")
+        return Holding(manager, _WORDS[mark], fields, _PROTECTIONS.get(protection, ""), lists == "L", int(keys))
 
     def _number(self, name: str) -> int:
         number = self._numbers.get(name)

@@ -1,7 +1,7 @@
 """Substitutes `${X}` references in manifests and in the text fields of a Helm chart. It runs in the worker.
 
     ${NAME}     the value as text, anywhere in a string or a map key
-    ${{NAME}}   the value parsed as YAML, if the reference is the whole string
+    ${{NAME}}   the value parsed as YAML, if the reference is the whole string; an empty value is null
     $${NAME}    the literal text ${NAME}
 
 Each string is scanned once, so references inside a value are not expanded. An undeclared reference is left unchanged.
@@ -19,10 +19,9 @@ from apis.reasons import Reason
 from manager.render import text, wire
 from manager.render.group import expand
 from manager.render.tree import Path, Tree, step
-from policy.substitution import Values
+from policy.substitution import EXPRESSION, Values, is_null
 
 _REFERENCE = re.compile(r"\$\$?\{(?:\{[^{}]*\}|[^{}]*)\}")
-_WHOLE = re.compile(r"\$\{\{([^{}]*)\}\}")
 
 _MARKS = tuple(map(chr, range(0xE000, 0xE100)))
 """Characters without a meaning (Unicode, "Private use"), of which one stands for a reference while YAML is read."""
@@ -48,12 +47,12 @@ class Substitution:
 
     def words(self, source: str, escape: Callable[[str], str] = str) -> str:
         """The same where a text is wanted whatever YAML would read: `${{X}}` alone is `${X}` there."""
-        whole = _WHOLE.fullmatch(source)
+        whole = EXPRESSION.fullmatch(source)
         return self.text(f"${{{whole[1]}}}" if whole and self._values.of(whole[1]) is not None else source, escape)
 
     def value(self, source: str) -> Any:
         """What a text of a manifest becomes: YAML where it is one expression and nothing else, a text otherwise."""
-        whole = _WHOLE.fullmatch(source)
+        whole = EXPRESSION.fullmatch(source)
         return self._read(whole[1], source) if whole else self.text(source)
 
     def tree(self, node: Any, path: Path = ()) -> Any:
@@ -61,7 +60,7 @@ class Substitution:
         if isinstance(node, str):
             return self._leaf(node, path) if "$" in node else node
         if isinstance(node, list):
-            return [self.tree(item, (*path, index)) for index, item in enumerate(node)]
+            return self._list(node, path)
         if not isinstance(node, dict):
             return node
         made: Tree = {}
@@ -112,6 +111,15 @@ class Substitution:
             raise Invalid(Reason.PARAMETERS_UNRESOLVED, f"line {error.line}: {error.message}") from None
         return orjson.dumps(read).decode()
 
+    def _list(self, items: list[Any], path: Path) -> list[Any]:
+        """An entry whose expression is null is left out, because the API server would store an empty value for it."""
+        made: list[Any] = []
+        for item in items:
+            value = self.tree(item, (*path, len(made)))
+            if value is not None or item is None:
+                made.append(value)
+        return made
+
     def _leaf(self, source: str, path: Path) -> Any:
         made = self.at(_field(path), self.value, source)
         if not isinstance(made, str):
@@ -128,14 +136,14 @@ class Substitution:
         return escape(value)
 
     def _plain(self, source: str) -> Any:
-        if _WHOLE.fullmatch(source):
+        if EXPRESSION.fullmatch(source):
             return self.value(source)
         replaced = self.text(source)
         found = text.scalar(replaced)
         return replaced if found is None else found
 
     def _read(self, name: str, source: str) -> Any:
-        """What YAML reads in a value. Null is no value of a parameter: then it is the text."""
+        """The value of a parameter, parsed as YAML. A value that YAML reads as a comment, such as `#fff`, stays a string."""
         value = self._values.of(name)
         if value is None:
             return source
@@ -147,7 +155,7 @@ class Substitution:
                     f"YAML cannot read the value of parameter {name}: {error.message}: correct it, or refer to it as ${{{name}}}"
                 )
                 raise Invalid(Reason.PARAMETERS_UNRESOLVED, message) from None
-            read = value if found is None else found
+            read = value if found is None and not is_null(value) else found
             self._known[name] = read, len(orjson.dumps(read))
         read, size = self._known[name]
         self._spend(size)

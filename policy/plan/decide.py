@@ -36,6 +36,7 @@ from apis.reasons import Reason
 from apis.record import Record
 from apis.stakater.marks import DELETION_POLICY
 from policy.kube.cluster_objects import belongs_to_cluster
+from policy.ssa.dropped import has_dropped_keys
 from policy.ssa.origin import Origin
 from policy.ssa.ownership import Holding, Live, field_manager
 from policy.ssa.payload import Desired, payload
@@ -176,7 +177,7 @@ def _keep(item: Item, desired: Desired, owner: Owner) -> Decision:
         changed = Decision(item, Verb.APPLY, Reason.CHANGED, created=created)
     elif desired.write_options.repair and (mine is None or mine.fields != record.fields or (mine.mark == "created") != created):
         changed = Decision(item, Verb.APPLY, Reason.DRIFTED, created=created)
-    elif mine is not None and _origin_differs(mine, desired, owner):
+    elif mine is not None and (_origin_differs(mine, desired, owner) or _retains_keys(mine, desired)):
         changed = Decision(item, Verb.APPLY, Reason.CHANGED, created=created)
     else:
         return Decision(item, Verb.SKIP, Reason.UNCHANGED, created=created)
@@ -210,6 +211,12 @@ def _origin_differs(mine: Holding, desired: Desired, owner: Owner) -> bool:
     A permit's policy never changes, and an upgrade does not rewrite the targets of an Active permit.
     """
     return bool(owner.title) and not owner.temporary and mine.protection != desired.policy.protection
+
+
+def _retains_keys(mine: Holding, desired: Desired) -> bool:
+    """Whether a ConfigMap or Secret still has keys that are no longer rendered. Release 0.1.0 kept them for v1 instances."""
+    options = desired.write_options
+    return options.retain and options.repair and has_dropped_keys(desired.manifest, mine.data_keys)
 
 
 def _claim(item: Item, desired: Desired, live: Live) -> Decision:

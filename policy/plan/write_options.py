@@ -3,6 +3,7 @@
 | Option | What is sent |
 | --- | --- |
 | `retain` | the owned fields, merge-patched with the manifest (RFC 7386): a dropped field stays, and null removes it |
+| `retain` or `owner` | first a patch of managedFields, so that dropped data keys and list entries are removed |
 | `ignore` | at these paths, only the fields that are still owned, so that another client's changes stay |
 | `owner` | the owner reference, if Copyhold created the object; nothing if the object has another controller |
 | `yields` | first a patch that turns the named controller into a plain owner |
@@ -17,7 +18,8 @@ from apis.meta import GROUP, LISTS_PREFIX, Manifest, text_at
 from apis.problems import Blocked, Conflict
 from apis.reasons import Reason
 from policy.plan.decide import Decision, Owner, Verb
-from policy.ssa.entries import UNKNOWN, WIPED, Entries, pinned, reclaimed
+from policy.ssa.dropped import data_fields, unshared
+from policy.ssa.entries import UNKNOWN, WIPED, Entries, pinned, reclaimed, replacing
 from policy.ssa.ignore_fields import ignoring
 from policy.ssa.merge_lists import Lists, Member, atomic, leave, lists_in, merged
 from policy.ssa.ownership import controller_of, entry_of, extract, field_manager, pointer
@@ -97,8 +99,12 @@ def prepare_apply(decision: Decision, owner: Owner, found: Manifest, stored: Lis
     created, before = _owned(decision, desired, found)
     fields = entry_of(found, owner.manager) or {}
     manifest = desired.manifest
+    if (alone := as_sole_owner(decision, owner, found)) != found:
+        before += replacing(found, alone["metadata"]["managedFields"])
+        found = alone
     if desired.write_options.retain:
-        manifest = retain_fields(_ours(extract(found, fields), desired), manifest, desired.nulls)
+        retained = without(extract(found, fields), tuple((name,) for name in data_fields(manifest)))
+        manifest = retain_fields(_ours(retained, desired), manifest, desired.nulls)
         before += _removals(found, owner.manager, desired.nulls)
     if decision.verb == Verb.APPLY and desired.write_options.ignore:
         for path in desired.write_options.ignore:
@@ -113,6 +119,15 @@ def prepare_apply(decision: Decision, owner: Owner, found: Manifest, stored: Lis
     # A change of other entries in a merged list is no repair, and must not count towards Contested.
     reason = Reason.CHANGED if wanted and decision.reason == Reason.DRIFTED and same(body, found) else decision.reason
     return PreparedApply(replace(decision, created=created, reason=reason), body, tuple(pinned(found, before)), frozenset(wanted))
+
+
+def as_sole_owner(decision: Decision, owner: Owner, found: Manifest) -> Manifest:
+    """The live object after a v1 instance has become the only owner of the fields that its apply must remove."""
+    desired = decision.item.desired
+    if desired is None or not (desired.write_options.retain or desired.write_options.owner is not None):
+        return found
+    entries = unshared(found, owner.manager, desired.manifest)
+    return found | {"metadata": found["metadata"] | {"managedFields": entries}} if replacing(found, entries) else found
 
 
 def marks_update(decision: Decision, owner: Owner, found: Manifest) -> Manifest:

@@ -139,7 +139,7 @@ def _minus(fields: Manifest, manifest: Any, *, created: bool) -> Manifest:
     """A field set without the fields of a manifest. In an adopted object, a list entry may be another client's, and stays."""
     rest: Manifest = {}
     for key, inner in fields.items():
-        part = _part(manifest, key)
+        part = part_of(manifest, key)
         if part is None:
             rest[key] = inner
         elif key.startswith("k:") and not created:
@@ -150,7 +150,7 @@ def _minus(fields: Manifest, manifest: Any, *, created: bool) -> Manifest:
     return rest
 
 
-def _part(value: Any, key: str) -> Any:
+def part_of(value: Any, key: str) -> Any:
     """The part of a manifest that a key of a field set names, or None. A manifest may omit a key field that has a default."""
     if key.startswith("f:"):
         return value.get(key[2:]) if isinstance(value, dict) else None
@@ -176,10 +176,10 @@ def sheltered(found: Manifest, holder: str, manifest: Manifest | None = None) ->
     maps = [(key,) for key in mine] + [(key, inner) for key in mine for inner in mine[key] if inner.startswith("f:")]
     unowned = []
     for path in maps:
-        value = reduce(_part, path, found)
+        value = reduce(part_of, path, found)
         if path == ("f:metadata",) or not isinstance(value, dict) or not below({"fieldsV1": mine}, path):
             continue
-        if manifest is not None and (path[0] == "f:metadata" or reduce(_part, path, manifest)):
+        if manifest is not None and (path[0] == "f:metadata" or reduce(part_of, path, manifest)):
             continue
         if all(below(entry, path) is None for entry in entries if not is_own(entry, holder)):
             unowned += [

@@ -29,6 +29,9 @@ from policy.ssa.retention import Retention, retention_of
 
 MANAGER_PREFIX = f"{GROUP}/"
 
+DATA_FIELDS = ("data", "binaryData")
+"""The maps with the content of a ConfigMap or Secret."""
+
 
 def field_manager(holder: str) -> str:
     """The field manager that a holder sends: itself, unless its kind shares one among all its objects (`Kind.field_manager`)."""
@@ -50,6 +53,7 @@ class Holding:
     fields: str  # digest of its managedFields entry: the fields, and when an apply last changed the object
     protection: str = ""  # `policy.protection` according to its origin annotation; "" if it has none
     lists: bool = False  # it has merged entries into lists (`policy.mergeLists`)
+    data_keys: int = field(default=0, compare=False)  # how many keys it owns in DATA_FIELDS
 
     @property
     def parent(self) -> str:
@@ -124,8 +128,9 @@ def _holdings(metadata: Manifest) -> Iterator[Holding]:
                     protection_in(annotations.get(f"{ORIGIN_PREFIX}{uid}", "")),
                     f"{LISTS_PREFIX}{uid}" in annotations,
                 )
+                keys = sum(key != "." for name in DATA_FIELDS for key in fields.get(f"f:{name}", ()))
                 # The time: an apply of ours that we do not know of (sent before a crash, landing late) may change values alone.
-                yield Holding(holder, labels[label], digest_of([fields, entry.get("time")]), protection, lists)
+                yield Holding(holder, labels[label], digest_of([fields, entry.get("time")]), protection, lists, keys)
 
 
 def _holders(manager: str, labels: Manifest) -> Iterator[str]:

@@ -37,7 +37,7 @@ def resolve_values(declared: Sequence[Declared], overrides: Sequence[ParameterVa
 
 
 def unset(declared: Sequence[Declared], values: Mapping[str, str]) -> dict[str, str]:
-    """An empty text for each parameter without a value: what a Go template sees, so that it can ask `{{ if .NAME }}`."""
+    """An empty string for each declared parameter without a value. `${{NAME}}` is then null, and `{{ if .NAME }}` is false."""
     return {parameter.name: "" for parameter in declared if parameter.name and parameter.name not in values}
 
 

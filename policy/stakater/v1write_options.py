@@ -21,8 +21,9 @@ def write_options(
 ) -> WriteOptions:
     """How one document of this parent and Template is written.
 
-    `retain`: a field that is no longer rendered stays. A ServiceAccount is never repaired, since other controllers keep adding to
-    it; an edit of Template or instance writes one with the label again, whatever else has happened to it.
+    `retain`: a field that is no longer rendered stays, except in the cases of `policy.ssa.dropped`.
+    A ServiceAccount is never repaired, since other controllers keep adding to it;
+    an edit of Template or instance writes one with the label again, whatever else has happened to it.
     """
     labels = (manifest.get("metadata") or {}).get("labels") or {}
     ignored = IGNORED in labels

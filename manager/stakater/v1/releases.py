@@ -16,6 +16,7 @@ from manager.stakater.v1.sources import SourceObjects
 from manager.stakater.v1.texts import Answers, objects
 from policy.stakater.hooks import installs
 from policy.stakater.keys import ENCODED, text
+from policy.substitution import EXPRESSION, is_null
 
 
 async def render_releases(plan_ctx: PlanContext, originals: SourceObjects, asks: Sequence[RenderRequest]) -> Answers:
@@ -69,13 +70,15 @@ async def _release(originals: SourceObjects, one: RenderRequest, texts: ChartTex
     )
     helm = one.chosen.resources.helm
     settings = helm.set_values if helm else ()
-    sets = tuple((name, value, _forced(setting, value)) for setting, (name, value) in zip(settings, texts.sets, strict=True))
+    sets = tuple((name, *_set_value(setting, value)) for setting, (name, value) in zip(settings, texts.sets, strict=True))
     return Release(chart, texts.plain["releaseName"], one.unit.namespace, texts.values, sets)
 
 
-def _forced(setting: SetValue, value: str) -> bool:
-    """Is it a text whatever it looks like? A parameter is never null, which would take a default of the chart away."""
-    return setting.force_string or (value != setting.value and value.lower() == "null")
+def _set_value(setting: SetValue, value: str) -> tuple[str, bool]:
+    """The value for `--set`, and whether it must be a string. Only `${{NAME}}` can be null and remove a default of the chart."""
+    if not setting.force_string and EXPRESSION.fullmatch(setting.value) and is_null(value):
+        return "null", False
+    return value, setting.force_string or (value != setting.value and value.lower() == "null")
 
 
 async def _credential(originals: SourceObjects, one: RenderRequest, texts: ChartTexts, place: str) -> str:

@@ -10,7 +10,7 @@ from apis.problems import Blocked
 from apis.reasons import Reason
 from apis.stakater.template import Helm, Resources, Template
 from manager.render.documents import ChartTexts
-from policy.stakater.parameters import resolve_values
+from policy.stakater.parameters import resolve_values, unset
 from policy.stakater.tenants import tenant_of
 from policy.substitution import Values
 from policy.tenancy import Tenancy, Unit
@@ -68,9 +68,8 @@ def ask(chosen: Chosen, unit: Unit, tenancy: Tenancy) -> RenderRequest:
     """The same for one namespace, whose labels and annotations templates may refer to."""
     metadata = (tenancy.namespaces.get(unit.namespace) or {}).get("metadata") or {}
     labels, annotations = metadata.get("labels") or {}, metadata.get("annotations") or {}
-    return RenderRequest(
-        unit, chosen, Values(chosen.given, unit.namespace, tenant_of(unit.namespace, tenancy), labels, annotations)
-    )
+    values = unset(chosen.template.parameters, chosen.given) | chosen.given
+    return RenderRequest(unit, chosen, Values(values, unit.namespace, tenant_of(unit.namespace, tenancy), labels, annotations))
 
 
 def _texts(helm: Helm, template: str) -> ChartTexts:

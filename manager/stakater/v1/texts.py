@@ -10,7 +10,6 @@ from manager.render.pool import Renderer
 from manager.stakater.errors import with_reason
 from manager.stakater.v1.request import RenderRequest
 from policy.plan.placement import check_document
-from policy.stakater.parameters import unset
 
 Answers = list[list[Document] | Problem]
 """One per Ask, in order; a source that a Template does not have renders nothing."""
@@ -60,5 +59,4 @@ def _answer(one: RenderRequest, text: str | Problem, documents: list[Document] |
 
 
 def _job(one: RenderRequest, text: str) -> GoJob:
-    data = {**unset(one.chosen.template.parameters, one.chosen.given), **one.values.roots}
-    return GoJob(one.chosen.name, text, data, missing_error=True, secret=False)
+    return GoJob(one.chosen.name, text, one.values.roots, missing_error=True, secret=False)

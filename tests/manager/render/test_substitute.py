@@ -16,7 +16,7 @@ from manager.render import text, wire
 from manager.render.documents import ChartJob, ChartTexts, Document, SubstitutionJob
 from manager.render.pool import Renderer
 from manager.render.substitute import Substitution, chart, manifests
-from policy.substitution import Values
+from policy.substitution import Values, is_null
 
 LIMITS = wire.WorkerLimits()
 GIVEN = {
@@ -25,6 +25,8 @@ GIVEN = {
     "MAP": "{a: [1, yes], b: x}",
     "EMPTY": "",
     "NULL": "null",
+    "TILDE": "~",
+    "COLOUR": "#fff",
     "LINES": "one\ntwo: [",
     "OTHER": "${COUNT} $${COUNT}",
     "BROKEN": "a: [",
@@ -48,8 +50,12 @@ def substituted(source: Any) -> Any:
         pytest.param("${{COUNT}}", 3, id="an expression is what YAML reads"),
         pytest.param("${{MAP}}", {"a": [1, True], "b": "x"}, id="a map"),
         pytest.param("${{CIDR}}", "10.0.0.0/8", id="a text that YAML reads as one"),
-        pytest.param("${{EMPTY}}", "", id="empty is an empty text"),
-        pytest.param("${{NULL}}", "null", id="a parameter is never null"),
+        pytest.param("${{EMPTY}}", None, id="an empty expression is null"),
+        pytest.param("${{NULL}}", None, id="null"),
+        pytest.param("${{TILDE}}", None, id="a tilde is null"),
+        pytest.param("${{COLOUR}}", "#fff", id="a comment is not null"),
+        pytest.param(["${NULL}", "${EMPTY}"], ["null", ""], id="a plain reference is never null"),
+        pytest.param(["${{NULL}}", None, {"a": "${{NULL}}"}], [None, {"a": None}], id="a null entry is left out of a list"),
         pytest.param("x${{COUNT}}", "x${{COUNT}}", id="an expression is one only where it is the whole text"),
         pytest.param("$${HOME}", "${HOME}", id="an escape"),
         pytest.param("$${COUNT}", "${COUNT}", id="an escape of what is declared"),
@@ -122,7 +128,7 @@ def test_an_expression_gives_what_yaml_reads(value: str) -> None:
         with pytest.raises(Invalid):
             substitution.value("${{X}}")
         return
-    assert substitution.value("${{X}}") == (value if expected is None else expected)
+    assert substitution.value("${{X}}") == (value if expected is None and not is_null(value) else expected)
 
 
 @given(
@@ -160,6 +166,7 @@ def values(source: str) -> Any:
         pytest.param("# ${namespace.metadata.labels.none}\na: ${COUNT}", {"a": 3}, id="a comment is none of it"),
         pytest.param("${TENANT}: ${EMPTY}", {"alpha": ""}, id="keys, and an empty text"),
         pytest.param("a: ${NULL}", {"a": "null"}, id="never null"),
+        pytest.param("a: ${{EMPTY}}", {"a": None}, id="an expression can remove a default of the chart"),
         pytest.param("a: ${HOME} $${COUNT}", {"a": "${HOME} ${COUNT}"}, id="undeclared and escaped"),
     ],
 )

@@ -58,7 +58,7 @@ def test_what_is_not_rendered_any_more_stays(ours: Manifest, body: Manifest, res
     """The manifest is a merge patch over what we own."""
     fields = {f"f_{name}": {} for name in ours}
     found = stored(applied(ME, **fields), labels={MANAGED: "true", f"{PARENT_PREFIX}{ME}": "created"}, body=ours)
-    assert content(sent(desired(body), found)) == result, reason
+    assert content(sent(desired(body, kind="Widget"), found)) == result, reason
 
 
 @pytest.mark.parametrize(
@@ -66,7 +66,7 @@ def test_what_is_not_rendered_any_more_stays(ours: Manifest, body: Manifest, res
     [
         pytest.param({"data": None, "stringData": {"b": "2"}}, {"b": "Mg=="}, id="an empty `data:`"),
         pytest.param({"data": {"b": "Mg=="}, "stringData": None}, {"b": "Mg=="}, id="an empty `stringData:`"),
-        pytest.param({"data": {"a": None}, "stringData": {"a": "2"}}, {"a": "Mg==", "z": "MQ=="}, id="a key"),
+        pytest.param({"data": {"a": None}, "stringData": {"a": "2"}}, {"a": "Mg=="}, id="a key"),
         pytest.param({"data": None, "stringData": {"z": None, "a": "2"}}, {"a": "Mg=="}, id="one null below another"),
     ],
 )
@@ -85,7 +85,7 @@ def test_what_others_own_is_not_retained() -> None:
         labels={f"{PARENT_PREFIX}{ME}": "created"},
         body={"data": {"a": "1", "b": "2"}},
     )
-    assert content(sent(desired({"data": {}}), found)) == {"data": {"a": "1"}}
+    assert content(sent(desired({"data": {}}, kind="Widget"), found)) == {"data": {"a": "1"}}
 
 
 def test_what_is_adopted_is_written_as_rendered() -> None:
@@ -157,7 +157,7 @@ def test_retaining_is_a_merge_patch_over_what_we_own(owned: Manifest, patch: Man
 def test_a_null_also_removes_what_others_own(entries: list[Manifest], body: Any, paths: list[str], reason: str) -> None:
     """By one patch before the apply, which holds for the object as it was read."""
     found = stored(*entries, body={"data": body} if body is not None else {})
-    before = sent(desired({"data": {"a": None}}), found).before
+    before = sent(desired({"data": {"a": None}}, kind="Widget"), found).before
     assert [one["path"] for one in before if one["op"] == "remove"] == paths, reason
     assert list(before[:1]) == [{"op": "test", "path": "/metadata/resourceVersion", "value": "10"}] * bool(paths)
 

@@ -35,11 +35,13 @@ async def test_a_chart_is_rendered_with_values_settings_and_credentials(bench: B
     )
 
 
-@pytest.mark.parametrize(("written", "forced"), [("${PATCH}", True), ("null", False)])
-async def test_a_parameter_takes_no_default_of_a_chart_away(bench: Bench, written: str, forced: bool) -> None:
+@pytest.mark.parametrize(
+    ("written", "forced"), [("${PATCH}", True), ("null", False), ("${{PATCH}}", False), ("${{UNSET}}", False)]
+)
+async def test_only_an_expression_can_remove_a_default_of_a_chart(bench: Bench, written: str, forced: bool) -> None:
     """`--set x=null` does so; that is for the Template's author to say."""
     chart = {"chart": {"repository": REPOSITORY}, "setValues": [{"name": "x", "value": written}]}
-    bench.template(parameters=[{"name": "PATCH", "value": "null"}], helm=chart)
+    bench.template(parameters=[{"name": "PATCH", "value": "null"}, {"name": "UNSET"}], helm=chart)
     await bench.one()
     assert bench.helm.asked[0].sets == (("x", "null", forced),)
 

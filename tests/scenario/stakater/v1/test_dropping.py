@@ -1,5 +1,7 @@
 """What a Template of v1 does not render any more, cannot render any more, or may not render at all."""
 
+import pytest
+
 from tests.support.api import ref
 from tests.support.stage import config_map
 from tests.support.templates import TemplateStage
@@ -17,6 +19,28 @@ def test_an_object_that_a_template_drops_goes_with_sync(stage: TemplateStage) ->
     stage.gone(ref("v1", "ConfigMap", "made", stage.home))
     stage.becomes(mine, lambda live: live["data"] == {"own": "1"})
     assert stage.read(ref("v1", "ConfigMap", "kept", stage.home))["data"] == {"a": "1"}
+
+
+def test_a_key_that_an_earlier_release_retained_is_removed(stage: TemplateStage, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Release 0.1.0 applied a dropped key again. After the upgrade, only the objects with such a key are written."""
+    secret, other = ref("v1", "Secret", "login"), config_map("other", {"a": "1"})
+    template = stage.template("app", secret | {"stringData": {"old": "1", "new": "1"}}, other)
+    live = ref("v1", "Secret", "login", stage.home)
+    with monkeypatch.context() as earlier:
+        earlier.setattr("policy.plan.write_options.data_fields", lambda _: ())
+        earlier.setattr("policy.ssa.dropped.data_fields", lambda _: ())
+        manager = stage.manager()
+        stage.deployed(stage.instance("app", template, stage.home, sync=True))
+        stage.retext(template, secret | {"stringData": {"new": "2"}}, other)
+        stage.becomes(live, lambda now: now["data"] == {"old": "MQ==", "new": "Mg=="})
+        manager.idle()
+        manager.stop()
+    mark = manager.so_far()
+    manager.start()
+    stage.becomes(live, lambda now: now["data"] == {"new": "Mg=="})
+    manager.idle()
+    written = [sent.path.partition("?")[0] for sent in manager.writes_since(mark) if sent.path.startswith("/api/v1/")]
+    assert written == [f"/api/v1/namespaces/{stage.home}/secrets/login"]
 
 
 def test_a_copy_outlives_its_original_until_the_mapping_goes(stage: TemplateStage) -> None:

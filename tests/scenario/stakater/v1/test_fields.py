@@ -2,6 +2,8 @@
 
 from typing import Any
 
+import pytest
+
 from tests.support.api import Manifest, ref
 from tests.support.templates import TemplateStage
 
@@ -46,6 +48,23 @@ def test_case_a22_a_null_removes_a_field_and_a_line_that_is_dropped_does_not(sta
     assert variables_of(now) == [SECOND]
 
 
+@pytest.mark.parametrize("value", [None, pytest.param("null", marks=pytest.mark.soak)], ids=["unset", "null"])
+def test_an_expression_without_a_value_removes_its_field(stage: TemplateStage, value: str | None) -> None:
+    """The instance stays Deployed, and a plain reference to an unset parameter is empty."""
+    stage.manager()
+    manifest = app(CONTEXT | {"runAsUser": "${{UID}}"}, {"name": "NOTE", "value": "<${UNSET}>"})
+    template = stage.template("web", manifest, parameters=[{"name": "UID"}, {"name": "UNSET"}])
+    instance = stage.instance("web", template, stage.home, sync=True, UID="1000")
+    stage.deployed(instance)
+    live = app(None, namespace=stage.home)
+    assert pod_of(stage.read(live))["securityContext"]["runAsUser"] == 1000
+    parameters = [] if value is None else [{"name": "UID", "value": value}]
+    stage.api.merge_patch(instance, {"spec": {"parameters": parameters}}).expect(200)
+    now = stage.becomes(live, lambda now: pod_of(now)["securityContext"] == {"runAsNonRoot": True})
+    assert variables_of(now) == [{"name": "NOTE", "value": "<>"}]
+    stage.deployed(instance)
+
+
 def test_case_a23_a_null_removes_all_that_is_below_it(stage: TemplateStage) -> None:
     """What the server puts in its place is empty."""
     stage.manager()
@@ -58,9 +77,10 @@ def test_case_a23_a_null_removes_all_that_is_below_it(stage: TemplateStage) -> N
 
 
 def test_case_a24_an_entry_that_is_dropped_from_a_list_goes(stage: TemplateStage) -> None:
-    """No null is needed; the entries that are left stay in their order."""
+    """No null is needed; the entries that are left stay in their order. The adopted object had the dropped entry too."""
     stage.manager()
     third = {"name": "THIRD", "value": "3"}
+    stage.create(app(CONTEXT, FIRST, SECOND, namespace=stage.home))
     template = stage.template("web", app(CONTEXT, FIRST, SECOND, third))
     stage.deployed(stage.instance("web", template, stage.home, sync=True))
     stage.retext(template, app(CONTEXT, FIRST, third))

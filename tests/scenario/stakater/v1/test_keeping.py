@@ -116,15 +116,18 @@ def test_a_namespace_that_is_made_anew_gets_its_share_anew(stage: TemplateStage,
 
 
 @GROUPS
-def test_a_line_that_is_dropped_stays_and_null_removes(stage: TemplateStage, group: str) -> None:
-    """The field that the line set keeps its value until the Template says null; its siblings stay all the while."""
+def test_a_dropped_data_key_is_removed_and_a_dropped_label_stays(stage: TemplateStage, group: str) -> None:
+    """The key is removed although the object had it before it was adopted. A key that was never rendered stays."""
     stage.manager()
-    template = stage.template("settings", config_map("settings", {"a": "1", "b": "1"}), group=group)
+    stage.create(config_map("settings", {"a": "1", "theirs": "1"}, stage.home))
+    first = config_map("settings", {"a": "1", "b": "1"}, labels={"tier": "web"}) | {"binaryData": {"c": "MQ=="}}
+    template = stage.template("settings", first, group=group)
     stage.deployed(stage.instance("settings", template, stage.home, sync=True))
     stage.retext(template, config_map("settings", {"b": "2"}))
-    stage.becomes(at(stage), lambda live: live["data"] == {"a": "1", "b": "2"})
-    stage.retext(template, config_map("settings", {"a": None, "b": "2"}))
-    stage.becomes(at(stage), lambda live: live["data"] == {"b": "2"})
+    live = stage.becomes(at(stage), lambda live: live["data"] == {"b": "2", "theirs": "1"})
+    assert (live.get("binaryData"), live["metadata"]["labels"]["tier"]) == (None, "web")
+    stage.retext(template, ref("v1", "ConfigMap", "settings"))
+    stage.becomes(at(stage), lambda live: live["data"] == {"theirs": "1"})
 
 
 def test_null_removes_what_somebody_else_has_written(stage: TemplateStage) -> None:
