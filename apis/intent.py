@@ -109,6 +109,7 @@ class ObjectRef:
     json_path: str
     name: str = ""
     namespace: str = ""
+    namespaces: Selector | None = None  # list the objects in the namespaces that match
 
 
 @dataclass(frozen=True, slots=True)
@@ -129,6 +130,7 @@ class Instance:
     parameters: tuple[ParameterValue, ...] = ()
     sync: bool = False  # render again when the Template or a source changes; in v2, the Template decides this
     elsewhere: bool = False  # a manifest may name a namespace other than the unit's
+    reader: str = ""  # the ServiceAccount of the instance's namespace that reads the parameters; "" for the shared one
 
 
 @dataclass(frozen=True, slots=True)

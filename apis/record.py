@@ -32,6 +32,7 @@ class Record:
     reason: Reason = Reason.WAITING
     message: str = ""
     gone: str = ""  # when the removed object was first seen absent; it is read once more before the record is dropped
+    generation: int = field(default=0, compare=False)  # of the object after this replica's last apply; it is not stored
 
     @property
     def key(self) -> Key:

@@ -5,8 +5,8 @@ from typing import ClassVar
 from pydantic import ConfigDict
 
 from apis.intent import KeyRef, ObjectRef
-from apis.meta import Manifest
 from apis.rule import Rule
+from apis.stakater.labels import LabelSelector
 from apis.stakater.published import Published, Text
 
 
@@ -24,17 +24,6 @@ class KeySource(Published):
 class ObjectSource(Published):
     """A reference to a field of one object, or of the list of all objects of a kind."""
 
-    rules: ClassVar[tuple[Rule, ...]] = (
-        # Template Operator does not document this field's schema. Pruning it would silently read all namespaces.
-        Rule(
-            "!has(self.namespaceSelector)",
-            "namespaceSelector is not supported: set namespace, or filter in jsonPath",
-            lambda self: self.namespace_selector is None,
-            ("namespaceSelector",),
-            "FieldValueForbidden",
-        ),
-    )
-
     api_version: Text
     """The group and version of the object."""
     kind: Text
@@ -43,10 +32,12 @@ class ObjectSource(Published):
     """The name of the object. If omitted, all objects of the kind are listed, and the value is always a list."""
     namespace: str | None = None
     """The namespace of the object. If omitted for a list, all namespaces are read."""
-    namespace_selector: Manifest | None = None
-    """Not supported. Set `namespace`, or filter in `jsonPath`."""
+    namespace_selector: LabelSelector | None = None
+    """Lists the objects in every namespace that matches and is not terminating. It needs a namespaced kind, and cannot be
+    used with `name` or `namespace`."""
     json_path: Text
-    """The field to read, as a JSONPath with a leading dot and no braces: `.spec.clusterIP`, `.items[*].metadata.name`."""
+    """The field to read, as a JSONPath with a leading dot and no braces: `.spec.clusterIP`, `.items[*].metadata.name`.
+    `.items` gives the listed objects, or an empty list. A path that matches nothing is an error."""
 
 
 class ValueFrom(Published):
@@ -73,7 +64,8 @@ class ValueFrom(Published):
         """Convert the source that is set to the planner's reference."""
         if self.object_field_ref is not None:
             one = self.object_field_ref
-            return ObjectRef(one.api_version, one.kind, one.json_path, one.name or "", one.namespace or "")
+            selector = None if one.namespace_selector is None else one.namespace_selector.lower()
+            return ObjectRef(one.api_version, one.kind, one.json_path, one.name or "", one.namespace or "", selector)
         if self.secret_key_ref is not None:
             return _key("Secret", self.secret_key_ref)
         assert self.config_map_key_ref is not None  # noqa: S101 - guaranteed by the rule above

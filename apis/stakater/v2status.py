@@ -1,5 +1,6 @@
 """Status models of a v2 TemplateInstance: Template Operator's fields, and Copyhold's inventory."""
 
+from enum import StrEnum
 from typing import Annotated
 
 from pydantic import Field
@@ -11,6 +12,17 @@ from apis.stakater.v2source import ValueFrom
 RENDERED_MAX = 500
 """The maximum number of rendered objects that the status lists."""
 
+MATCHED_MAX = 100
+"""The maximum number of matched namespaces that the status lists."""
+
+
+class FallbackReason(StrEnum):
+    """Why a parameter has its `defaultValue`."""
+
+    ACCESS_DENIED = "AccessDenied"
+    SOURCE_NOT_FOUND = "SourceNotFound"
+    RESOLUTION_FAILED = "ResolutionFailed"
+
 
 class ResolvedParameter(Published):
     """The source of a parameter's value."""
@@ -21,6 +33,10 @@ class ResolvedParameter(Published):
     """The value, if the Template sets `exposeInStatus` for the parameter."""
     value_from: ValueFrom | None = None
     """The source that the value was read from. Absent for a literal value."""
+    used_default: bool | None = None
+    """True if the source could not be read, and the parameter has its `defaultValue`."""
+    fallback_reason: FallbackReason | None = None
+    """Why `defaultValue` was used: a permission is missing, the object does not exist, or the value cannot be found in it."""
 
 
 class RenderedResource(Published):
@@ -35,7 +51,7 @@ class RenderedResource(Published):
     namespace: Annotated[str, Field(max_length=63)] | None = None
     """The namespace of the object. Absent for cluster-scoped kinds."""
     observed_generation: int | None = None
-    """The generation of the instance when the object was applied."""
+    """The `metadata.generation` of the object when it was last applied. Absent for kinds that have none."""
     status: str | None = None
     """Empty if the object is applied. `Failed` if it could not be deleted; the deletion is retried."""
 
@@ -64,12 +80,16 @@ class InstanceStatus(Published):
     """The objects that the instance manages."""
     tracked_gvks: Annotated[tuple[str, ...], Field(alias="trackedGVKs")] = ()
     """Every kind that the instance has ever rendered, as `<group>/<version>/<kind>`."""
+    matched_namespaces: Annotated[tuple[str, ...] | None, Field(max_length=MATCHED_MAX)] = None
+    """The namespaces that the `namespaceSelector` of any parameter matched. Only the first 100 are listed."""
     resolved_template_ref: ResolvedTemplate | None = None
     """The Template that was rendered."""
     first_applied_at: Time | None = None
     """When all objects were first applied. If the Template's sync mode is `off`, later changes are not applied."""
     outputs: Annotated[dict[str, dict[str, str]], Field(default_factory=dict)]
     """The values of the Template's outputs, by field and object."""
+    outputs_observed_at: Time | None = None
+    """When the values in `outputs` last changed."""
     conditions: Conditions = ()
     """One condition for each stage that the last reconcile reached, from TemplateResolved to Ready."""
     size: int | None = None

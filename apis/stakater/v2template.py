@@ -13,7 +13,7 @@ from apis.stakater import V2, V2_VERSION
 from apis.stakater.labels import LabelSelector
 from apis.stakater.published import BY_NAME, Published, Switch, Text
 from apis.stakater.v2outputs import Output
-from apis.stakater.value import Scalar
+from apis.stakater.value import Value
 
 EVERYWHERE = "*"
 """In a list of namespaces, matches all of them."""
@@ -106,8 +106,8 @@ class Parameter(Published):
 
     name: Text
     """The name of the parameter. Templates refer to it as `{{ .parameters.name }}`."""
-    value: Scalar | None = None
-    """The default value, used if the instance sets none: a string, a number or a boolean."""
+    value: Value | None = None
+    """The default value, used if the instance sets none: a string, a number, a boolean, a list or a map."""
     type: ParameterType | None = None
     """The required type of the value. If omitted, any type is accepted."""
     required: Switch = False

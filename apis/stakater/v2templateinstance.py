@@ -1,8 +1,8 @@
 """The v2 TemplateInstance: renders a Template from any namespace with the given parameter values."""
 
-from typing import ClassVar
+from typing import Annotated, ClassVar
 
-from pydantic import ConfigDict
+from pydantic import ConfigDict, Field
 
 from apis.intent import Creation, Family, Group, Instance, Intent, Policy, Scope, ScopeKind
 from apis.intent import ParameterValue as Given
@@ -31,6 +31,13 @@ class TemplateRef(Published):
     """The name of the Template."""
     namespace: str | None = None
     """The namespace of the Template. Defaults to the namespace of the instance."""
+
+
+class ServiceAccountRef(Published):
+    """A ServiceAccount in the namespace of the instance."""
+
+    name: Annotated[str, Field(min_length=1, max_length=253)]
+    """The name of the ServiceAccount."""
 
 
 class Parameter(Published):
@@ -64,7 +71,7 @@ class Parameter(Published):
     value_from: ValueFrom | None = None
     """The source to read the value from. Copyhold watches the source for changes."""
     default_value: Scalar | None = None
-    """The value to use if the source cannot be read. Allowed only with `valueFrom`."""
+    """The value to use if the source cannot be read. Allowed only with `valueFrom`. An empty string is not used."""
 
     def lower(self) -> Given:
         """Convert to the planner's ParameterValue."""
@@ -77,6 +84,9 @@ class TemplateInstanceSpec(Published):
 
     template_ref: TemplateRef
     """The Template to render."""
+    service_account_ref: ServiceAccountRef | None = None
+    """The ServiceAccount that reads every `valueFrom`. Naming it needs the permission to impersonate it. If omitted, the shared
+    ServiceAccount reads them. The objects are always applied as the shared ServiceAccount."""
     parameters: tuple[Parameter, ...] = ()
     """Values for the Template's parameters."""
 
@@ -104,7 +114,8 @@ def lower(instance: TemplateInstance, manifest: Manifest) -> Intent:
     """Convert to an Intent whose scope is the instance's namespace. Rendered objects may name other namespaces."""
     home, named = manifest["metadata"].get("namespace") or "", instance.spec.template_ref
     template = _template(manifest, named.namespace or "", named.name)
-    given = Instance(template, tuple(one.lower() for one in instance.spec.parameters), elsewhere=True)
+    reader = instance.spec.service_account_ref.name if instance.spec.service_account_ref else ""
+    given = Instance(template, tuple(one.lower() for one in instance.spec.parameters), elsewhere=True, reader=reader)
     scope = Scope(ScopeKind.ALL_NAMESPACES, home=home)
     return Intent(groups=(Group(name="", policy=POLICY, instance=given),), scope=scope, family=Family.V2)
 

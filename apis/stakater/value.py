@@ -1,6 +1,6 @@
-"""Scalar parameter values of v2: a string, a number or a boolean."""
+"""Parameter values of v2. An instance sets scalars, and the default in a Template can also be a list or a map."""
 
-from typing import Annotated, TypeAlias
+from typing import Annotated, Any, TypeAlias
 
 from pydantic import PlainValidator, WithJsonSchema
 from pydantic_core import PydanticCustomError
@@ -27,6 +27,9 @@ def _scalar(value: object) -> str | bool | int | float:
 
 Scalar: TypeAlias = Annotated[str | bool | int | float, PlainValidator(_scalar), WithJsonSchema(_SCALAR)]
 """Templates see the value as a string, formatted as in JSON."""
+
+Value: TypeAlias = Annotated[Any, WithJsonSchema({"x-kubernetes-preserve-unknown-fields": True})]
+"""A scalar, a list or a map."""
 
 
 def text(value: str | bool | int | float | None) -> str | None:

@@ -4,6 +4,7 @@
 | --- | --- | --- |
 | `copyhold-accounts` | a parent's new or changed spec names a ServiceAccount | `impersonate` on that ServiceAccount |
 | | the ServiceAccount is in kube-system or the controller's namespace | an entry in `allowed` |
+| `copyhold-accounts-v2` | a v2 instance's new or changed spec has `serviceAccountRef` | `impersonate` on that ServiceAccount |
 | `copyhold-tenants` | a label change adds a namespace to a Tenant or removes it | `assign` on that Tenant |
 | `copyhold-tenant-label` | the label `copyhold.dev/tenant` is set, changed or removed | `assign` on each Tenant, even if absent |
 | | any label is changed through `namespaces/finalize` | `assign` on all Tenants |
@@ -21,6 +22,7 @@ from collections.abc import Sequence
 from apis.intent import Family
 from apis.kind import EVERY, kinds, parents
 from apis.meta import GROUP, TENANT_LABEL
+from apis.stakater import V2
 from manager.admission.policies import MAY_WRITE_RECORDS, NOT_SYSTEM, AdmissionPolicy, ResourceRule, Validation
 from policy.plan.deletion import ORPHANING
 
@@ -33,7 +35,7 @@ def accounts(*, manager_namespace: str, allowed: Sequence[str] = ()) -> Admissio
     return AdmissionPolicy(
         name="copyhold-accounts",
         rules=(ResourceRule((GROUP,), tuple(_ACCOUNT_FIELDS), ("CREATE", "UPDATE")),),
-        conditions={"spec-changed": "request.operation == 'CREATE' || object.?spec != oldObject.?spec"},
+        conditions={"spec-changed": _SPEC_CHANGED},
         variables={
             "field": f"{json.dumps(_ACCOUNT_FIELDS)}[request.resource.resource]",
             "account": "object.?spec[?variables.field].orValue({})",
@@ -58,21 +60,41 @@ def accounts(*, manager_namespace: str, allowed: Sequence[str] = ()) -> Admissio
                     " + ', or ask the administrator to allow this one (flag --allow-service-account)'"
                 ),
             ),
-            Validation(
-                expression=(
-                    "variables.name == '' || authorizer.group('').resource('serviceaccounts').namespace(variables.home)"
-                    ".name(variables.name).check('impersonate').allowed()"
-                ),
-                message="naming a ServiceAccount needs the permission to impersonate it",
-                explain=(
-                    "'spec.' + variables.field + ' names ' + variables.who + ', which you may not impersonate: '"
-                    " + 'ask for verb impersonate on serviceaccounts/' + variables.name + ' in namespace '"
-                    " + variables.home + ', or name another ServiceAccount'"
-                ),
-            ),
+            _MAY_IMPERSONATE,
         ),
     )
 
+
+def instance_accounts() -> AdmissionPolicy:
+    """Who may name a ServiceAccount in a v2 TemplateInstance. The controller itself refuses those of reserved namespaces."""
+    return AdmissionPolicy(
+        name="copyhold-accounts-v2",
+        rules=(ResourceRule((V2,), ("templateinstances",), ("CREATE", "UPDATE")),),
+        conditions={"spec-changed": _SPEC_CHANGED, "names-an-account": "object.?spec.?serviceAccountRef.hasValue()"},
+        variables={
+            "field": "'serviceAccountRef'",
+            "name": "object.spec.serviceAccountRef.name",
+            "home": "request.namespace",
+            "who": "'ServiceAccount ' + variables.home + '/' + variables.name",
+        },
+        validations=(_MAY_IMPERSONATE,),
+    )
+
+
+_SPEC_CHANGED = "request.operation == 'CREATE' || object.?spec != oldObject.?spec"
+
+_MAY_IMPERSONATE = Validation(
+    expression=(
+        "variables.name == '' || authorizer.group('').resource('serviceaccounts').namespace(variables.home)"
+        ".name(variables.name).check('impersonate').allowed()"
+    ),
+    message="naming a ServiceAccount needs the permission to impersonate it",
+    explain=(
+        "'spec.' + variables.field + ' names ' + variables.who + ', which you may not impersonate: '"
+        " + 'ask for verb impersonate on serviceaccounts/' + variables.name + ' in namespace '"
+        " + variables.home + ', or name another ServiceAccount'"
+    ),
+)
 
 _ACCOUNT_FIELDS = {
     "tenantresources": "serviceAccount",
@@ -179,6 +201,11 @@ def records() -> AdmissionPolicy:
         conditions=_RECORDS_CONDITIONS,
         validations=(_RECORDS,),
     )
+
+
+def of_family(family: Family) -> tuple[AdmissionPolicy, ...]:
+    """The policies that exist only while Copyhold serves this API group of Template Operator."""
+    return (statuses(family), instance_accounts()) if family is Family.V2 else (statuses(family),)
 
 
 def statuses(family: Family) -> AdmissionPolicy:

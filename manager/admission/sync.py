@@ -39,7 +39,7 @@ def policies(
         permits.changes(),
         permits.deletion(),
         *permits.accounts(),
-        *(guards.statuses(family) for family in sorted(families - NATIVE)),
+        *(policy for family in sorted(families - NATIVE) for policy in guards.of_family(family)),
     )
 
 

@@ -243,7 +243,7 @@ class Controller:
         if result.finished:
             self._drop(uid)
         else:
-            self._requeue(state, result, whole=work.whole)
+            self._requeue(state, result, started, whole=work.whole)
 
     def _serves(self, parent: Parent) -> bool:
         return self.options.kinds is None or parent.kind in self.options.kinds
@@ -267,11 +267,11 @@ class Controller:
             state.use(parent)
         return state
 
-    def _requeue(self, state: ParentState, result: Result, *, whole: bool) -> None:
+    def _requeue(self, state: ParentState, result: Result, started: float, *, whole: bool) -> None:
         uid = state.parent.uid
         for unit, seconds in result.after.items():
             self.queue.later(uid, None if unit == WHOLE else unit, seconds)
-        self.informers.sources(uid, state.last_plan.sources)
+        self.informers.sources(uid, state.last_plan.sources, started)
         self.informers.wait_for(uid, result.waits, keep=not whole)
         intent = self.cache.intent(state.parent)
         if whole and intent is not None and intent.resync > 0:

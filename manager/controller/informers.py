@@ -16,6 +16,7 @@ from collections.abc import Awaitable, Callable, Hashable, Iterable, Mapping
 from dataclasses import dataclass, field
 from functools import partial
 from itertools import islice
+from math import inf
 from time import monotonic
 
 import structlog
@@ -76,6 +77,7 @@ class Informer:
     outage: Outage = field(default_factory=Outage)
     problem: Problem | None = None  # the last failure
     distrust: asyncio.TimerHandle | None = None
+    changed: float = -inf  # when a source last had an event
 
 
 class Informers:
@@ -352,8 +354,15 @@ class Informers:
 
     # Sources.
 
-    def sources(self, uid: str, sources: Mapping[Source, frozenset[str]]) -> None:
-        """Set the sources of a parent. Sources beyond the watch limit are read again only at the resync."""
+    def sources(self, uid: str, sources: Mapping[Source, frozenset[str]], since: float = inf) -> None:
+        """Set the sources of a parent, which read them after the time `since`.
+
+        Sources beyond the watch limit are read again only at the resync.
+        """
+        for source, units in sources.items():
+            stream = self._streams.get(("source", source))
+            if stream is not None and stream.changed >= since:
+                self._triggers.missed(uid, source, units)
         for unread in self._triggers.read_by(uid, sources.items()):
             self._end(("source", unread))
         for source in sources:
@@ -362,19 +371,34 @@ class Informers:
                 continue
             self._source(source)
 
+    def unwatched(self, sources: Iterable[Source]) -> list[Source]:
+        """The sources whose watch is refused, or that are beyond the watch limit."""
+        streams = {source: self._streams.get(("source", source)) for source in sources}
+        new = [source for source, stream in streams.items() if stream is None]
+        refused = [source for source, stream in streams.items() if stream is not None and stream.refused]
+        return refused + new[max(self._sources_bound - self._count("source"), 0) :]
+
     def _source(self, source: Source) -> None:
-        ready = False
+        ready = reported = False
 
         def handle(event: Event) -> None:
             if ready:
+                stream.changed = monotonic()
                 self._triggers.source(source, namespace_of(event.object))
 
         def seen() -> None:
-            nonlocal ready
-            ready = True
+            nonlocal ready, reported
+            ready, reported = True, False
+            stream.changed = monotonic()
             self._triggers.source_seen(source)
 
-        self._follow(
+        def lost() -> None:
+            nonlocal reported
+            if stream.refused and not reported:  # the readers report it in their status
+                reported = True
+                self._triggers.source_seen(source)
+
+        stream = self._follow(
             ("source", source),
             source.resource,
             handle,
@@ -383,6 +407,7 @@ class Informers:
             fields=f"metadata.name={source.name}" if source.name else "",
             metadata=True,
             seen=seen,
+            lost=lost,
         )
 
     def _count(self, word: str) -> int:

@@ -1,6 +1,6 @@
 """Gives a running reconcile access to the controller's cache, queue, watches and Leases."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 
 from apis.kind import Parent
@@ -16,6 +16,7 @@ from manager.reconcile.inventory import Inventory
 from manager.reconcile.live import resource_of
 from manager.reconcile.plan_context import Dependencies, InstanceSource, PlanContext
 from manager.reconcile.planner import Proposal
+from manager.reconcile.sources import Source
 from manager.reconcile.state import ParentState
 from manager.render.coercion import Schemas
 from manager.render.pool import Renderer
@@ -78,6 +79,9 @@ class ReplicaScheduler:
 
     def unwatched(self, state: ParentState) -> tuple[str, ...]:
         return tuple(sorted(resource.plural for resource in kinds_of(state) if self.informers.refused(resource)))
+
+    def unwatched_sources(self, sources: Iterable[Source]) -> tuple[str, ...]:
+        return tuple(sorted(map(str, self.informers.unwatched(sources))))
 
     def settled(self, state: ParentState, outcome: Outcome) -> None:
         # The watch event of this write will equal the index and trigger nothing, so other parents are triggered here.

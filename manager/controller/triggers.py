@@ -231,6 +231,11 @@ class Triggers:
         for uid, units in self.sources.get(source, {}).items():
             self.queue.add(uid, None if "" in units else units)
 
+    def missed(self, uid: str, source: Source, units: frozenset[str]) -> None:
+        """A source changed during a reconcile: queue the units that read it for the first time, which the event did not reach."""
+        for unit in units - self.sources.get(source, {}).get(uid, frozenset()):
+            self.queue.follow(uid, unit or None)
+
     def read_by(self, uid: str, sources: Iterable[tuple[Source, frozenset[str]]]) -> set[Source]:
         """Set the sources of a parent. Returns the sources that no parent reads any more."""
         wanted = dict(sources)

@@ -1,7 +1,7 @@
 """The contract between the controller and a reconciler: what a reconcile receives, and what it returns."""
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Protocol
@@ -13,6 +13,7 @@ from manager.kube.interfaces import Cluster, Resource
 from manager.reconcile.executor import MAX_CONCURRENT_WRITES, Outcome
 from manager.reconcile.plan_context import Dependencies, PlanContext
 from manager.reconcile.planner import Proposal
+from manager.reconcile.sources import Source
 from manager.reconcile.state import ParentState
 from policy.plan.backoff import ACCOUNT_GRACE
 
@@ -79,6 +80,9 @@ class Scheduler(Protocol):
 
     def unwatched(self, state: ParentState) -> tuple[str, ...]:
         """The resources of the parent's targets that the controller may not watch."""
+
+    def unwatched_sources(self, sources: Iterable[Source]) -> tuple[str, ...]:
+        """The names of the sources whose changes the controller does not see."""
 
     def settled(self, state: ParentState, outcome: Outcome) -> None:
         """Update the target index with the response to a write."""

@@ -264,6 +264,7 @@ def _written(options: ExecuteOptions, owner: Owner, decision: Decision, live: Li
         payload=desired.digest,
         fields=mine.fields if mine else "",
         last_apply=format_time(options.now()),
+        generation=live.generation,
         ok=True,
         reason=Reason.SUCCEEDED,
     )

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from apis.meta import Manifest
+from apis.meta import Manifest, Ref
 from apis.problems import Problem
 from manager.render.documents import Document
 
@@ -16,6 +16,7 @@ class ResolvedParameter:
     name: str
     value: Any
     source: Manifest | None = None
+    fallback: str = ""  # why it has its `defaultValue`
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,3 +39,4 @@ class RenderedInstance:
     problems: Sequence[Problem] = ()  # of single sources: the documents are applied, but nothing is pruned
     space: str = ""  # the UID of the namespace
     unserved: bool = False  # a source's kind is not served, and a default was used instead
+    hooks: Sequence[Ref] = ()  # the Helm hooks of the chart, which are not applied

@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 
-from apis.intent import Engine, Group, Intent, Query
+from apis.intent import Engine, Group, Identity, Intent, Query
 from apis.kind import Parent
 from apis.meta import Manifest
 from apis.problems import Blocked, Forbidden, Invalid, Problem
@@ -27,6 +27,9 @@ class Source:
     namespace: str
     name: str
     selector: str
+
+    def __str__(self) -> str:
+        return " ".join(filter(None, (self.resource.plural, f"{self.namespace}/{self.name}".strip("/"), self.selector)))
 
 
 @dataclass(slots=True)
@@ -140,9 +143,17 @@ class Inputs:
             self.unserved = self.unserved or problem.reason == Reason.KIND_UNKNOWN
             raise
 
+    def impersonating(self, account: Identity) -> "Inputs":
+        """A reader for another ServiceAccount. It shares `sources`, but none of the objects that were read."""
+        return replace(self, actor=replace(self.actor, identity=account), _reads={})
+
+    def watch(self, source: Source, unit: str = "") -> None:
+        """Record a source of the unit. The unit "" means all units."""
+        self.sources.setdefault(source, set()).add(unit)
+
     async def read(self, source: Source, unit: str = "", watched: Source | None = None) -> list[Manifest]:
-        """Read a source, and record it (or `watched`) as a source of the unit. The unit "" means all units."""
-        self.sources.setdefault(watched or source, set()).add(unit)
+        """Read a source, and record it (or `watched`) as a source of the unit."""
+        self.watch(watched or source, unit)
         if source not in self._reads:
             self._reads[source] = asyncio.ensure_future(self._fetch(source))
         try:

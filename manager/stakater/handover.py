@@ -1,6 +1,6 @@
 """Hands an API group over to Stakater's Template Operator: removes what would block it, and leaves the targets unchanged.
 
-This deletes the webhooks, which fail closed, and the policy that guards the status, which Template Operator must write. It also
+This deletes the webhooks, which fail closed, and the group's policies: Template Operator must write the status. It also
 removes Copyhold's own finalizer from instances; the finalizers that Template Operator knows stay. Copyhold's labels, annotations
 and inventory stay too. They affect only Copyhold, and let it recognise its targets if it serves the group again. Any running
 Copyhold controller garbage-collects the inventory of instances that are deleted in the meantime.
@@ -35,8 +35,9 @@ async def hand_over(cluster: Cluster, families: frozenset[Family]) -> list[tuple
 def _admission(family: Family) -> Iterator[tuple[str, str]]:
     """The webhooks first: nothing could be written to the kinds before."""
     yield VALIDATING, name_of(family)
-    for manifest in reversed(guards.statuses(family).manifests()):
-        yield manifest["kind"], manifest["metadata"]["name"]
+    for policy in guards.of_family(family):
+        for manifest in reversed(policy.manifests()):
+            yield manifest["kind"], manifest["metadata"]["name"]
 
 
 async def _drop(cluster: Cluster, kind: str, name: str) -> None:

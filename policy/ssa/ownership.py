@@ -80,6 +80,7 @@ class Live:
     lists: bool = field(default=False, compare=False)  # the same: any parent, proven or not, has merged entries into lists
     unguarded: bool = False  # it has origin annotations that any user may have written
     retention: Retention = Retention.DELETE  # only v2 instances act on it
+    generation: int = field(default=0, compare=False)  # only if the object was read or written; the index omits it
 
     def held_by(self, manager: str) -> Holding | None:
         """The hold of this manager, if it is proven."""
@@ -104,6 +105,7 @@ def observe(manifest: Manifest) -> Live:
         lists=any(key.startswith(LISTS_PREFIX) for key in metadata.get("annotations") or ()),
         unguarded=bool(unguarded(metadata)),
         retention=retention_of(metadata),
+        generation=metadata.get("generation", 0),
     )
 
 

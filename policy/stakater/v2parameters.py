@@ -10,12 +10,14 @@ import orjson
 
 from apis.intent import KeyRef, ObjectRef
 from apis.intent import ParameterValue as Given
-from apis.problems import Invalid, Problem, Unavailable
+from apis.problems import Invalid, Problem
 from apis.reasons import Reason
+from apis.stakater.v2status import FallbackReason
 from apis.stakater.v2template import Parameter as Declared
 from apis.stakater.v2template import ParameterType
 from apis.stakater.value import text
 from policy.kube.goscalars import is_bool, is_float
+from policy.stakater.v2sources import fallback_reason, place
 
 EMPTY: Mapping[ParameterType | None, Any] = {ParameterType.ARRAY: [], ParameterType.OBJECT: {}}
 """What a parameter is that nobody sets; of any other type it is an empty text."""
@@ -57,25 +59,29 @@ def literals(declared: Sequence[Declared]) -> dict[str, Any]:
 def resolve(declared: Sequence[Declared], given: Sequence[Given], read: Mapping[str, Any]) -> dict[str, Any]:
     """The value of each declared parameter.
 
-    `read` is what was found for each parameter that names a source, or the Problem that kept it from being found. A default
-    stands in for that, but not while a server does not answer: the same would be rendered in two ways. Raises the Problem, or
-    Invalid for a value of another type.
+    `read` has the value of each parameter with a source, or the Problem of reading it. Raises that Problem unless a default
+    replaces it, and Invalid for a value of another type.
     """
     overrides = {one.name: one for one in given}
     return {one.name: _value(one, overrides.get(one.name), read) for one in declared}
 
 
+def fallback(override: Given, read: Mapping[str, Any]) -> FallbackReason | None:
+    """Why a parameter gets its `defaultValue`, or None if it does not. An empty default counts as none."""
+    found = read.get(override.name)
+    return fallback_reason(found) if isinstance(found, Problem) and override.default else None
+
+
 def _value(parameter: Declared, override: Given | None, read: Mapping[str, Any]) -> Any:
     if override is None:
-        literal = text(parameter.value)
-        return EMPTY.get(parameter.type, "") if literal is None else convert(parameter, literal)
+        return EMPTY.get(parameter.type, "") if parameter.value is None else convert(parameter, parameter.value)
     if override.source is None:
         return convert(parameter, override.value or "")
     found = read[override.name]
     if not isinstance(found, Problem):
         return convert(parameter, found, override.source)
-    if override.default is None or isinstance(found, Unavailable):
-        raise found
+    if fallback(override, read) is None:
+        raise found.reworded(f"{found} (an empty defaultValue is not used)") if override.default == "" else found
     return convert(parameter, override.default)
 
 
@@ -126,14 +132,6 @@ def _quoted(written: str, source: KeyRef | ObjectRef | None) -> str:
 def _mismatch(parameter: Declared, got: str, source: KeyRef | ObjectRef | None) -> Invalid:
     where = "" if source is None else f" from {place(source)}"
     return _invalid(f'parameter "{parameter.name}" type mismatch: expected {parameter.type}, got {got}{where}')
-
-
-def place(source: KeyRef | ObjectRef) -> str:
-    """How messages call a source."""
-    name = f"{source.namespace}/{source.name}".strip("/")
-    if isinstance(source, KeyRef):
-        return f"key {source.key} of {source.kind} {name}"
-    return f"{source.json_path} of {source.kind} {name}" if source.name else f"{source.json_path} of the list of {source.kind}"
 
 
 def _invalid(message: str) -> Invalid:

@@ -1,7 +1,7 @@
 """Builds the phase and the conditions of a v2 TemplateInstance after a reconcile. The conditions are in pipeline order:
 
     TemplateResolved, TargetNamespaceAllowed, ParametersValid, Rendered, Applied     omitted after the first that is False
-    OutputsResolved, Synced                                                          never affect the phase
+    OutputsResolved, ParameterWatchesActive, Synced                                  never affect the phase
     Ready                                                                            has the reason of the first that is False
 
 A frozen instance reports that it is frozen, and stays Ready whatever happens to its inputs.
@@ -45,6 +45,8 @@ class V2Reason(StrEnum):
     SYNC_ACTIVE = "SyncActive"
     FROZEN = "Frozen"
     RECONCILED = "Reconciled"
+    WATCHES_ACTIVE = "WatchesActive"
+    WATCHES_INACTIVE = "WatchesInactive"
 
 
 SYNC_ACTIVE = "drift watches and enforcement are active"
@@ -53,11 +55,16 @@ UNENFORCED = (
     "sync.mode is strict, but the webhook that denies changes is not registered, so changes are only reverted:"
     " check the controller's log and its --admission-service, or set sync.mode of the Template to revert"
 )
+UNWATCHED = "the controller cannot watch these sources, and reads them only at the resync; see its log"
 
 STAGE_OF: Mapping[Reason, Stage] = {
     Reason.TEMPLATE_NOT_FOUND: Stage.TEMPLATE,
     Reason.NAMESPACE_NOT_PERMITTED: Stage.NAMESPACE,
     Reason.PARAMETER_RESOLUTION_FAILED: Stage.PARAMETERS,
+    Reason.PARAMETER_ACCESS_DENIED: Stage.PARAMETERS,
+    Reason.SELECTOR_MATCHED_ZERO: Stage.PARAMETERS,
+    Reason.SERVICE_ACCOUNT_NOT_FOUND: Stage.PARAMETERS,
+    Reason.IMPERSONATION_NOT_PERMITTED: Stage.PARAMETERS,
     Reason.INVALID_PARAMETER: Stage.PARAMETERS,
     Reason.OVERRIDE_NOT_ALLOWED: Stage.PARAMETERS,
     Reason.TEMPLATE_EXECUTION_FAILED: Stage.RENDERED,
@@ -97,6 +104,8 @@ class Summary:
     unenforced: bool = False  # the mode is strict, but its webhook is not registered
     deleting: bool = False  # the instance is being deleted
     terminating: tuple[str, ...] = ()  # a line for each pruned object that waits for another controller's finalizer
+    parameters: str = ""  # the message of ParametersValid if it is True
+    unwatched: tuple[str, ...] | None = None  # the sources of parameters that are not watched; None if none is needed
 
     @property
     def good(self) -> bool:
@@ -134,20 +143,23 @@ _Row = tuple[str, str, str, str]
 
 
 def _rows(summary: Summary) -> Iterator[_Row]:
-    yield from _stages(summary.failure)
+    yield from _stages(summary.failure, summary.parameters)
     if summary.failure is None:
         yield from _extras(summary)
     yield _ready(summary)
 
 
-def _stages(failure: StageFailure | None) -> Iterator[_Row]:
+def _stages(failure: StageFailure | None, parameters: str) -> Iterator[_Row]:
     if failure is not None and failure.stage is None:
         return
     for stage in Stage:
         if failure is not None and stage is failure.stage:
             yield stage, "False", failure.reason, failure.message
             return
-        yield stage, "True", V2Reason.PARAMETERS if stage is Stage.PARAMETERS else V2Reason.SUCCESS, ""
+        if stage is Stage.PARAMETERS:
+            yield stage, "True", V2Reason.PARAMETERS, parameters
+        else:
+            yield stage, "True", V2Reason.SUCCESS, ""
 
 
 def _extras(summary: Summary) -> Iterator[_Row]:
@@ -155,6 +167,10 @@ def _extras(summary: Summary) -> Iterator[_Row]:
         yield "OutputsResolved", "False", V2Reason.OUTPUTS_FAILED, summarize("not resolved", summary.outputs)
     elif summary.outputs is not None:
         yield "OutputsResolved", "True", V2Reason.OUTPUTS, ""
+    if summary.unwatched:
+        yield "ParameterWatchesActive", "False", V2Reason.WATCHES_INACTIVE, summarize(UNWATCHED, summary.unwatched)
+    elif summary.unwatched is not None:
+        yield "ParameterWatchesActive", "True", V2Reason.WATCHES_ACTIVE, ""
     if summary.frozen:
         yield "Synced", "False", V2Reason.FROZEN, FROZEN
     elif summary.unenforced:
@@ -187,30 +203,38 @@ def summarize(head: str, lines: Collection[str]) -> str:
 # What was rendered.
 
 
-def rendered_resources(records: Mapping[Key, Record], disposal: Collection[Key]) -> list[Manifest]:
+def rendered_resources(
+    records: Mapping[Key, Record], disposal: Collection[Key], before: Iterable[Manifest] = ()
+) -> list[Manifest]:
     """What is there of this instance, by identity; `Failed` marks what should be there otherwise, or not at all.
 
     What no server has confirmed yet is left out, and so is what is gone and only remembered for a write that may still land.
-    Beyond the bound of the status those stay that need somebody's eyes.
+    Beyond the bound of the status those stay that need somebody's eyes. The inventory does not store generations, so an
+    object that this replica has not applied keeps the one from the entries `before`.
     """
     shown = [record for record in records.values() if record.uid and not record.gone and record.reason != Reason.DELETING]
     failed = {record.key for record in shown if record.key in disposal or not record.ok}
     chosen = sorted(shown, key=lambda record: (record.key not in failed, _identity(record)))[:RENDERED_LIMIT]
-    return [_entry(record, failed=record.key in failed) for record in sorted(chosen, key=_identity)]
+    known = {(one["apiVersion"], one["kind"], one.get("namespace", ""), one["name"]): one for one in before}
+    return [
+        _entry(record, known.get(_identity(record), {}), failed=record.key in failed) for record in sorted(chosen, key=_identity)
+    ]
 
 
-def _identity(record: Record) -> tuple[str, ...]:
+def _identity(record: Record) -> tuple[str, str, str, str]:
     return (record.ref.api_version, record.ref.kind, record.ref.namespace, record.ref.name)
 
 
-def _entry(record: Record, *, failed: bool) -> Manifest:
+def _entry(record: Record, before: Manifest, *, failed: bool) -> Manifest:
     ref = record.ref
     place = {"namespace": ref.namespace} if ref.namespace else {}
+    generation = record.generation or before.get("observedGeneration")
     return {
         "apiVersion": ref.api_version,
         "kind": ref.kind,
         "name": ref.name,
         **place,
+        **({"observedGeneration": generation} if generation else {}),
         "status": "Failed" if failed else "",
     }
 

@@ -120,11 +120,8 @@ spec:
                       type: string
                       minLength: 1
                     value:
-                      description: 'The default value, used if the instance sets none: a string, a number or a boolean.'
-                      maxItems: 0
-                      maxProperties: 0
-                      minItems: 1
-                      minProperties: 1
+                      description: 'The default value, used if the instance sets none: a string, a number, a boolean, a list
+                        or a map.'
                       x-kubernetes-preserve-unknown-fields: true
                     type:
                       description: The required type of the value. If omitted, any type is accepted.

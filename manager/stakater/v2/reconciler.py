@@ -18,6 +18,7 @@ from apis.meta import Key, Manifest
 from apis.problems import Problem, Unavailable
 from apis.reasons import Reason
 from apis.stakater.marks import OUTPUT_FINALIZER
+from apis.stakater.v2status import FallbackReason
 from manager.reconcile.apply import (
     MAX_ATTEMPTS,
     ApplyHooks,
@@ -41,6 +42,7 @@ from manager.stakater.v2.dryrun import DryRunVerdict, dry_run
 from manager.stakater.v2.outputs import OutputValues, discover, parameters_of, read_outputs
 from manager.stakater.v2.report import build_status, resolved_parameters
 from policy.kube.timestamps import format_time
+from policy.plan.backoff import FORBIDDEN_CAP
 from policy.plan.decide import Decision, Verb
 from policy.plan.order import Plan, in_apply_order
 from policy.stakater.frozen import mode
@@ -107,7 +109,7 @@ class _Reconcile:
         """Replace the last plan. The records stay unchanged, because a failed rendering must not change them."""
         self.state.last_plan = LastPlan(
             problems={self.state.parent.namespace: proposal.problems} if proposal.problems else {},
-            sources=dict.fromkeys(proposal.sources, ALL_UNITS),  # a source in any namespace concerns the only unit
+            sources=proposal.sources,
             units=frozenset(proposal.selection.units),
             identity=proposal.identity,
             wanted=frozenset(self.state.records) if proposal.frozen else proposal.wanted,
@@ -211,6 +213,7 @@ class _Reconcile:
         deleted = self._deleted()
         left = self.state.records.keys() - self.state.last_plan.wanted - deleted
         synced = mode(template) != "off"
+        unwatched = self._follow_parameters(made) if synced and made is not None else None
         back = await self._look_back(made, template, frozen=not synced)
         if back.problems and _passing(back.problems, self._again(back.problems)):
             await self._remember()  # what was read before stays told
@@ -227,6 +230,7 @@ class _Reconcile:
             disposal=disposal,
             terminating=tuple(self._undisposed(deleted).values()),
             outputs=back.failures,
+            unwatched=unwatched,
             unenforced=unenforced(self.ctx.scheduler.plan_context(self.state.parent), template),
         )
         if summary.frozen:  # a frozen instance would never update these records
@@ -240,6 +244,14 @@ class _Reconcile:
     def _forget_deleted(self) -> None:
         for key in self._deleted():
             self.state.put(key, None)
+
+    def _follow_parameters(self, made: RenderedInstance) -> tuple[str, ...] | None:
+        """The sources of parameters that cannot be watched, or None if there are no sources. A new permission causes no event."""
+        if any(each.fallback == FallbackReason.ACCESS_DENIED for each in made.parameters):
+            self.result.requeue_after(WHOLE, FORBIDDEN_CAP)
+        if not any(each.source for each in made.parameters):
+            return None
+        return self.ctx.scheduler.unwatched_sources(self.state.last_plan.sources)
 
     async def _look_back(self, made: RenderedInstance | None, template: Manifest, *, frozen: bool) -> OutputValues:
         shown = resolved_parameters(made) if made is not None else ()

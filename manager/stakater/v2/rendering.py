@@ -20,7 +20,7 @@ from manager.stakater.library import library
 from manager.stakater.v2.documents import Engines, TemplateData, executing
 from manager.stakater.v2.values import SECRETS, ValueReader
 from policy.stakater.v2labels import add_labels, check_deletion_policy, write_options
-from policy.stakater.v2parameters import check, resolve
+from policy.stakater.v2parameters import check, fallback, resolve
 from policy.stakater.v2targets import check_output, check_target
 from policy.tenancy import Unit, labels_of
 
@@ -46,11 +46,15 @@ async def _made(
         labels = labels_of(plan_ctx.tenancy.namespaces.get(unit.namespace) or {"metadata": {}})
         check_target(spec.target_namespaces, instance.template, unit.namespace, labels)
         reader = ValueReader(inputs, unit.namespace, plan_ctx.reserved)
-        parameters = await _parameters(reader, spec, instance)
+        check(spec.parameters, instance.parameters, f"{instance.template.namespace}/{instance.template.name}")
+        own = await reader.as_account(instance.reader, plan_ctx.accounts) if instance.reader else reader
+        read = await own.values(instance.parameters)
+        parameters = resolve(spec.parameters, instance.parameters, read)
         documents = await _documents(plan_ctx, reader, spec, instance, parameters, now)
     except Problem as problem:
         return problem
-    return RenderedInstance(template, documents, tuple(_resolved(inputs, parameters)), unserved=inputs.unserved)
+    resolved = tuple(_resolved(inputs, instance, parameters, read))
+    return RenderedInstance(template, documents, resolved, unserved=own.inputs.unserved)
 
 
 def _template(plan_ctx: PlanContext, ref: Ref) -> tuple[Manifest, TemplateSpec]:
@@ -64,12 +68,6 @@ def _template(plan_ctx: PlanContext, ref: Ref) -> tuple[Manifest, TemplateSpec]:
     except Invalid as problem:
         raise executing(problem) from problem
     return template, spec
-
-
-async def _parameters(reader: ValueReader, spec: TemplateSpec, instance: Instance) -> dict[str, Any]:
-    """Checked before anything is read: what is wrong with the spec needs no object to be seen."""
-    check(spec.parameters, instance.parameters, f"{instance.template.namespace}/{instance.template.name}")
-    return resolve(spec.parameters, instance.parameters, await reader.values(instance.parameters))
 
 
 async def _documents(
@@ -117,8 +115,11 @@ def _texts(value: Any) -> Iterator[str]:
                 yield from _texts(item)
 
 
-def _resolved(inputs: Inputs, parameters: Mapping[str, Any]) -> Iterator[ResolvedParameter]:
+def _resolved(
+    inputs: Inputs, instance: Instance, parameters: Mapping[str, Any], read: Mapping[str, Any]
+) -> Iterator[ResolvedParameter]:
     given = (inputs.parent.object.get("spec") or {}).get("parameters") or ()
     sources = {one.get("name"): one.get("valueFrom") for one in given}
+    fallbacks = {one.name: fallback(one, read) for one in instance.parameters}
     for name, value in parameters.items():
-        yield ResolvedParameter(name, value, sources.get(name))
+        yield ResolvedParameter(name, value, sources.get(name), fallbacks.get(name) or "")

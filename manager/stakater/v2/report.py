@@ -1,9 +1,11 @@
 """Builds the status of a v2 TemplateInstance."""
 
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 from typing import Any
 
 from apis.meta import Manifest
+from apis.stakater.v2status import MATCHED_MAX
 from manager.reconcile.rendered import RenderedInstance, ResolvedParameter
 from manager.reconcile.state import ParentState
 from manager.stakater.v2.outputs import OutputValues
@@ -21,18 +23,36 @@ def build_status(
         "phase": phase_of(summary),
         "resolvedParameters": before.get("resolvedParameters"),
         "resolvedTemplateRef": before.get("resolvedTemplateRef"),
-        "renderedResources": rendered_resources(state.records, summary.disposal),
+        "matchedNamespaces": before.get("matchedNamespaces"),
+        "renderedResources": rendered_resources(state.records, summary.disposal, before.get("renderedResources") or ()),
         "trackedGVKs": list(tracked) or None,
         "firstAppliedAt": before.get("firstAppliedAt") or (summary.now if summary.clean else None),
         "outputs": before.get("outputs"),
-        "conditions": build_conditions(summary, before.get("conditions") or ()),
+        "outputsObservedAt": before.get("outputsObservedAt"),
     }
     if made is not None:
         status["resolvedParameters"] = resolved_parameters(made)
         status["resolvedTemplateRef"] = _reference(made.template)
-    if back is not None:
-        status["outputs"] = back.values
+    notes = _fallbacks(status["resolvedParameters"] or ()) if made is not None or summary.failure is None else []
+    if made is not None or summary.failure is not None:
+        matched = _matched(state)
+        status["matchedNamespaces"] = matched[:MATCHED_MAX] or None
+        if len(matched) > MATCHED_MAX:
+            notes.append(f"{len(matched)} namespaces match, and status.matchedNamespaces lists the first {MATCHED_MAX}")
+    if back is not None and back.values != status["outputs"]:
+        status |= {"outputs": back.values, "outputsObservedAt": summary.now}
+    status["conditions"] = build_conditions(replace(summary, parameters="; ".join(notes)), before.get("conditions") or ())
     return {name: value for name, value in status.items() if value is not None}
+
+
+def _matched(state: ParentState) -> list[str]:
+    """The source of a `namespaceSelector` is watched for the namespaces that matched, and every other source for all ("")."""
+    return sorted({namespace for namespaces in state.last_plan.sources.values() for namespace in namespaces} - {""})
+
+
+def _fallbacks(parameters: Iterable[Manifest]) -> list[str]:
+    used = [f"{each['name']} ({each['fallbackReason']})" for each in parameters if each.get("fallbackReason")]
+    return [f"defaultValue is used for {', '.join(used)}"] if used else []
 
 
 def resolved_parameters(made: RenderedInstance) -> list[Manifest]:
@@ -48,7 +68,8 @@ def _exposed(declared: Iterable[Manifest]) -> frozenset[str]:
 def _parameter(resolved: ResolvedParameter, *, exposed: bool) -> Manifest:
     value = {"value": text(resolved.value)} if exposed else {}
     source = {"valueFrom": resolved.source} if resolved.source is not None else {}
-    return {"name": resolved.name, **value, **source}
+    default = {"usedDefault": True, "fallbackReason": str(resolved.fallback)} if resolved.fallback else {}
+    return {"name": resolved.name, **value, **source, **default}
 
 
 def _reference(template: Manifest) -> Manifest:

@@ -1,44 +1,56 @@
-"""Resolves the `valueFrom` parameters of a v2 instance: reads each object as the ServiceAccount and registers it for watching."""
+"""Resolves the `valueFrom` parameters of a v2 instance: reads each object as a ServiceAccount and registers it for watching."""
 
 import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from typing import Any, Final
+from typing import Any, Final, Self
 
-from apis.intent import KeyRef, ObjectRef, ParameterValue
+from apis.intent import Identity, KeyRef, ObjectRef, ParameterValue
 from apis.meta import Manifest
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from manager.kube.interfaces import Resource
+from manager.kube.resources import NAMESPACES, SERVICE_ACCOUNTS
 from manager.reconcile.sources import Inputs, Source
 from manager.stakater.errors import with_reason
-from policy.kube import jsonpath
+from policy.account import Accounts, resolve_account
 from policy.stakater.keys import text as text_of
-from policy.stakater.v2parameters import place
+from policy.stakater.v2sources import SourceNotFound, check_selector, selected, source_failure, value_of_list, value_of_object
 
 SECRETS: Final = ("", "Secret")  # group and kind
+
+ACCOUNT_FIELD: Final = "spec.serviceAccountRef"
 
 
 @dataclass(frozen=True, slots=True)
 class ValueReader:
-    """Reads for one instance at `home`; never a Secret of a `reserved` namespace, whatever the account may."""
+    """Reads for the instance in namespace `home`. It never reads a Secret of a `reserved` namespace."""
 
     inputs: Inputs
     home: str
     reserved: frozenset[str]
+    named: bool = False  # it reads as the ServiceAccount that the instance names
+
+    async def as_account(self, name: str, accounts: Accounts) -> Self:
+        """A reader that impersonates this ServiceAccount of the instance's namespace. Raises Problem."""
+        try:
+            account = resolve_account(Identity(self.home, name), self.home, accounts, ACCOUNT_FIELD)
+        except Blocked as problem:
+            raise with_reason(problem, Reason.IMPERSONATION_NOT_PERMITTED) from None
+        self.inputs.watch(Source(SERVICE_ACCOUNTS, self.home, name, ""))
+        if await self.inputs.reader.get(SERVICE_ACCOUNTS, self.home, name, metadata=True) is None:
+            message = f"ServiceAccount {self.home}/{name} does not exist: create it, or correct {ACCOUNT_FIELD}"
+            raise Blocked(Reason.SERVICE_ACCOUNT_NOT_FOUND, message)
+        return replace(self, inputs=self.inputs.impersonating(account), named=True)
 
     async def values(self, given: Sequence[ParameterValue]) -> dict[str, Any]:
-        """For each parameter that names a source: what it holds, or the Problem that kept it from being found.
-
-        A key gives text; it is read at home unless another namespace is named. One object gives what the path finds in it: the
-        value, or a list where it finds several. All objects of a kind give a list, always.
-        """
+        """The value of each parameter that has a source, or the Problem of reading it."""
         sources = {one.name: self._at_home(one.source) for one in given if one.source is not None}
         found = await asyncio.gather(*(self._value(name, source) for name, source in sources.items()))
         return dict(zip(sources, found, strict=True))
 
     async def secret(self, namespace: str, name: str) -> Manifest | None:
-        """A Secret, or None where there is none. Raises Problem."""
+        """A Secret, or None if it does not exist. Raises Problem."""
         found = await self._read(await self.inputs.reader.resource("v1", SECRETS[1]), namespace, name)
         return found[0] if found else None
 
@@ -49,74 +61,63 @@ class ValueReader:
         try:
             return await (self._key(source) if isinstance(source, KeyRef) else self._object(source))
         except Problem as problem:
-            return with_reason(problem, Reason.PARAMETER_RESOLUTION_FAILED, f'parameter "{name}": {place(source)}: {problem}')
+            return source_failure(name, source, problem)
 
     async def _key(self, source: KeyRef) -> str:
         found = await self._one(await self.inputs.reader.resource("v1", source.kind), source.namespace, source.name)
         return text_of(source.kind, found, source.key)
 
     async def _object(self, source: ObjectRef) -> Any:
-        path = _path(source.json_path)
+        check_selector(source)
         resource = await self.inputs.resource(source.api_version, source.kind)
+        check_selector(source, namespaced=resource.namespaced)
         namespace = source.namespace if resource.namespaced else ""
+        if source.namespaces is not None:
+            return value_of_list(source, await self._across(resource, await self._namespaces(source)))
         if not source.name:
-            items = await self._read(resource, namespace, "")
-            return _of_all(path, {"apiVersion": source.api_version, "kind": f"{source.kind}List", "items": items})
+            return value_of_list(source, await self._read(resource, namespace, ""))
         if resource.namespaced and not namespace:
             raise _invalid("objectFieldRef.namespace is missing: the kind is namespaced, so set it")
-        return _of_one(path, await self._one(resource, namespace, source.name))
+        return value_of_object(source, await self._one(resource, namespace, source.name))
+
+    async def _namespaces(self, source: ObjectRef) -> list[str]:
+        """Only a named ServiceAccount needs the permission to list namespaces. It limits what the instance can find out."""
+        query = Source(NAMESPACES, "", "", str(source.namespaces))
+        if self.named:
+            return selected(source, await self.inputs.read(query))
+        self.inputs.watch(query)
+        return selected(source, (await self.inputs.reader.list(NAMESPACES, labels=query.selector, metadata=True)).items)
+
+    async def _across(self, resource: Resource, namespaces: Sequence[str]) -> list[Manifest]:
+        """List each namespace separately, so that a RoleBinding in each is enough. They share one cluster-wide watch."""
+        watched = Source(resource, "", "", "")
+        readable = [name for name in namespaces if not (_is_secret(resource) and name in self.reserved)]
+        found = await asyncio.gather(*(self.inputs.read(replace(watched, namespace=name), name, watched) for name in readable))
+        return [item for items in found for item in items]
 
     async def _one(self, resource: Resource, namespace: str, name: str) -> Manifest:
         found = await self._read(resource, namespace, name)
         if not found:
-            raise _missing("the object does not exist: create it, or set a defaultValue")
+            message = "the object does not exist: create it, or set a defaultValue"
+            raise SourceNotFound(Reason.PARAMETER_RESOLUTION_FAILED, message)
         return found[0]
 
     async def _read(self, resource: Resource, namespace: str, name: str) -> list[Manifest]:
-        secret = (resource.group, resource.kind) == SECRETS
+        secret = _is_secret(resource)
         if secret:
             check_secrets(namespace, self.reserved)
-        items = await self.inputs.read(Source(resource, namespace, name, ""), self.home)
+        items = await self.inputs.read(Source(resource, namespace, name, ""))
         return [item for item in items if item["metadata"].get("namespace") not in self.reserved] if secret else items
 
 
 def check_secrets(namespace: str, reserved: frozenset[str]) -> None:
-    """Raise Invalid where no Secret is read for anybody: the manager's namespace holds its keys."""
+    """Raise Invalid for the controller's namespace, whose Secrets contain its keys."""
     if namespace in reserved:
         raise _invalid(f"Secrets of namespace {namespace} belong to the controller: use another namespace")
 
 
-def _path(text: str) -> jsonpath.JsonPath:
-    try:
-        return jsonpath.parse(text)
-    except jsonpath.BadPath as error:
-        raise _invalid(f"objectFieldRef.jsonPath: {error}") from None
-
-
-def _of_one(path: jsonpath.JsonPath, root: Manifest) -> Any:
-    found = _found(path, root)
-    if not found:
-        raise _missing("the path finds nothing: correct it, or set a defaultValue")
-    return found[0] if len(found) == 1 else found
-
-
-def _of_all(path: jsonpath.JsonPath, root: Manifest) -> list[Any]:
-    """No objects make an empty list, as does a condition that none meets; objects without the field make a wrong path."""
-    found = _found(path, root)
-    if not found and root["items"] and not path.filters:
-        raise _missing("the path finds nothing in any object: correct it, or set a defaultValue")
-    return found[0] if found and not path.many and isinstance(found[0], list) else found
-
-
-def _found(path: jsonpath.JsonPath, root: Manifest) -> list[Any]:
-    try:
-        return [value for value in path.find(root) if value is not None]
-    except jsonpath.TooMuch as error:
-        raise _invalid(f"objectFieldRef.jsonPath: {error}") from None
-
-
-def _missing(message: str) -> Blocked:
-    return Blocked(Reason.PARAMETER_RESOLUTION_FAILED, message)
+def _is_secret(resource: Resource) -> bool:
+    return (resource.group, resource.kind) == SECRETS
 
 
 def _invalid(message: str) -> Invalid:

@@ -99,8 +99,8 @@ MISTAKES = (
     Mistake("a parameter twice", _declared({"name": "a"}, {"name": "a"}), "spec.parameters", "same name", "spec.parameters[1]"),
     Mistake("a parameter without name", _declared({"name": ""}), "spec.parameters[0].name", "must not be empty"),
     Mistake("a type that is none", _declared({"name": "a", "type": "int"}), "spec.parameters[0].type", "'string', 'number'"),
-    Mistake("a list as value", _declared({"name": "a", "value": ["b"]}), "spec.parameters[0].value", "a string, a number"),
-    Mistake("a map as value", _declared({"name": "a", "value": {"b": "c"}}), "spec.parameters[0].value", "a string, a number"),
+    Mistake("a list as value", _given(value=["b"]), f"{GIVEN}.value", "a string, a number"),
+    Mistake("a map as value", _given(value={"b": "c"}), f"{GIVEN}.value", "a string, a number"),
     # B16
     Mistake("both engines", v2_template(gotemplate="a: b", helm=chart()), "spec", "exactly one of gotemplate and helm"),
     Mistake("no engine", changed(v2_template(), "spec", "gotemplate", to=GONE), "spec", "exactly one of gotemplate and helm"),
@@ -165,10 +165,10 @@ MISTAKES = (
         "required: add it",
     ),
     Mistake(
-        "a selection of namespaces",
-        _given(valueFrom={"objectFieldRef": EVERY | {"jsonPath": ".items", "namespaceSelector": {"matchLabels": {"a": "b"}}}}),
-        f"{GIVEN}.valueFrom.objectFieldRef.namespaceSelector",
-        "is not supported",
+        "a ServiceAccount without name",
+        changed(v2_instance(), "spec", "serviceAccountRef", to={"name": ""}),
+        "spec.serviceAccountRef.name",
+        "must not be empty",
     ),
     Mistake(
         "an object without path",

@@ -33,7 +33,7 @@ from manager.kube.interfaces import Cluster
 from tests.manager.admission.comparison import TENANTS, Comparison, Stored
 
 SPACE, GOING = "space", "going"
-ALL = sync.policies(manager_namespace="copyhold-system", allowed=["copyhold-system/distributor"])
+ALL = (*sync.policies(manager_namespace="copyhold-system", allowed=["copyhold-system/distributor"]), guards.instance_accounts())
 POLICIES = [policy for policy in ALL if not policy.native]
 DEPLOYER = f"system:serviceaccount:{SPACE}:deployer"
 USERS = {
@@ -134,6 +134,15 @@ def of_namespaces(user: User) -> Iterator[AdmissionRequest]:
                 yield request(user, kind, "namespaces", was, becomes, "finalize")
 
 
+def of_instances(user: User) -> Iterator[AdmissionRequest]:
+    """Instances of version 2 with and without `serviceAccountRef`."""
+    kind = VersionedKind("templates.v2.stakater.com", "v2alpha1", "TemplateInstance")
+    specs = [{}, *({"serviceAccountRef": {"name": name}} for name in ("runner", "other"))]
+    instances = [{"metadata": {"name": "p", "namespace": SPACE}, "spec": spec} for spec in specs]
+    for old, new in product([None, *instances], instances):
+        yield request(user, kind, "templateinstances", old, new)
+
+
 def of_accounts(user: User) -> Iterator[AdmissionRequest]:
     """Parents that name accounts, here, there and in reserved namespaces."""
     kind = VersionedKind(GROUP, "v1alpha1", "GlobalTenantResource")
@@ -216,6 +225,7 @@ ROWS = {
     "copyhold-protection": of_protection,
     "copyhold-origin": of_origin,
     "copyhold-accounts": of_accounts,
+    "copyhold-accounts-v2": of_instances,
     "copyhold-tenants": of_namespaces,
     "copyhold-tenant-label": of_namespaces,
     "copyhold-records": of_records,

@@ -93,7 +93,8 @@ def test_each_family_has_a_policy_of_its_own_for_its_status() -> None:
     """Where the original serves a family, nothing of ours is in the way of its status."""
     names = {policy.name for policy in policies(manager_namespace="x", families=EVERY)}
     assert names - {policy.name for policy in policies(manager_namespace="x")} == {
-        f"copyhold-records-{family}" for family in EVERY - NATIVE
+        "copyhold-accounts-v2",
+        *(f"copyhold-records-{family}" for family in EVERY - NATIVE),
     }
 
 

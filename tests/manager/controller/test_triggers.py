@@ -541,6 +541,15 @@ async def test_a_source_that_begins_to_be_watched_is_looked_at_once_more() -> No
     assert await there.woken() == {"one": {ALL}, "two": {"solar-dev"}}
 
 
+async def test_change_during_a_reconcile_queues_the_units_that_read_the_source_first() -> None:
+    """The watch was already running for other readers, so its start does not queue them."""
+    there = scene()
+    there.triggers.read_by("one", [(EACH, frozenset({"solar-dev"}))])
+    there.triggers.missed("one", EACH, frozenset({"solar-dev", "solar-prod"}))
+    there.triggers.missed("two", EACH, frozenset({""}))
+    assert await there.woken() == {"one": {"solar-prod"}, "two": {ALL}}
+
+
 async def test_what_nobody_reads_any_more_is_told() -> None:
     """Its watch can end; what another still reads goes on."""
     there = scene()

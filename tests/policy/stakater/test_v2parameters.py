@@ -177,6 +177,28 @@ def test_a_server_that_does_not_answer_is_not_answered_for_by_a_default() -> Non
         value(declared(), Given("replicas", source=SECRET, default="d"), Unavailable("busy"))
 
 
+def test_empty_default_is_not_used() -> None:
+    """The message says so, because the user has set a default."""
+    with pytest.raises(Blocked, match=r"is not there \(an empty defaultValue is not used\)"):
+        value(declared(), Given("replicas", source=SECRET, default=""), MISSING)
+
+
+@pytest.mark.parametrize(
+    ("kind", "default"),
+    [("array", ["a", 1]), ("array", []), ("object", {"a": {"b": [True]}}), ("object", {}), (None, ["a"]), (None, {"a": "b"})],
+)
+def test_default_of_a_template_can_be_a_list_or_a_map(kind: str | None, default: Any) -> None:
+    """The values inside keep their types."""
+    assert value(declared(type=kind, value=default)) == default
+
+
+@pytest.mark.parametrize(("kind", "default", "got"), [("string", ["a"], "list"), ("object", [], "list"), ("array", {}, "map")])
+def test_list_or_map_must_have_the_declared_type(kind: str, default: Any, got: str) -> None:
+    """This also applies to a default that the instance overrides."""
+    with pytest.raises(Invalid, match=f"expected {kind}, got a {got}"):
+        check([declared(type=kind, value=default)], [Given("replicas", source=ALL)], "foo/app")
+
+
 def test_literals_are_what_a_dry_run_has() -> None:
     """All of a Template's own values, typed."""
     assert literals([declared(value=2), declared("hosts", type="array", value="[]")]) == {"replicas": "2", "hosts": []}

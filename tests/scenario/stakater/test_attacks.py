@@ -19,7 +19,7 @@ ALL = ["get", "list", "watch", "create", "update", "patch", "delete"]
 CONFIG_MAPS = [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ALL}]
 SECRETS = [{"apiGroups": [""], "resources": ["secrets"], "verbs": ["get", "list", "watch"]}]
 SHOWN = settings("shown", "{a: '{{ .parameters.a }}'}")
-FAILED = {"Ready": ("False", "ParameterResolutionFailed")}
+DENIED = {"Ready": ("False", "ParameterAccessDenied")}
 
 
 def operator(stage: TemplateStage, *places: str) -> Identity:
@@ -52,7 +52,7 @@ def test_a_consumer_reads_no_secret_that_the_operators_account_may_not(stage: Te
     instance = ref(f"{V2}/{V2_VERSION}", "TemplateInstance", stage.name("app"), stage.home) | {"spec": spec}
     made = alice.create(instance).expect(201).body
     stage.made.append(made)
-    said = message(becomes(stage, made, FAILED))
+    said = message(becomes(stage, made, DENIED))
     assert f"Secret {other}/db" in said
     assert f"{account.namespace}/{account.name}" in said
     stage.api.get(config("shown", stage.home)).expect(404)

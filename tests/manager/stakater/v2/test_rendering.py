@@ -244,7 +244,7 @@ NAMES = {"apiVersion": "v1", "kind": "ConfigMap", "jsonPath": ".items[*].metadat
             ["c"],
             id="one namespace",
         ),
-        pytest.param([], reference(objectFieldRef=NAMES), [], id="no objects"),
+        pytest.param([], reference(objectFieldRef=NAMES, default="d"), "d", id="no objects"),
         pytest.param([], reference(objectFieldRef={**NAMES, "jsonPath": ".items"}), [], id=".items without objects"),
         pytest.param(
             [namespace("team-a", team="red"), namespace("other")],
@@ -265,9 +265,10 @@ NAMES = {"apiVersion": "v1", "kind": "ConfigMap", "jsonPath": ".items[*].metadat
                     "apiVersion": "v1",
                     "kind": "Namespace",
                     "jsonPath": ".items[?(@.metadata.labels.team)].metadata.name",
-                }
+                },
+                default="d",
             ),
-            [],
+            "d",
             id="none is chosen",
         ),
         pytest.param(
@@ -302,7 +303,7 @@ async def test_a_parameter_is_what_its_source_holds(
             [config_map("a")],
             reference(objectFieldRef={**NAMES, "jsonPath": ".items[*].metadata.naem"}),
             ".items[*].metadata.naem of the list of ConfigMap: "
-            "the path finds nothing in any object: correct it, or set a defaultValue",
+            "the path finds nothing: correct it, use .items for a list that may be empty, or set a defaultValue",
         ),
         (
             [INGRESS],
@@ -361,6 +362,16 @@ async def test_a_list_of_all_secrets_leaves_out_those_of_the_manager(bench: Make
     assert await resolved(used, reference(objectFieldRef=names)) == ["db"]
 
 
+async def test_selector_lists_matching_namespaces_except_for_secrets_of_the_controller(bench: Make) -> None:
+    """The namespaces are watched by their labels, and the objects for each namespace that matched."""
+    spaces = [namespace(name, shared="true") for name in ("team-b", "team-c", "copyhold-system")]
+    used = bench(*spaces, secret("keys", "copyhold-system"), secret("a"), secret("b", "team-b"))
+    source = {**NAMES, "kind": "Secret", "namespaceSelector": {"matchLabels": {"shared": "true"}}}
+    assert await resolved(used, reference(objectFieldRef=source)) == ["b"]
+    watched = {str(source): units for source, units in used.sources.items()}
+    assert watched == {"namespaces shared in (true)": {""}, "secrets": {"team-b", "team-c"}}
+
+
 async def test_what_was_read_is_noted_to_be_watched(bench: Make) -> None:
     """One object by its name, a list as a whole, also where there is nothing yet."""
     parameters = ({"name": "name"}, {"name": "names"})
@@ -370,7 +381,7 @@ async def test_what_was_read_is_noted_to_be_watched(bench: Make) -> None:
         instance(reference(secretKeyRef=KEY, default="d"), {"name": "names", "valueFrom": {"objectFieldRef": NAMES}}),
     )
     noted = {(source.resource.kind, source.namespace, source.name): units for source, units in used.sources.items()}
-    assert noted == {("Secret", "team-a", "db"): {"team-a"}, ("ConfigMap", "", ""): {"team-a"}}
+    assert noted == {("Secret", "team-a", "db"): {""}, ("ConfigMap", "", ""): {""}}
 
 
 @pytest.mark.parametrize(("version", "unserved"), [("v1", False), ("v2", True)])

@@ -10,9 +10,11 @@ from apis.meta import Manifest
 from apis.problems import Blocked
 from apis.reasons import Reason
 from apis.stakater.v2templateinstance import KIND
+from manager.kube.resources import CONFIG_MAPS, NAMESPACES
 from manager.reconcile.inventory import Inventory
 from manager.reconcile.rendered import RenderedInstance, ResolvedParameter
-from manager.reconcile.state import ParentState
+from manager.reconcile.sources import Source
+from manager.reconcile.state import LastPlan, ParentState
 from manager.stakater.v2.outputs import OutputValues, parameters_of
 from manager.stakater.v2.report import build_status, resolved_parameters
 from policy.stakater.v2status import Summary, failure_of
@@ -78,6 +80,38 @@ def test_what_a_failed_pass_did_not_come_to_stays_as_it_was(field: str) -> None:
     after = build_status(parent_state(**before), replace(BAD, generation=5), ["/v1/ConfigMap"], None, None)
     assert after[field] == before[field]
     assert after["phase"] == "Failed"
+
+
+def test_outputs_observed_at_changes_only_with_the_values() -> None:
+    """A new message of the condition does not change it."""
+
+    def after(before: Manifest, now: str, outputs: OutputValues) -> Manifest:
+        return build_status(parent_state(**before), replace(GOOD, now=now, outputs=outputs.failures), [], MADE, outputs)
+
+    assert "outputsObservedAt" not in after({}, NOW, OutputValues())
+    first = after({}, NOW, OutputValues({"ip": {"a": "1"}}, ()))
+    assert after(first, "later", OutputValues({"ip": {"a": "1"}}, ("port is missing",)))["outputsObservedAt"] == NOW
+    assert after(first, "later", OutputValues({"ip": {"a": "2"}}, ()))["outputsObservedAt"] == "later"
+
+
+def test_matched_namespaces_are_limited_and_stay_when_the_instance_is_frozen() -> None:
+    """The condition reports how many there are."""
+    state, names = parent_state(), [f"team-{number:03}" for number in range(101)]
+    sources = {Source(NAMESPACES, "", "", "team"): frozenset({""}), Source(CONFIG_MAPS, "", "", ""): frozenset(names)}
+    state.last_plan = LastPlan(sources=sources)
+    status = build_status(state, GOOD, [], MADE, None)
+    assert status["matchedNamespaces"] == names[:100]
+    assert status["conditions"][2]["message"] == "101 namespaces match, and status.matchedNamespaces lists the first 100"
+    assert build_status(parent_state(**status), GOOD, [], None, None)["matchedNamespaces"] == names[:100]
+
+
+def test_generation_of_an_object_survives_a_restart() -> None:
+    """The inventory does not store it."""
+    state = parent_state()
+    state.put_all({key: replace(one, generation=7) for key, one in state.records.items()})
+    status = build_status(state, GOOD, [], MADE, None)
+    restarted = build_status(parent_state(**status), GOOD, [], MADE, None)
+    assert [each["renderedResources"][0]["observedGeneration"] for each in (status, restarted)] == [7, 7]
 
 
 def test_an_instance_that_never_succeeded_has_observed_no_generation() -> None:

@@ -7,15 +7,16 @@ from structlog.testing import capture_logs
 
 from apis.intent import Family, Identity
 from policy.account import Accounts
-from tests.support.api import Manifest, ref
-from tests.support.templates import TemplateStage
-from tests.support.v2 import becomes, config, message, settings
+from tests.support.api import Manifest, eventually, ref
+from tests.support.policies import refused
+from tests.support.templates import V2, TemplateStage
+from tests.support.v2 import becomes, config, edit, message, nudge, settings
 
 REVERT = {"mode": "revert"}
 TEXT = settings("app", "{a: '{{ .parameters.a }}'}")
 PARAMETERS = [{"name": "a"}]
 REFUSED = "{apiVersion: v1, kind: ConfigMap, metadata: {name: app, labels: {a: '{{ .parameters.a }}!'}}}"
-FAILED = {"ParametersValid": ("False", "ParameterResolutionFailed"), "Ready": ("False", "ParameterResolutionFailed")}
+DENIED = {"ParametersValid": ("False", "ParameterAccessDenied"), "Ready": ("False", "ParameterAccessDenied")}
 ALL = ["get", "list", "watch", "create", "update", "patch", "delete"]
 
 
@@ -50,7 +51,7 @@ def test_a_source_is_read_as_the_account_of_the_family(stage: TemplateStage) -> 
     instance = stage.v2_instance(
         "app", stage.v2_template("app", stage.home, TEXT, parameters=PARAMETERS, sync=REVERT), stage.home, given
     )
-    live = becomes(stage, instance, FAILED)
+    live = becomes(stage, instance, DENIED)
     assert f'parameter "a": key key of Secret {stage.home}/db: ' in message(live)
     assert f"{account.namespace}/{account.name}" in message(live)
     stage.api.get(config("app", stage.home)).expect(404)
@@ -64,8 +65,133 @@ def test_a_default_stands_in_for_what_the_account_may_not_read(stage: TemplateSt
     stage.manager(accounts=acting(stage, limited(stage)))
     given = secret(stage, "s3cret") | {"defaultValue": "open"}
     template = stage.v2_template("app", stage.home, TEXT, parameters=PARAMETERS, sync=REVERT)
-    stage.phase(stage.v2_instance("app", template, stage.home, given))
+    live = stage.phase(stage.v2_instance("app", template, stage.home, given))
     value(stage, "open")
+    (parameter,) = live["status"]["resolvedParameters"]
+    assert (parameter["usedDefault"], parameter["fallbackReason"]) == (True, "AccessDenied")
+    assert message(live, "ParametersValid") == "defaultValue is used for a (AccessDenied)"
+
+
+def naming(stage: TemplateStage, account: str, template: Manifest, *parameters: Manifest) -> Manifest:
+    """An instance with `serviceAccountRef`, not yet created."""
+    spec = {
+        "templateRef": {"name": template["metadata"]["name"]},
+        "serviceAccountRef": {"name": account},
+        "parameters": list(parameters),
+    }
+    return ref(template["apiVersion"], "TemplateInstance", stage.name("app"), stage.home) | {"spec": spec}
+
+
+@pytest.mark.essential
+def test_named_service_account_reads_the_sources(stage: TemplateStage) -> None:
+    """The shared ServiceAccount may read the Secret, and still applies the ConfigMap. A default does not hide a wrong name."""
+    stage.manager()
+    given = secret(stage, "s3cret")
+    template = stage.v2_template("app", stage.home, TEXT, parameters=PARAMETERS, sync=REVERT)
+    instance = stage.create(naming(stage, "reader", template, given | {"defaultValue": "open"}))
+    live = becomes(stage, instance, {"ParametersValid": ("False", "ServiceAccountNotFound")})
+    assert f"ServiceAccount {stage.home}/reader does not exist" in message(live)
+
+    edit(stage, instance, parameters=[given])
+    stage.phase(instance, "Failed")
+    account = stage.service_account("reader", stage.home)
+    live = becomes(stage, instance, DENIED)
+    assert f"ServiceAccount {stage.home}/{account.name} cannot get" in message(live)
+    stage.api.get(config("app", stage.home)).expect(404)
+
+    stage.grant(account, [{"apiGroups": [""], "resources": ["secrets"], "verbs": ["get"]}], stage.home)
+    nudge(stage, instance, "granted")
+    becomes(stage, instance, {"Ready": ("True", "Reconciled"), "ParameterWatchesActive": ("True", "WatchesActive")})
+    value(stage, "s3cret")
+
+
+@pytest.mark.essential
+def test_naming_a_service_account_needs_the_permission_to_impersonate_it(stage: TemplateStage) -> None:
+    """So does any later change of the spec, which could add a source. Metadata can be changed without it."""
+    user, template = stage.name("author"), stage.v2_template("app", stage.home, TEXT, parameters=PARAMETERS)
+    stage.grant_user(user, [{"apiGroups": [V2], "resources": ["templateinstances"], "verbs": ALL}], stage.home)
+    author, instance = stage.api.as_user(user), naming(stage, "reader", template)
+    said = eventually(lambda: refused(author.create(instance, dryRun="All"), "copyhold-accounts-v2"))
+    assert f"spec.serviceAccountRef names ServiceAccount {stage.home}/reader, which you may not impersonate" in said
+
+    stage.create(instance)
+    change = {"spec": {"parameters": [{"name": "a", "value": "b"}]}}
+    refused(author.merge_patch(instance, change), "copyhold-accounts-v2")
+    author.merge_patch(instance, {"metadata": {"labels": {"a": "b"}}}).expect(200)
+    author.merge_patch(instance, {"spec": {"serviceAccountRef": None}}, dryRun="All").expect(200)
+    rule = {"apiGroups": [""], "resources": ["serviceaccounts"], "resourceNames": ["reader"], "verbs": ["impersonate"]}
+    stage.grant_user(user, [rule], stage.home)
+    author.merge_patch(instance, change).expect(200)
+
+
+def across(stage: TemplateStage) -> Manifest:
+    """The parameter `a`: all ConfigMaps in the namespaces with the label `shared`."""
+    selector = {"matchLabels": {"shared": stage.home}}
+    source = {"apiVersion": "v1", "kind": "ConfigMap", "namespaceSelector": selector, "jsonPath": ".items"}
+    return {"name": "a", "valueFrom": {"objectFieldRef": source}}
+
+
+EACH = '{{ range .parameters.a }}{{ if ne .metadata.name "kube-root-ca.crt" }}{{ .metadata.name }};{{ end }}{{ end }}'
+NAMES = settings("app", f"{{a: '{EACH}'}}")
+
+
+@pytest.mark.essential
+def test_namespace_selector_follows_namespaces_and_their_objects(stage: TemplateStage) -> None:
+    """If no namespace matches any more, the instance fails and keeps its objects."""
+
+    def matched(*names: str) -> None:
+        stage.becomes(instance, lambda live: live["status"].get("matchedNamespaces") == (list(names) or None))
+
+    def share(namespace: str, label: str | None) -> None:
+        stage.api.merge_patch(ref("v1", "Namespace", namespace), {"metadata": {"labels": {"shared": label}}}).expect(200)
+
+    first, second = stage.namespace("a", shared=stage.home), stage.namespace("b")
+    stage.api.create(config("two", second)).expect(201)
+    stage.manager()
+    template = stage.v2_template("app", stage.home, NAMES, parameters=PARAMETERS, sync=REVERT)
+    instance = stage.phase(stage.v2_instance("app", template, stage.home, across(stage)))
+    value(stage, "")
+    matched(first)
+
+    stage.api.create(config("one", first)).expect(201)
+    value(stage, "one;")
+    share(second, stage.home)
+    value(stage, "one;two;")
+    matched(first, second)
+    stage.api.delete(ref("v1", "Namespace", first)).expect(200)
+    value(stage, "two;")
+    matched(second)
+
+    share(second, None)
+    becomes(stage, instance, {"ParametersValid": ("False", "NamespaceSelectorMatchedZero")})
+    matched()
+    value(stage, "two;")
+
+
+def test_named_service_account_must_list_the_namespaces_of_a_selector(stage: TemplateStage) -> None:
+    """For the objects, a RoleBinding in each namespace is enough."""
+    space, account = stage.namespace("a", shared=stage.home), stage.service_account("reader", stage.home)
+    stage.api.create(config("one", space)).expect(201)
+    stage.grant(account, [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["list"]}], space)
+    stage.manager()
+    template = stage.v2_template("app", stage.home, NAMES, parameters=PARAMETERS, sync=REVERT)
+    instance = stage.create(naming(stage, account.name, template, across(stage)))
+    live = becomes(stage, instance, DENIED)
+    assert "grant it list on namespaces" in message(live)
+    assert "matchedNamespaces" not in live["status"]
+
+    stage.grant(account, [{"apiGroups": [""], "resources": ["namespaces"], "verbs": ["list"]}])
+    nudge(stage, instance, "granted")
+    value(stage, "one;")
+
+
+def test_source_beyond_the_watch_limit_is_reported(stage: TemplateStage) -> None:
+    """The instance is Ready, but sees a change only at the resync."""
+    stage.manager(streams=0)
+    template = stage.v2_template("app", stage.home, TEXT, parameters=PARAMETERS, sync=REVERT)
+    instance = stage.v2_instance("app", template, stage.home, secret(stage, "s3cret"))
+    live = becomes(stage, instance, {"Ready": ("True", "Reconciled"), "ParameterWatchesActive": ("False", "WatchesInactive")})
+    assert message(live, "ParameterWatchesActive").endswith(f": secrets {stage.home}/db")
 
 
 @pytest.mark.parametrize(

@@ -54,6 +54,18 @@ spec:
                   namespace:
                     description: The namespace of the Template. Defaults to the namespace of the instance.
                     type: string
+              serviceAccountRef:
+                description: The ServiceAccount that reads every `valueFrom`. Naming it needs the permission to impersonate
+                  it. If omitted, the shared ServiceAccount reads them. The objects are always applied as the shared ServiceAccount.
+                type: object
+                required:
+                - name
+                properties:
+                  name:
+                    description: The name of the ServiceAccount.
+                    type: string
+                    maxLength: 253
+                    minLength: 1
               parameters:
                 description: Values for the Template's parameters.
                 type: array
@@ -149,21 +161,45 @@ spec:
                               description: The namespace of the object. If omitted for a list, all namespaces are read.
                               type: string
                             namespaceSelector:
-                              description: Not supported. Set `namespace`, or filter in `jsonPath`.
+                              description: Lists the objects in every namespace that matches and is not terminating. It needs
+                                a namespaced kind, and cannot be used with `name` or `namespace`.
                               type: object
-                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                matchLabels:
+                                  description: Labels that the namespace must have, with these values.
+                                  type: object
+                                  additionalProperties:
+                                    type: string
+                                matchExpressions:
+                                  description: Label selector requirements. All of them must be met.
+                                  type: array
+                                  items:
+                                    description: A label selector requirement.
+                                    type: object
+                                    required:
+                                    - key
+                                    - operator
+                                    properties:
+                                      key:
+                                        description: The label key that the requirement applies to.
+                                        type: string
+                                      operator:
+                                        description: 'How the value of the key relates to `values`: In, NotIn, Exists or DoesNotExist.'
+                                        type: string
+                                      values:
+                                        description: Required for `In` and `NotIn`, and must be empty for `Exists` and `DoesNotExist`.
+                                        type: array
+                                        items:
+                                          type: string
                             jsonPath:
                               description: 'The field to read, as a JSONPath with a leading dot and no braces: `.spec.clusterIP`,
-                                `.items[*].metadata.name`.'
+                                `.items[*].metadata.name`. `.items` gives the listed objects, or an empty list. A path that
+                                matches nothing is an error.'
                               type: string
                               minLength: 1
-                          x-kubernetes-validations:
-                          - fieldPath: .namespaceSelector
-                            message: 'namespaceSelector is not supported: set namespace, or filter in jsonPath'
-                            reason: FieldValueForbidden
-                            rule: '!has(self.namespaceSelector)'
                     defaultValue:
-                      description: The value to use if the source cannot be read. Allowed only with `valueFrom`.
+                      description: The value to use if the source cannot be read. Allowed only with `valueFrom`. An empty
+                        string is not used.
                       maxItems: 0
                       maxProperties: 0
                       minItems: 1
@@ -261,19 +297,53 @@ spec:
                               description: The namespace of the object. If omitted for a list, all namespaces are read.
                               type: string
                             namespaceSelector:
-                              description: Not supported. Set `namespace`, or filter in `jsonPath`.
+                              description: Lists the objects in every namespace that matches and is not terminating. It needs
+                                a namespaced kind, and cannot be used with `name` or `namespace`.
                               type: object
-                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                matchLabels:
+                                  description: Labels that the namespace must have, with these values.
+                                  type: object
+                                  additionalProperties:
+                                    type: string
+                                matchExpressions:
+                                  description: Label selector requirements. All of them must be met.
+                                  type: array
+                                  items:
+                                    description: A label selector requirement.
+                                    type: object
+                                    required:
+                                    - key
+                                    - operator
+                                    properties:
+                                      key:
+                                        description: The label key that the requirement applies to.
+                                        type: string
+                                      operator:
+                                        description: 'How the value of the key relates to `values`: In, NotIn, Exists or DoesNotExist.'
+                                        type: string
+                                      values:
+                                        description: Required for `In` and `NotIn`, and must be empty for `Exists` and `DoesNotExist`.
+                                        type: array
+                                        items:
+                                          type: string
                             jsonPath:
                               description: 'The field to read, as a JSONPath with a leading dot and no braces: `.spec.clusterIP`,
-                                `.items[*].metadata.name`.'
+                                `.items[*].metadata.name`. `.items` gives the listed objects, or an empty list. A path that
+                                matches nothing is an error.'
                               type: string
                               minLength: 1
-                          x-kubernetes-validations:
-                          - fieldPath: .namespaceSelector
-                            message: 'namespaceSelector is not supported: set namespace, or filter in jsonPath'
-                            reason: FieldValueForbidden
-                            rule: '!has(self.namespaceSelector)'
+                    usedDefault:
+                      description: True if the source could not be read, and the parameter has its `defaultValue`.
+                      type: boolean
+                    fallbackReason:
+                      description: 'Why `defaultValue` was used: a permission is missing, the object does not exist, or the
+                        value cannot be found in it.'
+                      type: string
+                      enum:
+                      - AccessDenied
+                      - SourceNotFound
+                      - ResolutionFailed
               renderedResources:
                 description: The objects that the instance manages.
                 type: array
@@ -300,7 +370,8 @@ spec:
                       type: string
                       maxLength: 63
                     observedGeneration:
-                      description: The generation of the instance when the object was applied.
+                      description: The `metadata.generation` of the object when it was last applied. Absent for kinds that
+                        have none.
                       type: integer
                       format: int64
                     status:
@@ -312,6 +383,13 @@ spec:
                 type: array
                 items:
                   type: string
+              matchedNamespaces:
+                description: The namespaces that the `namespaceSelector` of any parameter matched. Only the first 100 are
+                  listed.
+                type: array
+                items:
+                  type: string
+                maxItems: 100
               resolvedTemplateRef:
                 description: The Template that was rendered.
                 type: object
@@ -341,6 +419,10 @@ spec:
                   type: object
                   additionalProperties:
                     type: string
+              outputsObservedAt:
+                description: When the values in `outputs` last changed.
+                type: string
+                format: date-time
               conditions:
                 description: One condition for each stage that the last reconcile reached, from TemplateResolved to Ready.
                 type: array
