@@ -24,7 +24,7 @@ AREAS = {
         "policy/election/test_leases.py",
     ),
     "permits": ("*/permits/*", "manager/cli/permit/*", "manager/app/test_replica_permits.py"),
-    "charts": ("manager/render/helm/*", "*/test_charts.py", "*/test_cases_charts.py"),
+    "charts": ("manager/render/helm/*", "*/test_charts.py", "*_helm_charts.py"),
     "render": ("manager/render/*",),
     "templates": ("*/stakater/*",),
     "admission": ("manager/admission/*",),

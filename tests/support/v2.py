@@ -21,6 +21,11 @@ def documents(*texts: str) -> str:
     return "---\n".join(texts)
 
 
+def explicit(*namespaces: str) -> Manifest:
+    """A `spec.targetNamespaces` that allows these namespaces."""
+    return {"explicit": {"allow": {"literal": list(namespaces)}}}
+
+
 def config(name: str, namespace: str) -> Manifest:
     """A reference to a ConfigMap."""
     return ref("v1", "ConfigMap", name, namespace)

@@ -4,10 +4,10 @@ import re
 from collections import Counter
 from pathlib import Path
 
-LAST = {"a": 29, "l": 4, "b": 35}
-"""Version 1, its legacy group, version 2."""
+LAST = {"a": 29, "l": 4}
+"""Version 1 and its legacy group. The tests of version 2 are named after its guides."""
 
-NAMED = re.compile(r"^(?:async )?def test_case_([a-z])(\d+)_", re.MULTILINE)
+NAMED = re.compile(r"^(?:async )?def test_case_([al])(\d+)_", re.MULTILINE)
 
 
 def test_each_case_is_one_test() -> None:

@@ -2,10 +2,9 @@
 
 import yaml
 
-from tests.scenario.stakater.v2.published import explicit
 from tests.support.api import Manifest
 from tests.support.templates import OUTPUT_FINALIZER, V2, TemplateStage
-from tests.support.v2 import becomes, config, message, settings
+from tests.support.v2 import becomes, config, explicit, message, settings
 
 BLOCKED = yaml.safe_load("""
 conditions:
