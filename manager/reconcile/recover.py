@@ -7,8 +7,9 @@ from apis.kind import Parent
 from apis.meta import PARENT_PREFIX, PROTECTED, Key, Manifest, Ref
 from apis.problems import Forbidden, Gone
 from apis.record import Record
+from apis.stakater.marks import INSTANCE_UID
 from manager.kube.interfaces import Cluster, Resource
-from policy.ssa.ownership import observe
+from policy.ssa.ownership import entry_of, observe
 
 
 async def recover(cluster: Cluster, parent: Parent, kinds: Iterable[Resource] | None = None) -> dict[Key, Record]:
@@ -17,14 +18,15 @@ async def recover(cluster: Cluster, parent: Parent, kinds: Iterable[Resource] | 
     The policy is unknown until the next apply. Until then, pruning deletes a created target and releases an adopted one.
     """
     records: dict[Key, Record] = {}
+    selectors = [f"{PARENT_PREFIX}{parent.uid}", *([f"{INSTANCE_UID}={parent.uid}"] if parent.kind.target_finalizer else [])]
     for resource in await cluster.served() if kinds is None else kinds:
         if not {"list", "patch", "delete"} <= resource.verbs:
             continue
         try:
-            listing = await cluster.list(resource, labels=f"{PARENT_PREFIX}{parent.uid}", metadata=True)
+            listings = [await cluster.list(resource, labels=selector, metadata=True) for selector in selectors]
         except (Forbidden, Gone):
             continue
-        for manifest in listing.items:
+        for manifest in (item for listing in listings for item in listing.items):
             record = _recovered(manifest, resource, parent)
             if record is not None:
                 records[record.key] = record
@@ -34,7 +36,7 @@ async def recover(cluster: Cluster, parent: Parent, kinds: Iterable[Resource] | 
 def _recovered(manifest: Manifest, resource: Resource, parent: Parent) -> Record | None:
     live = observe(manifest)
     mine = live.held_by(parent.manager)
-    if mine is None:
+    if mine is None and not _of_template_operator(manifest, parent):
         return None
     protected = PROTECTED in (manifest["metadata"].get("labels") or {})
     ref = Ref.of(manifest)
@@ -46,6 +48,12 @@ def _recovered(manifest: Manifest, resource: Resource, parent: Parent) -> Record
         tenant="",
         policy=Policy(protect=protected, deletion=Deletion.REMOVE),
         uid=live.uid,
-        created=mine.mark == "created",
-        fields=mine.fields,
+        created=mine is None or mine.mark == "created",
+        fields=mine.fields if mine else "",
     )
+
+
+def _of_template_operator(manifest: Manifest, parent: Parent) -> bool:
+    """Whether Template Operator applied the object for this v2 instance. Its field manager then owns the instance's label."""
+    owned = (entry_of(manifest, parent.manager) or {}).get("f:metadata", {}).get("f:labels", {})
+    return f"f:{INSTANCE_UID}" in owned and (manifest["metadata"].get("labels") or {}).get(INSTANCE_UID) == parent.uid

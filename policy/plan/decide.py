@@ -237,9 +237,11 @@ def _let_go(item: Item, owner: Owner) -> Decision:
         return Decision(item, Verb.SKIP, Reason.ABSENT)
     if not _ours(item, owner) or _taken_over(item, owner) or _given_away(live, owner):
         return Decision(item, Verb.SKIP, Reason.REPLACED)
-    if live.terminating and owner.finalizer not in live.finalizers:
+    if live.terminating and owner.finalizer in live.finalizers:
+        return Decision(item, Verb.REMOVE, Reason.TERMINATING, created=True)
+    if live.terminating:
         return after_delete(item, owner)
-    if live.terminating or item.namespace_terminating:
+    if item.namespace_terminating:
         return Decision(item, Verb.SKIP, Reason.TERMINATING, _WAITING)
     return _prune(item, live, owner)
 

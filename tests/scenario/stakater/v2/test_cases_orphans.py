@@ -53,3 +53,25 @@ def test_case_b32_an_instance_whose_status_was_wiped_still_takes_down_all_it_mad
     manager.start()
     stage.gone(instance)
     eventually(lambda: [stage.api.get(config(name, stage.home)).expect(404) for name in ("one", "two")])
+
+
+def test_an_instance_cleans_up_the_objects_that_template_operator_applied(stage: TemplateStage) -> None:
+    """They are not in the inventory. A label that Template Operator's field manager does not own proves nothing."""
+    instance = stage.v2_instance("app", stage.v2_template("app", stage.home, settings("one")), stage.home)
+    labels = {f"{V2}/instance-uid": instance["metadata"]["uid"]}
+    for name, annotations in (("one", {}), ("terminating", {}), ("kept", {f"{V2}/deletion-policy": "Orphan"})):
+        manifest = config_map(name, {"a": "1"}, stage.home, labels=labels, annotations=annotations)
+        manifest["metadata"]["finalizers"] = [OUTPUT_FINALIZER]
+        stage.api.apply(manifest, manager="template-operator").expect(201)
+    copy = stage.create(config_map("copy", {"a": "1"}, stage.home, labels=labels))
+    stage.api.merge_patch(instance, {"metadata": {"finalizers": [f"{V2}/template-instance"]}}).expect(200)
+    status = {"firstAppliedAt": "2026-01-01T00:00:00Z", "trackedGVKs": ["/v1/ConfigMap"]}
+    stage.api.merge_patch(instance, {"status": status}, subresource="status").expect(200)
+    stage.api.delete(config("terminating", stage.home)).expect(200)
+    stage.api.delete(instance).expect(200)
+    stage.manager()
+    stage.gone(instance)
+    for name in ("one", "terminating"):
+        stage.api.get(config(name, stage.home)).expect(404)
+    assert not stage.read(config("kept", stage.home))["metadata"].keys() & {"labels", "finalizers"}
+    assert stage.read(copy) == copy
