@@ -20,6 +20,7 @@ from manager.reconcile.sources import Inputs, Source
 from policy.account import Accounts, account
 from policy.plan.apply_condition import uses_now
 from policy.plan.decide import Item, Owner, decide
+from policy.plan.former_hooks import sparing_hooks
 from policy.plan.gate import Open, gate
 from policy.plan.hints import Finding, ScopeHints, scope_hints
 from policy.plan.order import Plan, in_apply_order
@@ -240,8 +241,15 @@ async def _items(
     live_reader = _live_reader(plan_ctx, parent, actor)
     desired = [target for key, target in rendering.desired.items() if request.only is None or key in request.only]
     staying = await _staying(plan_ctx, live_reader, parent, desired, records, request)
+    hooks = [hook for instance in rendering.instances.values() for hook in instance.hooks]
     leaving = [
-        _leaving(live_reader, parent, record, known=_is_known(record, rendering, intent, plan_ctx), request=request)
+        _leaving(
+            live_reader,
+            parent,
+            sparing_hooks(record, hooks),
+            known=_is_known(record, rendering, intent, plan_ctx),
+            request=request,
+        )
         for key, record in records.items()
         if key not in rendering.desired and key not in rendering.noted and _looked_at(record, request, plan_ctx)
     ]

@@ -1,16 +1,39 @@
-"""Decides which Helm hooks of a chart an instance applies."""
+"""Decides which Helm hooks of a chart an instance applies: the install hooks in v1, and none in v2."""
 
-from apis.meta import Manifest
+import re
+
+from apis.meta import Manifest, Ref, split_api_version, text_at
 
 HOOK = "helm.sh/hook"
 AT_INSTALL = frozenset({"pre-install", "post-install"})
 
+_FIRST_TEMPLATE = re.compile(r"^---\n# Source: (?![^/\n]+(?:/charts/[^/\n]+)*/crds/)", re.MULTILINE)
+
+
+def is_hook(manifest: Manifest) -> bool:
+    """Whether Helm keeps a rendered object out of the release manifest. The value of the annotation does not matter."""
+    metadata = manifest.get("metadata")
+    annotations = metadata.get("annotations") if isinstance(metadata, dict) else None
+    return isinstance(annotations, dict) and HOOK in annotations
+
+
+def crd_files(output: str) -> str:
+    """The start of the output of `helm template` that comes from `crds/` folders. Helm ignores hook annotations there."""
+    found = _FIRST_TEMPLATE.search(output)
+    return output[: found.start()] if found else output
+
+
+def hook_ref(manifest: Manifest) -> Ref:
+    """The identity of a hook. Hooks are not validated, and often have `generateName` instead of a name."""
+    group, version = split_api_version(text_at(manifest, "apiVersion"))
+    name = text_at(manifest, "metadata", "name") or text_at(manifest, "metadata", "generateName")
+    return Ref(group, version, text_at(manifest, "kind"), text_at(manifest, "metadata", "namespace"), name)
+
 
 def installs(manifest: Manifest) -> bool:
-    """Is this object there from an installation on? True of whatever is no hook, and of hooks that run when a chart is installed.
+    """Whether a v1 instance applies this object: it is no hook, or an install hook.
 
-    Nothing here is a moment of a release, so that the hooks of other moments (deletion, rollback, upgrade, test) would run at
-    once and for nothing: the job that a chart runs before it is deleted would clean up what was just applied.
+    Other hooks would run at the wrong time. For example, a pre-delete Job would clean up what was just applied.
     """
     metadata = manifest.get("metadata")
     annotations = metadata.get("annotations") if isinstance(metadata, dict) else None

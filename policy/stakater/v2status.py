@@ -102,6 +102,7 @@ class Summary:
     outputs: tuple[str, ...] | None = None
     count: int = 0
     unenforced: bool = False  # the mode is strict, but its webhook is not registered
+    hooks: str = ""  # the message about the Helm hooks that are not applied
     deleting: bool = False  # the instance is being deleted
     terminating: tuple[str, ...] = ()  # a line for each pruned object that waits for another controller's finalizer
     parameters: str = ""  # the message of ParametersValid if it is True
@@ -143,13 +144,13 @@ _Row = tuple[str, str, str, str]
 
 
 def _rows(summary: Summary) -> Iterator[_Row]:
-    yield from _stages(summary.failure, summary.parameters)
+    yield from _stages(summary.failure, summary.parameters, summary.hooks)
     if summary.failure is None:
         yield from _extras(summary)
     yield _ready(summary)
 
 
-def _stages(failure: StageFailure | None, parameters: str) -> Iterator[_Row]:
+def _stages(failure: StageFailure | None, parameters: str, hooks: str) -> Iterator[_Row]:
     if failure is not None and failure.stage is None:
         return
     for stage in Stage:
@@ -159,7 +160,7 @@ def _stages(failure: StageFailure | None, parameters: str) -> Iterator[_Row]:
         if stage is Stage.PARAMETERS:
             yield stage, "True", V2Reason.PARAMETERS, parameters
         else:
-            yield stage, "True", V2Reason.SUCCESS, ""
+            yield stage, "True", V2Reason.SUCCESS, hooks if stage is Stage.RENDERED else ""
 
 
 def _extras(summary: Summary) -> Iterator[_Row]:
@@ -187,6 +188,12 @@ def _ready(summary: Summary) -> _Row:
         return "Ready", "False", Reason.DELETION_BLOCKED if summary.deleting else Reason.DISPOSAL_FAILED, message
     waiting = f"; {still_terminating(summary.terminating)}" if summary.terminating else ""
     return "Ready", "True", V2Reason.RECONCILED, f"reconciled {summary.count} resources{waiting}"
+
+
+def skipped_hooks(hooks: Collection[Ref]) -> str:
+    """The message of the condition Rendered about the Helm hooks of a chart. It is empty if there are none."""
+    head = "Helm hooks are not created; if the chart needs these objects, create them with another Template"
+    return summarize(head, [f"{hook.kind} {hook.name}" for hook in hooks]) if hooks else ""
 
 
 def still_terminating(lines: Collection[str]) -> str:

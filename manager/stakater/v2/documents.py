@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any
 
+from apis.meta import Ref
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from apis.stakater.v2template import Helm, TemplateSpec
@@ -15,7 +16,7 @@ from manager.render.pool import Renderer
 from manager.stakater.errors import with_reason
 from manager.stakater.v2.release import ReadSecret, chart_of, release_of
 from policy.plan.placement import check_document
-from policy.stakater.hooks import installs
+from policy.stakater.hooks import crd_files, hook_ref, is_hook
 
 MOST = 500
 """Objects of one instance: as many as its status lists, since what is not listed could not be taken back."""
@@ -53,14 +54,24 @@ class Engines:
 
     async def documents(self, spec: TemplateSpec, context: TemplateData) -> Sequence[Document]:
         """The documents, each with an identity. Raises problems with reason TemplateExecutionFailed or RepositoryUnreachable."""
-        if spec.helm is not None:
-            title, text = "helm", await self._chart(spec.helm, context)
-        else:
-            title, text = GOTEMPLATE, await self._text(context.job(GOTEMPLATE, spec.gotemplate or ""))
+        return (await self.render(spec, context))[0]
+
+    async def render(self, spec: TemplateSpec, context: TemplateData) -> tuple[Sequence[Document], tuple[Ref, ...]]:
+        """The `documents`, and the Helm hooks that are left out of them."""
+        if spec.helm is None:
+            return _checked(await self._parse(await self._text(context.job(GOTEMPLATE, spec.gotemplate or "")), GOTEMPLATE)), ()
+        text = await self._chart(spec.helm, context)
+        found = await self._parse(text, "helm")
+        annotated = any(is_hook(one.manifest) and one.manifest.get("kind") == "CustomResourceDefinition" for one in found)
+        crds = len(await self._parse(crd_files(text), "helm")) if annotated else 0
+        hooks = tuple(hook_ref(one.manifest) for one in found[crds:] if is_hook(one.manifest))
+        return _checked([*found[:crds], *(one for one in found[crds:] if not is_hook(one.manifest))]), hooks
+
+    async def _parse(self, text: str, title: str) -> list[Document]:
         (found,) = await self.renderer.manifests([text], title)
         if isinstance(found, Problem):
             raise executing(found)
-        return _checked([one for one in found if installs(one.manifest)] if spec.helm else found)
+        return found
 
     async def values(self, helm: Helm, context: TemplateData) -> str:
         """The YAML mapping of a release's values. Raises Invalid, Unavailable."""

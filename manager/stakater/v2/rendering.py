@@ -50,11 +50,11 @@ async def _made(
         own = await reader.as_account(instance.reader, plan_ctx.accounts) if instance.reader else reader
         read = await own.values(instance.parameters)
         parameters = resolve(spec.parameters, instance.parameters, read)
-        documents = await _documents(plan_ctx, reader, spec, instance, parameters, now)
+        documents, hooks = await _documents(plan_ctx, reader, spec, instance, parameters, now)
     except Problem as problem:
         return problem
     resolved = tuple(_resolved(inputs, instance, parameters, read))
-    return RenderedInstance(template, documents, resolved, unserved=own.inputs.unserved)
+    return RenderedInstance(template, documents, resolved, unserved=own.inputs.unserved, hooks=hooks)
 
 
 def _template(plan_ctx: PlanContext, ref: Ref) -> tuple[Manifest, TemplateSpec]:
@@ -77,13 +77,13 @@ async def _documents(
     instance: Instance,
     parameters: Mapping[str, Any],
     now: datetime,
-) -> Sequence[Document]:
+) -> tuple[Sequence[Document], Sequence[Ref]]:
     """Credentials of charts are read as the account of the family, and never leave the Template's namespace."""
     parent = reader.inputs.parent
     secrets = [parameters[one.name] for one in instance.parameters if _secret(one)]
     context = TemplateData(parameters, parent.name, reader.home, parent.labels, bool(secrets), frozenset(_texts(secrets)))
     engines = Engines(plan_ctx.renderer, library(plan_ctx).charts, partial(reader.secret, instance.template.namespace), now)
-    documents = await engines.documents(spec, context)
+    documents, hooks = await engines.render(spec, context)
     for document in documents:
         check_output(Ref.of(document.manifest), plan_ctx.reserved, document.source)
         check_deletion_policy(document.manifest, document.source)
@@ -94,7 +94,7 @@ async def _documents(
             write_options=write_options(spec.sync, secret=bool(secrets), manifest=document.manifest),
         )
         for document in documents
-    ]
+    ], hooks
 
 
 def _secret(parameter: ParameterValue) -> bool:

@@ -8,6 +8,7 @@ import pytest
 from apis.meta import Manifest
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
+from manager.reconcile.rendered import RenderedInstance
 from manager.render.helm.archives import RepositoryUnreachable
 from manager.render.helm.chart import ChartRef
 from manager.render.helm.charts import Charts
@@ -138,15 +139,23 @@ async def test_a_chart_that_cannot_be_had_is_told_from_one_that_cannot_be_render
     assert "add it to the image, or pass its path with --helm" in str(problems[2])
 
 
-async def test_hooks_that_run_at_other_times_than_an_installation_are_left_out(bench: Make) -> None:
-    """The job that a chart runs before it is deleted would clean up what was just applied."""
+async def test_no_hook_is_an_object_of_the_instance(bench: Make) -> None:
+    """A hook needs no name. A file in the folder `crds` is never a hook."""
 
-    def hook(event: str) -> str:
-        return f"apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: {event}, annotations: {{helm.sh/hook: {event}}}}}\n"
+    def hook(path: str, kind: str, name: str, event: str = "pre-install") -> str:
+        metadata = f"{{{name}, annotations: {{helm.sh/hook: {event}}}}}"
+        return f"---\n# Source: app/{path}.yaml\napiVersion: v1\nkind: {kind}\nmetadata: {metadata}\n"
 
-    recorder = Recorder(text="---\n".join(map(hook, ("pre-install", "pre-delete", "test"))))
-    found = await bench(charts=recorder).manifests(template(None, helm=helm()), instance())
-    assert [one["metadata"]["name"] for one in found] == ["pre-install"]
+    text = (
+        hook("charts/db/crds/a", "CustomResourceDefinition", "name: installed")
+        + hook("templates/crds/b", "CustomResourceDefinition", "name: templated")
+        + hook("templates/c", "Pod", "generateName: migrate-", "post-install")
+        + hook("templates/d", "Pod", "name: cleanup", "pre-delete")
+    )
+    made = await bench(charts=Recorder(text=text)).made(template(None, helm=helm()), instance())
+    assert isinstance(made, RenderedInstance)
+    assert [one.manifest["metadata"]["name"] for one in made.documents] == ["installed"]
+    assert [one.name for one in made.hooks] == ["templated", "migrate-", "cleanup"]
 
 
 async def test_values_of_secrets_are_withheld_from_what_helm_says(bench: Make, recorder: Recorder) -> None:

@@ -1,0 +1,23 @@
+"""Keeps the objects that release 0.1.0 created from Helm hooks, now that v2 instances do not apply hooks."""
+
+from collections.abc import Iterable
+from dataclasses import replace
+
+from apis.intent import Deletion
+from apis.meta import Ref
+from apis.record import Record
+
+DISPOSABLE = frozenset({("batch", "Job"), ("", "Pod")})
+"""The kinds of hooks that are deleted. Any other hook may contain data, or be in use: a Secret, a volume claim, a CRD."""
+
+
+def sparing_hooks(record: Record, hooks: Iterable[Ref]) -> Record:
+    """The record of a target that is no longer applied, with the deletion policy Orphan if the chart has it as a hook."""
+    key = record.key
+    named = any(
+        (hook.group, hook.kind, hook.name) == (key.group, key.kind, key.name)
+        and (record.cluster_scoped or (hook.namespace or record.unit) == key.namespace)
+        for hook in hooks
+    )
+    spared = named and (key.group, key.kind) not in DISPOSABLE
+    return replace(record, policy=replace(record.policy, deletion=Deletion.ORPHAN)) if spared else record
