@@ -25,6 +25,7 @@ from policy.ssa.merge_lists import Lists, Member, atomic, leave, lists_in, merge
 from policy.ssa.ownership import controller_of, entry_of, extract, field_manager, pointer
 from policy.ssa.paths import parse
 from policy.ssa.payload import SERVER_SET, Desired, is_mark, payload
+from policy.ssa.retention import Retention
 from policy.ssa.simulate import same
 
 
@@ -53,7 +54,14 @@ def may_release_maps(decision: Decision) -> bool:
     """Whether the manifest of an adopted object has changed. Reading the object then protects its unowned keys."""
     desired, record = decision.item.desired, decision.item.record
     changed = desired is not None and record is not None and bool(record.payload) and record.payload != desired.digest
-    return changed and decision.verb == Verb.APPLY and not decision.created
+    return changed and decision.verb == Verb.APPLY and _has_unowned_keys(decision)
+
+
+def _has_unowned_keys(decision: Decision) -> bool:
+    """Whether the object may have content without a field manager: it was adopted, or an earlier v2 instance may have kept it."""
+    desired, live = decision.item.desired, decision.item.live
+    kept = desired is not None and desired.write_options.take and live is not None and live.retention is not Retention.DELETE
+    return kept or not decision.created
 
 
 def reclaimed_entries(decision: Decision, owner: Owner, found: Manifest) -> Entries:
@@ -111,7 +119,8 @@ def prepare_apply(decision: Decision, owner: Owner, found: Manifest, stored: Lis
             manifest = ignoring(manifest, found, fields, parse(path))
         manifest = restore_identity(_ours(manifest, desired), desired.manifest, desired.write_options.keep)
     wanted = atomic({**lists_in(manifest, desired.policy.merge_lists), **(stored or {})}, found)
-    before += leave(found, member(decision, owner), merging=wanted, manifest=manifest, shelter=not created)
+    shelter = _has_unowned_keys(replace(decision, created=created))
+    before += leave(found, member(decision, owner), merging=wanted, manifest=manifest, shelter=shelter)
     manifest = merged(manifest, wanted, found, member(decision, owner))
     uid, version = found["metadata"]["uid"], found["metadata"]["resourceVersion"]
     desired = replace(desired, manifest=manifest)

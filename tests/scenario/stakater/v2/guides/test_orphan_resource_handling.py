@@ -182,6 +182,20 @@ def test_the_annotation_on_the_live_object_decides(stage: TemplateStage) -> None
     stage.api.get(config("removed", stage.home)).expect(404)
 
 
+def test_a_later_instance_does_not_remove_the_keys_of_a_kept_object(stage: TemplateStage) -> None:
+    """These keys have no field manager, so the API server would remove them together with the last key of the instance."""
+    stage.manager()
+    first = stage.v2_instance("app", stage.v2_template("app", stage.home, annotated("one", {})), stage.home)
+    stage.phase(first)
+    annotate(stage, "one", ORPHAN)
+    stage.delete(first)
+    template = stage.v2_template("next", stage.home, settings("one", "{b: '2'}"), sync=REVERT)
+    stage.phase(stage.v2_instance("next", template, stage.home))
+    edit(stage, template, gotemplate=settings("one", "null"))
+    live = stage.becomes(config("one", stage.home), lambda live: "b" not in live.get("data", {}))
+    assert live.get("data") == {"a": "1"}
+
+
 def test_an_unknown_deletion_policy_in_the_template_applies_nothing(stage: TemplateStage) -> None:
     """The message names the object and the valid values."""
     stage.manager()
