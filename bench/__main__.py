@@ -8,6 +8,7 @@ import uvloop
 
 from bench.expressions import measure as measure_expressions
 from bench.fanout import Shape, measure
+from bench.gotemplates import measure as measure_gotemplates
 from bench.permits import measure as measure_permits
 from bench.servers import compare
 from bench.stand import Stand
@@ -29,7 +30,11 @@ def main() -> int:
     parser.add_argument("--cel", action="store_true", help="only compare Copyhold's CEL engine with other engines")
     parser.add_argument("--permits", action="store_true", help="only measure how fast expired permits are revoked")
     parser.add_argument("--templates", action="store_true", help="only measure a Template in 300 namespaces")
+    parser.add_argument("--gotemplate", action="store_true", help="only measure a Go template with 900,000 iterations")
     arguments = parser.parse_args()
+    if arguments.gotemplate:
+        measure_gotemplates(_say)
+        return 0
     if arguments.templates:
         with RealServer(find()) as templated, _runner() as runner:
             runner.run(measure_templates(Stand(templated.access), _say))

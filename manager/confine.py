@@ -50,6 +50,14 @@ def allow_cpu(seconds: int) -> None:
         resource.setrlimit(resource.RLIMIT_CPU, (soft, resource.getrlimit(resource.RLIMIT_CPU)[1]))
 
 
+def resident_memory() -> int:
+    """The bytes of memory that this process uses now. 0 on a system without /proc."""
+    try:
+        return int(Path("/proc/self/statm").read_bytes().split()[1]) * resource.getpagesize()
+    except OSError:
+        return 0
+
+
 def _capped(name: int, most: int) -> int:
     """An unprivileged process cannot exceed its hard limit."""
     _, hard = resource.getrlimit(name)

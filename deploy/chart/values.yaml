@@ -70,6 +70,9 @@ templatesV2:
   # that Templates render, and get, list and watch on each kind that parameters read.
   additionalRules: []
 
+# The number of steps after which a Go template fails. See "Go templates" in docs/reference/template-operator.md.
+maxTemplateSteps: 100000000
+
 # Helm charts that Templates render. The image does not contain helm: docs/guides/template-operator.md shows how to add it.
 charts:
   # The size of the volume for downloaded charts. It counts towards the container's memory limit.

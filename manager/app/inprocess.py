@@ -19,6 +19,7 @@ from manager.reconcile.state import ParentState
 from manager.render.coercion import Schemas
 from manager.render.helm.charts import Charts
 from manager.render.pool import Renderer
+from manager.render.wire import TEMPLATE_STEPS, WorkerLimits
 from manager.transport.client import Client
 from manager.transport.endpoint import Endpoint
 
@@ -66,6 +67,7 @@ class Wiring:
     clock: OffsetClock = field(default_factory=OffsetClock)
     webhook: LocalWebhook | None = None
     charts: Charts | None = None
+    max_template_steps: int = TEMPLATE_STEPS
 
 
 @asynccontextmanager
@@ -78,7 +80,7 @@ async def in_process(wiring: Wiring, begun: Callable[[Cache], None] = lambda _ca
         client = Client(wiring.endpoint)
         stack.push_async_callback(client.close, 1.0)
         cluster = ApiCluster(client)
-        renderer = Renderer()
+        renderer = Renderer(limits=WorkerLimits(template_steps=wiring.max_template_steps))
         stack.push_async_callback(renderer.close)
         permits = None
         if wiring.webhook is not None:

@@ -119,7 +119,11 @@ async def replica(settings: Settings) -> AsyncIterator["asyncio.Future[None]"]:
         budget = memory.budget(settings.render_workers, charts=settings.families != NATIVE)
         renderer = Renderer(
             workers=budget.render.count,
-            limits=WorkerLimits(memory=budget.render.each, resident=min(WorkerLimits().resident, budget.render.each // 2)),
+            limits=WorkerLimits(
+                memory=budget.render.each,
+                resident=min(WorkerLimits().resident, budget.render.each // 2),
+                template_steps=settings.max_template_steps,
+            ),
             rendered=metrics.rendered,
             restarted=metrics.render_worker_restarted,
         )

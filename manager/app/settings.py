@@ -6,6 +6,7 @@ from dataclasses import dataclass, field, replace
 from apis.intent import Family, Identity
 from apis.kind import NATIVE, Kind
 from manager.admission.serve import Serving, serving
+from manager.render.wire import TEMPLATE_STEPS
 from manager.stakater.environment import Switches
 from policy.account import Accounts, by_family
 from policy.chart_addresses import Network
@@ -35,6 +36,7 @@ class Settings:
     helm: tuple[str, ...] = ()
     chart_addresses: tuple[Network, ...] = ()
     allow_chart_digest_mismatch: bool = field(default=False, kw_only=True)
+    max_template_steps: int = field(default=TEMPLATE_STEPS, kw_only=True)
     namespace: str = "copyhold-system"
     listen: str = ""
     identity: str = field(default_factory=socket.gethostname)

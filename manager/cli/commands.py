@@ -38,6 +38,7 @@ from manager.cli.family_options import (
     family_option,
     helm_option,
     template_account_option,
+    template_steps_option,
     template_v2_account_option,
 )
 from manager.cli.init import init
@@ -227,6 +228,7 @@ def release(kind: str, name: str, namespace: str, force: bool, kubeconfig: str |
 @helm_option
 @chart_addresses_option
 @digest_mismatch_option
+@template_steps_option
 @default_account_option
 @namespace_option
 @failing_plainly
@@ -280,6 +282,7 @@ def up(
 @helm_option
 @chart_addresses_option
 @digest_mismatch_option
+@template_steps_option
 @namespace_option
 @click.option(
     "--kubeconfig",
@@ -306,6 +309,7 @@ def test(
     helm: tuple[str, ...],
     chart_addresses: tuple[Network, ...],
     allow_chart_digest_mismatch: bool,
+    max_template_steps: int,
     namespace: str,
     admission_url: str | None,
     kubeconfig: str | None,
@@ -350,6 +354,7 @@ def test(
         allow_chart_digest_mismatch,
         say_warning,
         leaving=timeout,
+        max_template_steps=max_template_steps,
     )
     return in_loop(run_examples(examples, output, run_options, kubeconfig, context))
 

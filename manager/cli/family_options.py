@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 import click
 
 from manager.cli.common import FILE, account
+from manager.render.wire import TEMPLATE_STEPS
 
 if TYPE_CHECKING:
     from apis.intent import Family
@@ -74,6 +75,14 @@ digest_mismatch_option = click.option(
     "--allow-chart-digest-mismatch",
     is_flag=True,
     help="Accept a chart archive that does not match the digest in its repository's index, as helm does, and log a warning.",
+)
+template_steps_option = click.option(
+    "--max-template-steps",
+    type=click.IntRange(min=1, max=10**15),
+    metavar="STEPS",
+    default=TEMPLATE_STEPS,
+    show_default=True,
+    help="The number of steps after which a Go template fails. A step is about one action, function call or iteration.",
 )
 take_over_option = click.option(
     "--take-over",

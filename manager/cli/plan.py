@@ -34,8 +34,10 @@ from manager.cli.family_options import (
     digest_mismatch_option,
     helm_option,
     template_account_option,
+    template_steps_option,
     template_v2_account_option,
 )
+from manager.render.wire import TEMPLATE_STEPS, WorkerLimits
 
 if TYPE_CHECKING:
     from apis.intent import Identity
@@ -71,7 +73,7 @@ def source_options(command: F) -> F:
     """Add the options from which a `PlanSources` is built."""
     cluster = (files_option, kubeconfig_option, context_option, default_account_option, allowed_accounts_option, namespace_option)
     charts = (helm_option, chart_addresses_option, digest_mismatch_option)
-    for option in reversed((*cluster, template_account_option, template_v2_account_option, *charts)):
+    for option in reversed((*cluster, template_account_option, template_v2_account_option, template_steps_option, *charts)):
         command = option(command)
     return command
 
@@ -93,6 +95,7 @@ class PlanSources:
     validate: bool = True
     render_only: bool = False
     allow_chart_digest_mismatch: bool = False
+    max_template_steps: int = TEMPLATE_STEPS
 
     @property
     def accounts(self) -> Accounts:
@@ -129,7 +132,7 @@ async def looking(view: PlanSources, progress: Callable[[str], None], *, needs_p
     found = _read(view, needs_parent=needs_parent)
     folder = Folder(found)
     async with AsyncExitStack() as stack:
-        renderer = Renderer()
+        renderer = Renderer(limits=WorkerLimits(template_steps=view.max_template_steps))
         stack.push_async_callback(renderer.close)
         if needs_parent:
             await _check_permit_templates(found, renderer)

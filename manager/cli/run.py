@@ -28,6 +28,7 @@ from manager.cli.family_options import (
     resolve_kinds,
     take_over_option,
     template_account_option,
+    template_steps_option,
     template_v2_account_option,
 )
 from policy.plan.backoff import ACCOUNT_GRACE
@@ -91,6 +92,7 @@ def _address() -> str:
 @helm_option
 @chart_addresses_option
 @digest_mismatch_option
+@template_steps_option
 @default_account_option
 @allowed_accounts_option
 @namespace_option

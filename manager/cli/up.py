@@ -22,6 +22,7 @@ from manager.embedded import kubeconfig
 from manager.embedded.cluster import Embedded
 from manager.embedded.storage.journal import InUse
 from manager.examples.load import Load, load
+from manager.render.wire import TEMPLATE_STEPS
 from policy.account import Accounts, by_family
 from policy.chart_addresses import Network
 
@@ -42,6 +43,7 @@ class UpSettings:
     helm: tuple[str, ...] = ()
     chart_addresses: tuple[Network, ...] = ()
     allow_chart_digest_mismatch: bool = False
+    max_template_steps: int = TEMPLATE_STEPS
 
     @property
     def accounts(self) -> Accounts:
@@ -89,7 +91,8 @@ async def _work(settings: UpSettings, loaded: Load, place: Path) -> None:
         try:
             accounts = replace(settings.accounts, families={**loaded.accounts, **settings.accounts.families})
             options = Options(accounts, families=settings.families | loaded.families)
-            await live(f"{_export(place)}   {cluster.url}", where, options, [loaded.setup], charts)
+            head = f"{_export(place)}   {cluster.url}"
+            await live(head, where, options, [loaded.setup], charts, settings.max_template_steps)
         finally:
             await charts.close()
 

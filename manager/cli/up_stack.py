@@ -31,6 +31,7 @@ from manager.permits.controller import events
 from manager.permits.controller.context import PermitObserver
 from manager.reconcile.context import Observer
 from manager.render.helm.charts import Charts
+from manager.render.wire import TEMPLATE_STEPS
 from manager.telemetry.events import EventType, Notice, Recorder
 from manager.telemetry.metrics import Metrics
 from manager.transport.client import Client
@@ -46,7 +47,14 @@ BURST = 0.1
 """Seconds that are waited for more to happen before the board is drawn."""
 
 
-async def live(head: str, endpoint: Endpoint, options: Options, setups: Sequence[Setup], charts: Charts) -> None:
+async def live(
+    head: str,
+    endpoint: Endpoint,
+    options: Options,
+    setups: Sequence[Setup],
+    charts: Charts,
+    max_template_steps: int = TEMPLATE_STEPS,
+) -> None:
     """Work until it is cancelled. `head` is the first line of the view. Raises the problems that keep it from going on."""
     client = Client(endpoint)
     try:
@@ -59,7 +67,15 @@ async def live(head: str, endpoint: Endpoint, options: Options, setups: Sequence
         for manifest in webhook.home:
             await DynamicClient(cluster).apply(manifest, manager=MANAGER, force=True)
         told = Observer(event=_both(view.watcher, recorder), dropped=view.watcher.dropped)
-        wiring = Wiring(endpoint, options, observer=told, settled=view.watcher.settled, webhook=webhook, charts=charts)
+        wiring = Wiring(
+            endpoint,
+            options,
+            observer=told,
+            settled=view.watcher.settled,
+            webhook=webhook,
+            charts=charts,
+            max_template_steps=max_template_steps,
+        )
         async with in_process(wiring) as controller:
             await _together(recorder.run(), view.show(controller), _load(DynamicClient(cluster), setups))
     finally:

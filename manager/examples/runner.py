@@ -35,6 +35,7 @@ from manager.install.uninstall import managers
 from manager.kube.client import ApiCluster
 from manager.kube.dynamic import RETRY_INTERVAL, RETRY_TIMEOUT, DynamicClient, with_retries
 from manager.render.helm.charts import Charts
+from manager.render.wire import TEMPLATE_STEPS
 from manager.transport.client import Client
 from manager.transport.endpoint import Endpoint
 from policy.account import Accounts
@@ -99,6 +100,7 @@ class RunOptions:
     allow_chart_digest_mismatch: bool = False
     warn: Callable[[str], None] | None = None  # receives each warning of the API server once
     leaving: float = field(kw_only=True)
+    max_template_steps: int = field(default=TEMPLATE_STEPS, kw_only=True)
 
     def options(self, example: Example) -> Options:
         """For the manager."""
@@ -181,7 +183,10 @@ class _Runner:
             allow_digest_mismatch=self.run_options.allow_chart_digest_mismatch,
         )
         self.stack.push_async_callback(charts.close)
-        wiring = Wiring(self.endpoint, options, elector, clock=self.clock, webhook=webhook, charts=charts)
+        steps = self.run_options.max_template_steps
+        wiring = Wiring(
+            self.endpoint, options, elector, clock=self.clock, webhook=webhook, charts=charts, max_template_steps=steps
+        )
         self.manager: InProcess = await self.stack.enter_async_context(
             in_process(wiring, begun=lambda cache: _tell(elector, cache))
         )

@@ -2,7 +2,7 @@
 
 import os
 from collections import OrderedDict
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 
@@ -13,12 +13,13 @@ from apis.reasons import Reason
 from manager.render import text, wire
 from manager.render.gotemplate import sprig
 from manager.render.gotemplate.bounds import ExecutionBudget
-from manager.render.gotemplate.errors import TemplateError
+from manager.render.gotemplate.errors import Exceeded, TemplateError
 from manager.render.gotemplate.function import Functions
 from manager.render.gotemplate.functions import FUNCTIONS
 from manager.render.gotemplate.template import GoTemplate, parse
 from manager.render.gotemplate.value import decoded
 from manager.render.group import expand
+from manager.render.supervisor import Supervisor
 from manager.render.tree import Tree
 
 ALL: Functions = {**FUNCTIONS, **sprig.FUNCTIONS}
@@ -58,23 +59,45 @@ class Parsed:
 PARSED = Parsed()
 
 
-def execute(job: Tree, now: datetime, limits: wire.WorkerLimits) -> Tree:
+def supervised(job: Tree, now: datetime, limits: wire.WorkerLimits, pause: Callable[[], None] | None) -> Tree:
+    """The answer for one job: `wire.LONG`, the result of `execute`, or {"failure": message, "exceeded": whether at a limit}.
+
+    The last two also have "repeatable": whether the same job can be expected to give the same answer.
+    """
+    supervisor = Supervisor(limits, pause)
+    try:
+        return execute(job, now, limits, supervisor.budget) | {"repeatable": supervisor.budget.repeatable}
+    except Invalid as problem:
+        if supervisor.stopped_as_long:
+            return wire.LONG
+        exceeded = isinstance(problem, _OverLimit)
+        return {"failure": problem.message, "exceeded": exceeded, "repeatable": exceeded or supervisor.budget.repeatable}
+
+
+class _OverLimit(Invalid):
+    """A template reached one of its limits."""
+
+
+def execute(job: Tree, now: datetime, limits: wire.WorkerLimits, budget: ExecutionBudget | None = None) -> Tree:
     """The text of one job as {"text", "lines", "inputs"} (`output.RenderedText`).
 
     Raises Invalid, which names the template's line and quotes no secret data.
     """
     template = PARSED.template(job["name"], job["text"])
     inputs = len(orjson.dumps(job["data"]))
+    budget = budget or ExecutionBudget(steps=limits.template_steps)
+    budget.output = limits.job + inputs
     try:
         made = template.execute(
             decoded(job["data"]),
             missingkey="error" if job["missing_error"] else "default",
-            budget=ExecutionBudget(output=limits.job + inputs),
+            budget=budget,
             now=now,
             random=os.urandom,
         )
     except TemplateError as error:
-        raise Invalid(Reason.RENDER_FAILED, error.safe if job["secret"] else error.message) from None
+        problem = _OverLimit if isinstance(error.__cause__, Exceeded) else Invalid
+        raise problem(Reason.RENDER_FAILED, error.safe if job["secret"] else error.message) from None
     return {"text": str(made), "lines": list(made.lines), "inputs": inputs}
 
 

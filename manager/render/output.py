@@ -22,25 +22,39 @@ class RenderedText(str):
         return made
 
 
-def output(source: str, pieces: Iterable[tuple[int, str]]) -> RenderedText:
-    """The text of what a template wrote: from where in its source, and what. Pure.
+class LineMap:
+    """Finds the template line of each output line, while the output is written."""
 
-    A piece is either a part of the source, or what an action made: all lines of that come from the action's.
-    """
-    breaks = _breaks(source)
-    written: list[str] = []
-    lines: list[int] = []
-    fresh = True
-    for at, piece in pieces:
-        written.append(piece)
-        if not piece or len(lines) > MOST:
-            continue
-        literal = source.startswith(piece, at)
-        starts = [0] if fresh else []
-        starts += [place + 1 for place in _breaks(piece[:-1])]
-        lines += [bisect_left(breaks, at + start if literal else at) + 1 for start in starts]
-        fresh = piece.endswith("\n")
-    return RenderedText("".join(written), lines if len(lines) <= MOST else ())
+    def __init__(self, source: str) -> None:
+        self._source = source
+        self._breaks = _breaks(source)
+        self._lines: list[int] = []
+        self._fresh = True
+
+    @property
+    def lines(self) -> Sequence[int]:
+        """The value of `RenderedText.lines`."""
+        return self._lines if len(self._lines) <= MOST else ()
+
+    def add(self, pieces: Iterable[tuple[int, str]]) -> None:
+        """Add pieces of output, each with its offset in the source. All lines that an action writes get the action's line."""
+        for at, piece in pieces:
+            if len(self._lines) > MOST:
+                return
+            if not piece or not (self._fresh or "\n" in piece):
+                continue
+            literal = self._source.startswith(piece, at)
+            starts = [0] if self._fresh else []
+            starts += [place + 1 for place in _breaks(piece[:-1])]
+            self._lines += [bisect_left(self._breaks, at + start if literal else at) + 1 for start in starts]
+            self._fresh = piece.endswith("\n")
+
+
+def output(source: str, pieces: Iterable[tuple[int, str]]) -> RenderedText:
+    """The text of these pieces, with the template line of each of its lines."""
+    written, lines = list(pieces), LineMap(source)
+    lines.add(written)
+    return RenderedText("".join(piece for _, piece in written), lines.lines)
 
 
 def _breaks(text: str) -> list[int]:

@@ -3,6 +3,9 @@
 The event loop never renders. If a batch times out or its worker exits, the worker is killed and each job is retried alone, so
 only the faulty job returns Invalid. Workers start on demand and are replaced when they exit or use too much memory. They exit
 with the controller: when their stdin closes, and on Linux also by a signal from the kernel.
+
+Long renders (`manager.render.long_renders`) never occupy all workers. If there is only one worker, it runs one long render at a
+time, and pauses it for the other requests.
 """
 
 import asyncio
@@ -20,6 +23,7 @@ from apis.reasons import Reason
 from manager.render import wire
 from manager.render.copies import Copier, blank_copy
 from manager.render.documents import ChartJob, ChartTexts, Document, GoJob, Job, Origin, SubstitutionJob
+from manager.render.long_renders import BEFORE_LONG_RENDER, LongRenders
 from manager.render.output import RenderedText
 from manager.render.process import Ended, Overran, Worker
 from manager.render.requests import (
@@ -38,6 +42,7 @@ from policy.substitution import Values
 PROBLEMS: Mapping[str, type[Problem]] = {"Invalid": Invalid, "Blocked": Blocked}
 
 TRIED = 2  # jobs of one group that may run over a bound before the rest of that group's jobs share the verdict
+RESTARTS = 5  # starts of a long render whose worker is lost to other jobs
 
 
 class Renderer:
@@ -54,6 +59,9 @@ class Renderer:
         """`rendered` is told of each job, ok or invalid, and its share of the seconds; `restarted` why a process was replaced."""
         self._limits = limits or wire.WorkerLimits()
         self._slots = asyncio.Semaphore(workers)
+        self._long_slots = asyncio.Semaphore(max(workers - 1, 1))
+        self._shares_worker = workers == 1
+        self._long_renders = LongRenders()
         self._idle: list[Worker] = []
         self._closed = False
         self._rendered = rendered
@@ -125,16 +133,31 @@ class Renderer:
     async def gotemplates(self, jobs: Sequence[GoJob], now: datetime) -> list[RenderedText | Problem]:
         """The text of each Go template over its data, or Invalid, which names the template's line.
 
-        `now` is what its functions see as the time.
+        `now` is what its functions see as the time. A long render is not repeated while its job is unchanged.
         """
 
         def request(batch: Sequence[GoJob]) -> Manifest:
             return {"op": "gotemplates", "now": now.isoformat(), "jobs": [gojob_as_sent(job) for job in batch]}
 
         started = monotonic()
-        answers = await self._answers(jobs, request, lambda job: job.text, needs=wire.GOTEMPLATE)
-        self._tell(answers, started)
-        return [answer if isinstance(answer, Problem) else RenderedText(**answer) for answer in answers]
+        known = self._long_renders.find(jobs)
+        unknown = [job for job, answer in zip(jobs, known, strict=True) if answer is None]
+        fresh = iter(await self._answers(unknown, request, lambda job: job.text, needs=wire.GOTEMPLATE))
+        exceeded: dict[str, list[Manifest]] = {}
+        texts: list[RenderedText | Problem] = []
+        for job, remembered in zip(jobs, known, strict=True):
+            answer = remembered or next(fresh)
+            was_long = remembered is not None or answer == wire.LONG
+            failed = exceeded.setdefault(job.text, [])
+            if answer == wire.LONG:
+                self._long_renders.keep(job, wire.LONG)
+                # A runaway template must not use all of its steps once for each namespace.
+                answer = failed[-1] if len(failed) >= TRIED else await self._long(job, request([job]))
+            if was_long and answer.get("exceeded"):
+                failed.append(answer)
+            texts.append(_rendered(answer))
+        self._tell(texts, started)
+        return texts
 
     async def goparse(self, items: Sequence[tuple[str, str]]) -> list[Problem | None]:
         """For each (name, text): None, or Invalid where that text is no Go template."""
@@ -266,19 +289,74 @@ class Renderer:
                 answers.append(failed[-1])
         return answers
 
+    async def _long(self, job: GoJob, request: Manifest) -> Manifest:
+        """The answer for a long render. It is tried twice if it stops its worker. Raises Unavailable."""
+        BEFORE_LONG_RENDER.get()()
+        async with self._long_slots:
+            frame, stopped = orjson.dumps(request | {"long": True}), False
+            for _ in range(RESTARTS):
+                try:
+                    answer = await self._ask_long(frame)
+                except (Ended, Overran) as reason:
+                    self._restarted(_cause(reason))
+                    if stopped:
+                        return {"failure": _guilty(reason, self._limits).message, "exceeded": True}
+                    stopped = True
+                    continue
+                if answer is not None:
+                    self._long_renders.keep(job, answer)
+                    return answer
+        raise Unavailable("other templates repeatedly stopped the render worker during a long render: fix those templates")
+
+    async def _ask_long(self, frame: bytes) -> Manifest | None:
+        """Run a long render slice by slice, each with the time limit of a batch. None if another job has ended its worker."""
+        bound = wire.patience(self._limits, len(frame))
+        worker: Worker | None = None
+        try:
+            while True:
+                async with self._slots:  # first in, first out: all requests that wait run between two slices
+                    if worker is None:
+                        worker = await self._prepared(wire.GOTEMPLATE)
+                    elif worker in self._idle:
+                        self._idle.remove(worker)
+                    else:
+                        return None
+                    answer = await worker.ask(wire.RESUME if worker.paused else frame, self._limits, bound)
+                    while "paused" in answer and not self._shares_worker and not self._closed:
+                        answer = await worker.ask(wire.RESUME, self._limits, bound)
+                    worker.paused = "paused" in answer
+                    await self._release(worker, answer)
+                    if not worker.paused:
+                        result: Manifest = answer["answers"][0]
+                        if "problem" in result:  # it ran out of memory or stack
+                            return {"failure": _problem(result).message, "exceeded": True, "repeatable": True}
+                        return result
+        except asyncio.CancelledError:
+            if worker is not None and worker.paused:  # nothing would resume its render
+                self._idle = [other for other in self._idle if other is not worker]
+                await worker.end()
+            raise
+
     async def _ask(self, frame: bytes, needs: str) -> list[Any]:
         async with self._slots:
-            worker = await self._worker()
-            if needs and needs not in worker.knows:
-                await worker.ask(orjson.dumps({"op": "prepare", "what": needs}), self._limits, self._limits.start)
-                worker.knows.add(needs)
+            worker = await self._prepared(needs)
             answer = await worker.ask(frame, self._limits, wire.patience(self._limits, len(frame)))
-            if answer["worn"] or self._closed:
-                await worker.end()
-            else:
-                self._idle.append(worker)
+            await self._release(worker, answer)
         answers: list[Any] = answer["answers"]
         return answers
+
+    async def _prepared(self, needs: str) -> Worker:
+        worker = await self._worker()
+        if needs and needs not in worker.knows:
+            await worker.ask(orjson.dumps({"op": "prepare", "what": needs}), self._limits, self._limits.start)
+            worker.knows.add(needs)
+        return worker
+
+    async def _release(self, worker: Worker, answer: Manifest) -> None:
+        if self._closed or (not worker.paused and answer["worn"]):
+            await worker.end()
+        else:
+            self._idle.append(worker)
 
     async def _worker(self) -> Worker:
         if self._closed:
@@ -319,6 +397,15 @@ def _problem(answer: Any) -> Any:
         kind, reason, message = answer["problem"]
         return PROBLEMS[kind](Reason(reason), message)
     return answer
+
+
+def _rendered(answer: Manifest | Problem) -> RenderedText | Problem:
+    """The text or the problem in the answer for a Go template."""
+    if isinstance(answer, Problem):
+        return answer
+    if "failure" in answer:
+        return Invalid(Reason.RENDER_FAILED, answer["failure"])
+    return RenderedText(answer["text"], answer["lines"], answer["inputs"])
 
 
 def _verdict(answer: bool | Problem) -> bool | Problem:

@@ -34,6 +34,7 @@ class Worker:
     def __init__(self, process: asyncio.subprocess.Process) -> None:
         self._process = process
         self.knows: set[str] = set()  # what was loaded before it was needed (`wire.CEL`, ...)
+        self.paused = False  # whether a long render waits in it
 
     @classmethod
     async def start(cls, limits: wire.WorkerLimits) -> "Worker":

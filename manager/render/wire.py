@@ -13,6 +13,15 @@ MIB = 1 << 20
 CEL, GOTEMPLATE = "cel", "gotemplate"
 """What a worker loads when it is first needed."""
 
+LONG = {"long": True}
+"""The answer for a Go template that was stopped because it is a long render."""
+
+PAUSED, RESUME = b'{"paused":true}', b'{"op":"resume"}'
+"""The frame with which a worker pauses a long render, and the request that continues it."""
+
+TEMPLATE_STEPS = 100_000_000
+"""The default of `--max-template-steps`."""
+
 
 @dataclass(frozen=True, slots=True)
 class WorkerLimits:
@@ -31,6 +40,8 @@ class WorkerLimits:
     jobs: int = 256  # per batch
     start: float = 60.0  # until a new process is ready
     inputs: int = 0  # a job may render this much in addition to `document` and `job`
+    template_steps: int = TEMPLATE_STEPS  # of one Go template
+    short_steps: int = 500_000  # a Go template that needs more is a long render (`manager.render.long_renders`)
 
     def with_inputs(self, size: int) -> "WorkerLimits":
         """The limits of a job with inputs of this size. They bound what templates generate, not what they pass on."""

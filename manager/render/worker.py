@@ -1,12 +1,15 @@
 """The worker process: reads batches from stdin and writes the results to stdout. It uses no credentials, files or network.
 
     request   {"op": "render", "now", "groups": [...], "objects": [...], "jobs": [{"group", "variables", "copies"}]}
-              {"op": "gotemplates", "now", "jobs": [{"name", "text", "data", "missing_error", "secret"}]}
+              {"op": "gotemplates", "now", "long", "jobs": [{"name", "text", "data", "missing_error", "secret"}]}
               {"op": "substitute" | "charts", "templates": [...], "jobs": [{"template", "values"}]}
               {"op": "check" | "queries" | "conditions" | "goparse" | "manifests" | "mappings" | "prepare", ...}
     answer    {"answers": [...], "worn": bool}; an answer is a value or {"problem": [class, reason, message]}
 
 A full frame has fewer answers than the request has items, and the pool sends the remaining items again.
+
+During a long render (`"long": true`), the worker regularly sends `wire.PAUSED`. It then answers other requests until it receives
+`wire.RESUME`.
 
 To save memory, a worker never imports the models of `apis` (12 MB), and loads CEL (4 MB) and Go templates (9 MB) on first use.
 """
@@ -14,23 +17,27 @@ To save memory, a worker never imports the models of `apis` (12 MB), and loads C
 import json
 import resource
 import sys
+import traceback
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from datetime import datetime
 from functools import partial
-from pathlib import Path
+from time import monotonic
 from typing import Any, BinaryIO
 
 import orjson
 
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
-from manager.confine import allow_cpu, confine_self
+from manager.confine import allow_cpu, confine_self, resident_memory
 from manager.render import substitute as substitution
 from manager.render import wire
 from manager.render.group import BatchVariables, CompiledGroup, check_group, compile_group, query_text, render_job
 from manager.render.tree import Run, Tree
 from policy.substitution import Values
+
+TURN = 0.25
+"""Seconds after which a batch of Go templates is answered in part, so that other requests can run."""
 
 
 def render(request: Tree, limits: wire.WorkerLimits) -> Iterator[Any]:
@@ -71,12 +78,16 @@ def check(request: Tree, _: wire.WorkerLimits) -> Iterator[Any]:
 
 
 def gotemplates(request: Tree, limits: wire.WorkerLimits) -> Iterator[Any]:
-    """One answer per job: its text, and where its lines come from."""
+    """One answer per job (`gotexts.supervised`)."""
     from manager.render import gotexts
 
     now = datetime.fromisoformat(request["now"])
+    pause = partial(_pause, limits) if request.get("long") else None
+    started = monotonic()
     for job in request["jobs"]:
-        yield _attempt(lambda job=job: gotexts.execute(job, now, limits))  # type: ignore[misc]
+        yield _attempt(partial(gotexts.supervised, job, now, limits, pause))
+        if monotonic() - started > TURN:
+            return
 
 
 def goparse(request: Tree, _: wire.WorkerLimits) -> Iterator[Any]:
@@ -177,7 +188,7 @@ class Answers:
 
     def frame(self) -> bytes:
         """The whole answer."""
-        worn = b"true" if _resident() > self.limits.resident else b"false"
+        worn = b"true" if resident_memory() > self.limits.resident else b"false"
         return b'{"answers":[' + b",".join(self.written) + b'],"worn":' + worn + b"}"
 
 
@@ -197,12 +208,30 @@ def main() -> None:
     """Serve until stdin ends."""
     limits = wire.WorkerLimits(**orjson.loads(sys.argv[1]))
     confine(limits, int(sys.argv[2]))
+    _serve(b"{}", limits)  # ready: from here on the parent's clock runs
+
+
+def _serve(first: bytes, limits: wire.WorkerLimits) -> None:
+    """Send a frame, and answer requests until one resumes a long render. Exits when stdin ends."""
     source, sink = sys.stdin.buffer, sys.stdout.buffer
-    _send(sink, b"{}")  # ready: from here on the parent's clock runs
+    _send(sink, first)
     while header := source.read(wire.HEADER):
         request = source.read(int.from_bytes(header, "big"))
         allow_cpu(limits.cpu)
+        if request == wire.RESUME:
+            return
         _send(sink, answer(request, limits))
+    sys.exit()
+
+
+def _pause(limits: wire.WorkerLimits) -> None:
+    """Answer other requests in the middle of a long render. They can recurse as deeply as they could without it."""
+    depth = sys.getrecursionlimit()
+    sys.setrecursionlimit(depth + sum(1 for _ in traceback.walk_stack(None)))
+    try:
+        _serve(wire.PAUSED, limits)
+    finally:
+        sys.setrecursionlimit(depth)
 
 
 def confine(limits: wire.WorkerLimits, parent: int) -> None:
@@ -210,14 +239,6 @@ def confine(limits: wire.WorkerLimits, parent: int) -> None:
     sys.setrecursionlimit(1500)
     forbidden = dict.fromkeys((resource.RLIMIT_CORE, resource.RLIMIT_FSIZE, resource.RLIMIT_NPROC), 0)
     confine_self({**forbidden, resource.RLIMIT_NOFILE: 16, resource.RLIMIT_AS: limits.memory}, parent)
-
-
-def _resident() -> int:
-    """Bytes of memory in use now; 0 where the system does not tell."""
-    try:
-        return int(Path("/proc/self/statm").read_text().split()[1]) * resource.getpagesize()
-    except OSError:
-        return 0
 
 
 def _send(sink: BinaryIO, frame: bytes) -> None:

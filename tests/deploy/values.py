@@ -39,6 +39,7 @@ EVERYTHING: Manifest = {
     "podSecurityContext": {"runAsUser": 1000, "fsGroup": 1000},
     "uninstall": {"targets": "remove", "timeout": 60},
     "serviceAccountGracePeriod": 300,
+    "maxTemplateSteps": 5_000_000_000,
     "leaderElection": {"leaseDuration": "1m", "renewDeadline": "50s", "retryPeriod": "10s"},
     "notifications": {"secrets": ["slack", "archive"], "ports": [443, 8443]},
     "log": {"level": "debug"},

@@ -15,8 +15,11 @@ from manager.render.wire import WorkerLimits
 from tests.support.timeouts import scaled
 
 WORKERS = 2
-LIMITS = WorkerLimits(wall=scaled(15))
-"""What is tested is what comes out, and no hurry of the machine; the bound on time has tests of its own."""
+LIMITS = WorkerLimits(wall=scaled(15), template_steps=1_000_000)
+"""What is tested is what comes out, and no hurry of the machine; the bound on time has tests of its own.
+
+The low step limit ends a runaway template within a second.
+"""
 
 
 class Shared(Renderer):
@@ -30,6 +33,10 @@ class Shared(Renderer):
             raise Unavailable("the renderer is closed")
         home = _home()
         return await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(home.renderer._ask(frame, needs), home.loop))
+
+    async def _ask_long(self, frame: bytes) -> dict[str, Any] | None:
+        home = _home()
+        return await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(home.renderer._ask_long(frame), home.loop))
 
 
 @dataclass(frozen=True)

@@ -3,7 +3,8 @@
 The worker process (`manager.render.worker`) limits time and memory.
 """
 
-from dataclasses import dataclass
+from collections.abc import Callable
+from dataclasses import dataclass, field
 
 from manager.render.gotemplate.errors import Exceeded
 from manager.render.wire import WorkerLimits
@@ -17,23 +18,61 @@ LONGEST = WorkerLimits().job
 NESTED = 100
 """Lists and maps within each other, in what is printed, compared or copied."""
 
+SLOW = 1_000_000
+"""Steps that one execution can use for keys, certificates and password hashes, whatever its step limit is."""
+
+STRETCH = 1_000_000
+"""Steps that function calls can use before the next block or iteration begins. This limits the time and memory of one call."""
+
+INTERVAL = 10_000
+"""Steps between two calls of `ExecutionBudget.checkpoint`."""
+
 
 @dataclass(slots=True)
 class ExecutionBudget:
-    """Counts what is used, and raises `Exceeded` when it is more than there is. One per execution.
+    """Counts what one execution uses, and raises `Exceeded` at a limit.
 
-    A step is a node of the template that is evaluated; a function counts one per element that it makes or looks at.
+    A step is about one action, function call or iteration. A function adds steps for the size of the values that it handles.
     """
 
-    steps: int = 1_000_000
+    steps: int = WorkerLimits().template_steps
     output: int = LONGEST  # bytes
     depth: int = 64  # templates within templates
+    checkpoint: Callable[[], None] = field(default=lambda: None, kw_only=True)  # can wait, or raise Exceeded
+    repeatable: bool = field(default=True, init=False)  # false after the time or a random value was used
+    limit: int = field(init=False)
+    due: int = field(init=False)  # `check` is called when `steps` falls below this
+    stretch: int = field(init=False)  # `steps` when the latest block or iteration began
+    _slow: int = field(default=SLOW, init=False)
+
+    def __post_init__(self) -> None:
+        self.limit = self.stretch = self.steps
+        self.due = max(self.steps - INTERVAL, 0)
 
     def step(self, count: int = 1) -> None:
         """`count` more steps."""
         self.steps -= count
+        if self.steps < self.due:
+            self.check()
+
+    def check(self) -> None:
+        """Enforce the limits on steps, and call the checkpoint."""
         if self.steps < 0:
-            raise Exceeded("the template needs too many steps: shorten its loops")
+            raise Exceeded(
+                f"the template needs too many steps: the limit is {self.limit}; shorten its loops, or ask an administrator"
+                " to raise --max-template-steps (chart value maxTemplateSteps)"
+            )
+        if self.stretch - self.steps > STRETCH:
+            raise Exceeded(f"function calls need too many steps: the limit is {STRETCH} for one block; pass smaller values")
+        self.due = max(self.steps - INTERVAL, 0)
+        self.checkpoint()
+
+    def slow(self, count: int) -> None:
+        """`count` more steps of a cryptographic function."""
+        self._slow -= count
+        if self._slow < 0:
+            raise Exceeded(f"keys, certificates and password hashes need too many steps: the limit is {SLOW}; generate fewer")
+        self.step(count)
 
     def write(self, size: int) -> None:
         """`size` more bytes of output."""

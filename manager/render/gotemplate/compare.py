@@ -1,15 +1,22 @@
 """The comparison functions of templates (eq, ne, lt, le, gt, ge) and their errors."""
 
-from typing import Any
+from typing import Any, Final
 
 from manager.render.gotemplate.errors import CallError
 from manager.render.gotemplate.formats import sprintf
 from manager.render.gotemplate.function import CallContext
 from manager.render.gotemplate.value import basic, gotype, is_nil, kind
 
+_SHORT: Final = 1024  # characters that are compared without a charge
+
 
 def eq(context: CallContext, first: Any, *others: Any) -> bool:
     """Is the first equal to any of the others?"""
+    if len(others) == 1:
+        other = others[0]
+        if type(first) is type(other) is str and len(first) < _SHORT:
+            return first == other
+        return _equal(context, first, other)
     if not others:
         raise CallError("missing argument for comparison")
     return any(_equal(context, first, other) for other in others)

@@ -1,10 +1,18 @@
-"""Evaluates pipelines: fields, variables, function calls and their arguments."""
+"""Compiles pipelines into closures: fields, variables, function calls and their arguments.
 
-from enum import Enum
+Compiling never fails. As in Go, a wrong argument is an error only when it is evaluated, so its closure raises the error.
+"""
+
+from collections.abc import Callable
+from dataclasses import replace
+from functools import partial
+from operator import itemgetter
 from typing import Any, Final, Literal, NamedTuple, TypeAlias
 
+from manager.render.gotemplate.calls import FITTING, Argument, call
 from manager.render.gotemplate.errors import CallError, Exceeded, TemplateError
-from manager.render.gotemplate.function import VALUE, CallContext, Functions, TemplateFunction
+from manager.render.gotemplate.frame import LAST_NODE, MISSING_KEY, UNSET, Code, Frame, Scope, unsetting
+from manager.render.gotemplate.function import VALUE, Functions, TemplateFunction
 from manager.render.gotemplate.functions import AND, CALL, OR
 from manager.render.gotemplate.nodes import (
     Bool,
@@ -34,16 +42,16 @@ from manager.render.gotemplate.value import (
     element,
     gotype,
     nillable,
-    text,
     truth,
     zero,
 )
 
 MissingKey: TypeAlias = Literal["default", "invalid", "zero", "error"]
+Located: TypeAlias = Node | Nodes | Operand | Command
 
 
 class Slot(NamedTuple):
-    """A value, and whether Go holds it in an interface: its type in messages is then `interface {}`."""
+    """A value, and whether Go keeps it in an interface: its type in messages is then `interface {}`."""
 
     value: Any
     boxed: bool = False
@@ -54,275 +62,341 @@ class Slot(NamedTuple):
         return ANY if self.boxed else gotype(self.value)
 
 
-class _Final(Enum):
-    NONE = "no value came through the pipeline"
+class Compiled(NamedTuple):
+    """A closure, and the node that it evaluates last. Go reports an error about the resulting value at that node.
+
+    `last` is None if it depends on the data, as after `and`. The closure then stores the node in the frame.
+    """
+
+    code: Code
+    last: Located | None
+
+    def at(self, frame: Frame) -> Located:
+        """The node that was evaluated last."""
+        return self.last or frame[LAST_NODE]
 
 
-_NONE: Final = _Final.NONE
+class _Given(NamedTuple):
+    """The arguments of a command, and the frame index of the previous command's value if there is one."""
+
+    args: tuple[Operand, ...] = ()
+    piped: int | None = None
+
+    @property
+    def total(self) -> int:
+        return len(self.args) + (self.piped is not None)
+
+
+_NOTHING: Final = _Given()
 
 
 class Expressions:
-    """One template while it is executed. `node` is what is being evaluated, for messages."""
+    """Compiles the pipelines of one template. `dot` is always the frame index of the dot.
 
-    def __init__(
-        self, name: str, dot: Slot, *, source: TemplateText, functions: Functions, context: CallContext, missingkey: MissingKey
-    ) -> None:
+    `cost` adds up what was compiled, in quarters of a step.
+    """
+
+    def __init__(self, name: str, *, source: TemplateText, functions: Functions) -> None:
         self.name = name
         self.source = source
         self.functions = functions
-        self.context = context
-        self.missingkey = missingkey
-        self.variables: list[tuple[str, Slot]] = [("$", dot)]
-        self.node: Node | Nodes | Operand | Command | None = None
+        self.scope = Scope()
+        self.cost = 0
 
     # Errors
 
-    def error(self, message: str, safe: str = "") -> TemplateError:
-        """The error, at the present node. `safe` says the same where the message quotes a value."""
-        if self.node is None:
-            return TemplateError(f"template: {self.source.name}: {message}", name=self.source.name)
-        line, column = self.source.position(self.node.at)
-        where = f"template: {self.source.name}:{line}:{column}: executing {quote(self.name)} at <{shown(self.node)}>: "
+    def error(self, node: Located, message: str, safe: str = "") -> TemplateError:
+        """The error at a node. `safe` replaces a message that quotes a value."""
+        line, column = self.source.position(node.at)
+        where = f"template: {self.source.name}:{line}:{column}: executing {quote(self.name)} at <{shown(node)}>: "
         return TemplateError(where + message, line, column, self.source.name, safe=where + (safe or message))
 
-    def at(self, node: Node | Nodes | Operand | Command) -> None:
-        """This node is evaluated now."""
-        self.context.budget.step()
-        self.node = node
+    def _failing(self, node: Located | None, message: str) -> Compiled:
+        def run(frame: Frame) -> Any:
+            raise self.error(node or frame[LAST_NODE], message)
+
+        return Compiled(run, node)
 
     # Variables
 
-    def assign(self, name: str, slot: Slot) -> None:
-        """Give a variable that is there another value."""
-        self.variables[self._place(name)] = (name, slot)
+    def locate(self, name: str, at: Callable[[Frame], Located]) -> int | Callable[[Frame], int]:
+        """The frame index of a variable. If its declaration can be skipped, a function that finds the index or raises."""
+        indexes, certain = self.scope.find(name)
+        if certain and len(indexes) == 1:
+            return indexes[0]
+        self.cost += len(indexes)
 
-    def variable(self, name: str) -> Slot:
-        """The value of a variable."""
-        return self.variables[self._place(name)][1]
+        def search(frame: Frame) -> int:
+            for index in indexes:
+                if frame[index] is not UNSET:
+                    return index
+            raise self.error(at(frame), f"undefined variable: {name}")
 
-    def _place(self, name: str) -> int:
-        self.context.budget.step(len(self.variables) >> 3)
-        for place in range(len(self.variables) - 1, -1, -1):
-            if self.variables[place][0] == name:
-                return place
-        raise self.error(f"undefined variable: {name}")
+        return search
+
+    def _variable(self, node: VariableNode) -> Compiled:
+        index = self.locate(node.names[0], lambda _: node)
+        return Compiled(itemgetter(index) if isinstance(index, int) else lambda frame: frame[index(frame)], node)
 
     # Pipelines
 
-    def pipeline(self, dot: Slot, pipe: Pipe | None) -> Any:
-        """The value of the last command, which the pipeline's variables get. Nil is no value here."""
-        if pipe is None:
-            return MISSING
-        self.at(pipe)
-        value: Any = _NONE
-        for command in pipe.commands:
-            value = self._command(dot, command, value)
-            if value is None:
-                value = MISSING
-        for variable in pipe.variables:
-            if pipe.assigns:
-                self.assign(variable.names[0], Slot(value))
-            else:
-                self.variables.append((variable.names[0], Slot(value)))
-        return value
+    def pipeline(self, dot: int, pipe: Pipe) -> Compiled:
+        """The value of the last command, which is also assigned to the pipeline's variables. Nil becomes MISSING."""
+        commands = self.commands(dot, pipe)
+        code = commands.code
+        targets = self.targets(pipe, commands)
 
-    def _command(self, dot: Slot, command: Command, final: Any) -> Any:
-        first = command.args[0]
+        def run(frame: Frame) -> Any:
+            return MISSING if (value := code(frame)) is None else value
+
+        def assigning(frame: Frame) -> Any:
+            value = run(frame)
+            for target in targets:
+                index = target if isinstance(target, int) else target(frame)
+                frame[index], frame[index + 1] = value, False
+            return value
+
+        return Compiled(assigning if targets else run, commands.last)
+
+    def targets(self, pipe: Pipe, commands: Compiled) -> list[int | Callable[[Frame], int]]:
+        """Declare or locate the variables that a pipeline sets."""
+        names = [variable.names[0] for variable in pipe.variables]
+        return [self.locate(name, commands.at) if pipe.assigns else self.scope.declare(name) for name in names]
+
+    def commands(self, dot: int, pipe: Pipe) -> Compiled:
+        """The value of the last command, which can be None. The pipeline's variables are not set."""
+        if len(pipe.commands) == 1:
+            return self._command(dot, pipe.commands[0], None, pipe)
+        piped = self.scope.allocate()
+        compiled = [self._command(dot, pipe.commands[0], None, pipe)]
+        for command in pipe.commands[1:]:
+            compiled.append(self._command(dot, command, piped, compiled[-1].last))
+        *earlier, final = (each.code for each in compiled)
+
+        def run(frame: Frame) -> Any:
+            for code in earlier:
+                frame[piped] = MISSING if (value := code(frame)) is None else value
+            return final(frame)
+
+        return Compiled(run, compiled[-1].last)
+
+    def _command(self, dot: int, command: Command, piped: int | None, before: Located | None) -> Compiled:
+        """`before` is the node that was evaluated before the command."""
+        first, given = command.args[0], _Given(command.args[1:], piped)
+        self.cost += 1
         if isinstance(first, Identifier):
-            return self._function(dot, first, command, command.args[1:], final)
+            return self._invoke(dot, self.functions[first.name], first, command, given)
         if isinstance(first, FieldNode | ChainNode) or (isinstance(first, VariableNode) and len(first.names) > 1):
-            return self._fields(dot, first, command.args[1:], final).value
-        arguments = len(command.args) > 1 or final is not _NONE
-        if not isinstance(first, Pipe):
-            self.at(first)
-        if arguments:
-            raise self.error(f"can't give argument to non-function {first}")
-        match first:
-            case Pipe():
-                return self.pipeline(dot, first)
-            case VariableNode():
-                return self.variable(first.names[0]).value
-            case Dot():
-                return dot.value
-            case Nil():
-                raise self.error("nil is not a command")
-        return self._constant(first)
+            return self._fields(dot, first, given)
+        if given.total:
+            return self._failing(before if isinstance(first, Pipe) else first, f"can't give argument to non-function {first}")
+        if isinstance(first, Nil):
+            return self._failing(first, "nil is not a command")
+        return self._constant(first) if isinstance(first, Bool | String | Number) else self._operand(dot, first)
 
-    def _constant(self, node: Bool | String | Number) -> Any:
-        """A literal where any type will do: its syntax says which it is."""
+    def _constant(self, node: Bool | String | Number) -> Compiled:
+        """A literal where any type is allowed: its syntax decides the type."""
         if not isinstance(node, Number):
-            return node.value
-        self.at(node)
+            return _fixed(node.value, node)
         if not _is_integer(node.text) and set(node.text) & set(".eEpP"):
-            return node.real
-        if node.whole is None:
-            raise self.error(f"{node} overflows int")
-        return node.whole
+            return _fixed(node.real, node)
+        return self._failing(node, f"{node} overflows int") if node.whole is None else _fixed(node.whole, node)
 
-    # Fields
-
-    def _fields(
-        self, dot: Slot, node: FieldNode | ChainNode | VariableNode, args: tuple[Operand, ...] = (), final: Any = _NONE
-    ) -> Slot:
-        """The last of the fields; it gets the arguments where it is a method."""
-        self.at(node)
-        names = node.names
-        self.context.budget.step(len(names) - 1)
-        match node:
-            case FieldNode():
-                slot = dot
-            case ChainNode():
-                slot = Slot(self._operand(dot, node.term))
-            case VariableNode():
-                slot, names = self.variable(names[0]), names[1:]
-        for name in names[:-1]:
-            slot = self._field(dot, slot, name, node)
-        return self._field(dot, slot, names[-1], node, args, final) if names else slot
-
-    def _field(self, dot: Slot, slot: Slot, name: str, node: Operand, args: tuple[Operand, ...] = (), final: Any = _NONE) -> Slot:
-        value = slot.value
-        if value is MISSING:
-            if self.missingkey == "error":
-                raise self.error(f"nil data; no entry for key {quote(name)}")
-            return Slot(MISSING)
-        if value is None:
-            raise self.error(f"nil pointer evaluating {ANY}.{name}")
-        if isinstance(value, dict):
-            if args or final is not _NONE:
-                raise self.error(f"{name} is not a method but has arguments")
-            return self._entry(value, name)
-        if isinstance(value, Named) and name in value.methods:
-            return Slot(self._invoke(dot, value.methods[name], node, args, final, value))
-        if isinstance(value, Object) and name in (fields := value.fields()):
-            if args or final is not _NONE:
-                raise self.error(f"{name} has arguments but cannot be invoked as function")
-            return Slot(fields[name])
-        raise self.error(f"can't evaluate field {name} in type {slot.type}")
-
-    def _entry(self, entries: dict[str, Any], name: str) -> Slot:
-        held = element(entries)
-        if name in entries:
-            return Slot(entries[name], held == ANY)
-        if self.missingkey == "error":
-            raise self.error(f"map has no entry for key {quote(name)}")
-        return Slot(zero(held), held == ANY) if self.missingkey == "zero" else Slot(MISSING)
-
-    # Functions
-
-    def _function(self, dot: Slot, name: Identifier, at: Operand | Command, args: tuple[Operand, ...], final: Any) -> Any:
-        self.at(name)
-        return self._invoke(dot, self.functions[name.name], at, args, final)
-
-    def _invoke(
-        self,
-        dot: Slot,
-        function: TemplateFunction,
-        at: Operand | Command,
-        args: tuple[Operand, ...],
-        final: Any,
-        *receiver: Named,
-    ) -> Any:
-        count, name = len(args) + (final is not _NONE), function.name
-        if function.most is None:
-            if count < function.least:
-                raise self.error(f"wrong number of args for {name}: want at least {function.least} got {len(args)}")
-        elif count != function.most:
-            raise self.error(f"wrong number of args for {name}: want {function.most} got {count}")
-        if function is AND or function is OR:
-            return self._short_circuit(dot, args, final, until=function is OR)
-        types = [*function.takes, *[function.rest] * (count - function.least)]
-        given = [self._argument(dot, arg, type_) for arg, type_ in zip(args, types, strict=False)]
-        if final is not _NONE:
-            given.append(self._assignable(final, types[-1]))
-        return self._call(function, at, args, [*receiver, *given])
-
-    def _call(self, function: TemplateFunction, at: Operand | Command, args: tuple[Operand, ...], given: list[Any]) -> Any:
-        try:
-            if function is CALL:
-                raise _not_callable(args, given[0])
-            return function.call(self.context, *given)
-        except CallError as error:
-            failure = f"error calling {function.name}", error.message
-        except (Exceeded, RecursionError):
-            self.node = at
-            raise
-        except Exception as error:
-            # Every class: what Go's functions panic with, Python's raise; the text may quote a value.
-            failure = f"error calling {function.name}", f"it does not fit its arguments ({type(error).__name__})"
-        self.at(at)
-        raise self.error(": ".join(failure), failure[0])
-
-    def _short_circuit(self, dot: Slot, args: tuple[Operand, ...], final: Any, *, until: bool) -> Any:
-        value: Any = MISSING
-        for arg in args:
-            value = self._argument(dot, arg, VALUE)
-            if truth(value) is until:
-                return value
-        return value if final is _NONE else final
-
-    # Arguments
-
-    def _argument(self, dot: Slot, node: Operand, expected: str) -> Any:
-        self.at(node)
-        match node:
-            case Nil():
-                if expected == VALUE:
-                    return MISSING
-                if nillable(expected):
-                    return zero(expected)
-                raise self.error(f"cannot assign nil to {expected}")
-            case Bool() | Number() | String():
-                return self._literal(node, expected)
-        return self._assignable(self._operand(dot, node), expected)
-
-    def _operand(self, dot: Slot, node: Operand) -> Any:
-        """What is no literal."""
+    def _operand(self, dot: int, node: Operand) -> Compiled:
+        """An operand that is not a literal."""
         match node:
             case Dot():
-                return dot.value
+                return Compiled(itemgetter(dot), node)
             case VariableNode() if len(node.names) == 1:
-                self.at(node)
-                return self.variable(node.names[0]).value
+                return self._variable(node)
             case FieldNode() | VariableNode() | ChainNode():
-                return self._fields(dot, node).value
+                return self._fields(dot, node, _NOTHING)
             case Pipe():
                 return self.pipeline(dot, node)
             case Identifier():
-                return self._function(dot, node, node, (), _NONE)
-        raise self.error(f"indirection through explicit nil in {node}")
+                return self._invoke(dot, self.functions[node.name], node, node, _NOTHING)
+        return self._failing(node, f"indirection through explicit nil in {node}")
 
-    def _literal(self, node: Bool | Number | String, expected: str) -> Any:
-        match expected, node:
-            case (("interface {}" | "reflect.Value"), _):
-                return self._constant(node)
-            case ("bool", Bool(value=value)) | ("string", String(value=value)):
-                return value
-            case "float64", Number():
-                return node.real
-            case (("int" | "int64" | "time.Duration"), Number(whole=int(whole))):
-                return whole if expected == "int" else Int64(whole)
-            case "uint32", Number(whole=int(whole)) if whole >= 0:
-                return whole & 0xFFFFFFFF
-        if expected not in _LITERALS:
-            raise self.error(f"can't handle {node} for arg of type {expected}")
-        raise self.error(f"expected {_LITERALS[expected]}; found {node}")
+    # Fields
 
-    def _assignable(self, value: Any, expected: str) -> Any:
-        if expected == VALUE:
-            return value
+    def _fields(self, dot: int, node: FieldNode | ChainNode | VariableNode, given: _Given) -> Compiled:
+        """The last of the fields. It gets the arguments if it is a method."""
+        self.cost += len(node.names)
+        names = node.names[1:] if isinstance(node, VariableNode) else node.names
+        index: int | Callable[[Frame], int] = dot
+        last: Located | None = node
+        if isinstance(node, VariableNode):
+            index = self.locate(node.names[0], lambda _: node)
+        elif isinstance(node, ChainNode):
+            term, last = self._operand(dot, node.term)
+            index = partial(_stored, term, self.scope.allocate())
+        with self.scope.optional() as declared:
+            method = self._method(dot, node, given)
+
+        def checked(frame: Frame) -> Any:
+            place = index if isinstance(index, int) else index(frame)
+            slot, at = Slot(frame[place], frame[place + 1]), last or frame[LAST_NODE]
+            for name in names[:-1]:
+                slot = self._field(frame, slot, name, at, plain, arguments=False)
+            frame[LAST_NODE] = at
+            return self._field(frame, slot, names[-1], at, method, arguments=bool(given.total)).value
+
+        plain = self._method(dot, node, _NOTHING) if given.total else method
+        if given.total:
+            return Compiled(unsetting(declared, checked), None)
+        return Compiled(_entries(index, names, checked) if isinstance(index, int) else checked, last)
+
+    def _field(self, frame: Frame, slot: Slot, name: str, at: Located, method: Callable[..., Any], *, arguments: bool) -> Slot:
+        value = slot.value
+        if isinstance(value, dict):
+            if arguments:
+                raise self.error(at, f"{name} is not a method but has arguments")
+            return self._entry(frame, value, name, at)
         if value is MISSING:
-            if nillable(expected):
-                return zero(expected)
-            raise self.error(f"invalid value; expected {expected}")
-        if expected == ANY or (value is not None and assignable(value, expected)):
+            if frame[MISSING_KEY] == "error":
+                raise self.error(at, f"nil data; no entry for key {quote(name)}")
+            return Slot(MISSING)
+        if value is None:
+            raise self.error(at, f"nil pointer evaluating {ANY}.{name}")
+        if isinstance(value, Named) and name in value.methods:
+            return Slot(method(frame, value, value.methods[name], at))
+        if isinstance(value, Object) and name in (fields := value.fields()):
+            if arguments:
+                raise self.error(at, f"{name} has arguments but cannot be invoked as function")
+            return Slot(fields[name])
+        raise self.error(at, f"can't evaluate field {name} in type {slot.type}")
+
+    def _entry(self, frame: Frame, entries: dict[str, Any], name: str, at: Located) -> Slot:
+        held = element(entries)
+        if name in entries:
+            return Slot(entries[name], held == ANY)
+        if frame[MISSING_KEY] == "error":
+            raise self.error(at, f"map has no entry for key {quote(name)}")
+        return Slot(zero(held), held == ANY) if frame[MISSING_KEY] == "zero" else Slot(MISSING)
+
+    def _method(self, dot: int, node: Operand, given: _Given) -> Callable[[Frame, Named, TemplateFunction, Located], Any]:
+        """Calls a method. Its parameters are known only when the receiver is, so each call binds the arguments."""
+        operands = self._operands(dot, given)
+
+        def run(frame: Frame, receiver: Named, method: TemplateFunction, at: Located) -> Any:
+            bound = replace(method, call=lambda context, *values: method.call(context, receiver, *values))
+            compiled = self._miscounted(bound, at, given) or self._call(bound, at, node, given, operands)
+            value = compiled.code(frame)
+            frame[LAST_NODE] = compiled.at(frame)
             return value
-        raise self.error(f"wrong type for value; expected {expected}; got {ANY if value is None else gotype(value)}")
 
-    def printed(self, value: Any) -> str:
-        """The value as `%v` prints it."""
-        return text(value, self.context.budget)
+        return run
+
+    # Functions
+
+    def _invoke(self, dot: int, function: TemplateFunction, name: Identifier, at: Operand | Command, given: _Given) -> Compiled:
+        self.cost += 2
+        if function is AND or function is OR:
+            return self._miscounted(function, name, given) or self._short_circuit(dot, name, given, until=function is OR)
+        if function is CALL:
+            function = replace(CALL, call=partial(_not_callable, given.args))
+        return self._miscounted(function, name, given) or self._call(function, name, at, given, self._operands(dot, given))
+
+    def _miscounted(self, function: TemplateFunction, at: Located, given: _Given) -> Compiled | None:
+        wrong = f"wrong number of args for {function.name}: want"
+        if function.most is None and given.total < function.least:
+            return self._failing(at, f"{wrong} at least {function.least} got {len(given.args)}")
+        if function.most is not None and given.total != function.most:
+            return self._failing(at, f"{wrong} {function.most} got {given.total}")
+        return None
+
+    def _call(
+        self, function: TemplateFunction, name: Located, at: Operand | Command, given: _Given, operands: list[Compiled | None]
+    ) -> Compiled:
+        types = [*function.takes, *[function.rest] * (given.total - function.least)]
+        arguments: list[Argument] = []
+        last: Located | None = name
+        for node, operand, expected in zip(given.args, operands, types, strict=False):
+            compiled = operand or self._literal(node, expected)
+            last = compiled.last
+            # A literal already has the expected type.
+            arguments.append(self._argument(compiled, expected if operand else VALUE))
+        if given.piped is not None:
+            arguments.append(self._argument(Compiled(itemgetter(given.piped), last), types[-1]))
+        return Compiled(call(function, arguments, partial(self._failure, function.name, at)), last)
+
+    def _failure(self, name: str, at: Located, error: Exception) -> Exception:
+        if isinstance(error, Exceeded):
+            return self.error(at, error.message)
+        if isinstance(error, RecursionError):
+            return self.error(at, TOO_DEEP)
+        if isinstance(error, MemoryError):
+            return MemoryError()
+        # Python's functions raise where Go's panic. The text of such an exception can quote a value.
+        message = error.message if isinstance(error, CallError) else f"it does not fit its arguments ({type(error).__name__})"
+        return self.error(at, f"error calling {name}: {message}", f"error calling {name}")
+
+    def _short_circuit(self, dot: int, name: Identifier, given: _Given, *, until: bool) -> Compiled:
+        with self.scope.optional() as declared:
+            operands = self._operands(dot, given)
+        parts = [tuple(operand or self._literal(node, VALUE)) for node, operand in zip(given.args, operands, strict=True)]
+        piped = given.piped
+
+        def run(frame: Frame) -> Any:
+            value, last = MISSING, name
+            part: Any
+            for part in parts:
+                code, last = part
+                value = code(frame)
+                if (value if type(value) is bool else truth(value)) is until:
+                    break
+            else:
+                if piped is not None:
+                    value = frame[piped]
+            if last is not None:
+                frame[LAST_NODE] = last
+            return value
+
+        return Compiled(unsetting(declared, run), None)
+
+    # Arguments
+
+    def _operands(self, dot: int, given: _Given) -> list[Compiled | None]:
+        """The compiled arguments. A literal is None, because its value depends on the type of the parameter."""
+        self.cost += len(given.args)
+        return [None if isinstance(node, Nil | Bool | Number | String) else self._operand(dot, node) for node in given.args]
+
+    def _literal(self, node: Operand, expected: str) -> Compiled:
+        match expected, node:
+            case "reflect.Value", Nil():
+                return _fixed(MISSING, node)
+            case _, Nil() if nillable(expected):
+                return Compiled(lambda _: zero(expected), node)
+            case _, Nil():
+                return self._failing(node, f"cannot assign nil to {expected}")
+            case (("interface {}" | "reflect.Value"), Bool() | Number() | String()):
+                return self._constant(node)
+        value = _typed(node, expected)
+        if value is not None:
+            return _fixed(value, node)
+        if expected not in _LITERALS:
+            return self._failing(node, f"can't handle {node} for arg of type {expected}")
+        return self._failing(node, f"expected {_LITERALS[expected]}; found {node}")
+
+    def _argument(self, compiled: Compiled, expected: str) -> Argument:
+        def convert(frame: Frame, value: Any) -> Any:
+            if expected == VALUE:
+                return value
+            if value is MISSING:
+                if nillable(expected):
+                    return zero(expected)
+                raise self.error(compiled.at(frame), f"invalid value; expected {expected}")
+            if expected == ANY or (value is not None and assignable(value, expected)):
+                return value
+            got = ANY if value is None else gotype(value)
+            raise self.error(compiled.at(frame), f"wrong type for value; expected {expected}; got {got}")
+
+        return Argument(compiled.code, FITTING.get(expected, _NO_TYPES), convert)
 
 
+TOO_DEEP: Final = "the template or its data is nested too deeply"
+
+_NO_TYPES: Final[frozenset[type]] = frozenset()
 _LITERALS: Final = {
     "bool": "bool",
     "string": "string",
@@ -334,16 +408,57 @@ _LITERALS: Final = {
 }
 
 
+def _fixed(value: Any, node: Located) -> Compiled:
+    return Compiled(lambda _: value, node)
+
+
+def _stored(code: Code, index: int, frame: Frame) -> int:
+    """Evaluate the term of a chain into the frame, where its fields are read like those of a variable."""
+    frame[index] = code(frame)
+    return index
+
+
+def _entries(index: int, names: tuple[str, ...], checked: Code) -> Code:
+    """Reads keys that exist in nested maps. Everything else, including every error, is left to `checked`."""
+
+    def run(frame: Frame) -> Any:
+        value = frame[index]
+        try:
+            for name in names:
+                value = value[name]
+        except (KeyError, TypeError):
+            pass  # `checked` runs outside of this handler, so that its errors have no context
+        else:
+            return value
+        return checked(frame)
+
+    return run
+
+
+def _typed(node: Operand, expected: str) -> Any:
+    """The value of a literal for a parameter of a basic type, or None if it does not fit."""
+    match expected, node:
+        case ("bool", Bool(value=value)) | ("string", String(value=value)):
+            return value
+        case "float64", Number():
+            return node.real
+        case (("int" | "int64" | "time.Duration"), Number(whole=int(whole))):
+            return whole if expected == "int" else Int64(whole)
+        case "uint32", Number(whole=int(whole)) if whole >= 0:
+            return whole & 0xFFFFFFFF
+    return None
+
+
 def _is_integer(literal: str) -> bool:
-    """Is it a character, or hexadecimal without an exponent? Their `e` is no exponent."""
+    """Whether it is a character, or hexadecimal without an exponent. Their `e` is not an exponent."""
     return literal.startswith("'") or (literal[:2] in ("0x", "0X") and not set(literal) & set("pP"))
 
 
-def _not_callable(args: tuple[Operand, ...], function: Any) -> CallError:
+def _not_callable(args: tuple[Operand, ...], _context: object, function: Any, *_values: Any) -> Any:
     if function is None or function is MISSING:
-        return CallError("call of nil")
+        raise CallError("call of nil")
     name = str(args[0]) if args else function if isinstance(function, str) else f"<{gotype(function)} Value>"
-    return CallError(f"non-function {name} of type {gotype(function)}")
+    raise CallError(f"non-function {name} of type {gotype(function)}")
 
 
 __all__ = ["Expressions", "MissingKey", "Slot"]

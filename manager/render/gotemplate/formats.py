@@ -1,18 +1,23 @@
 """Go's fmt: Sprint, Sprintln and Sprintf."""
 
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
+from functools import lru_cache
 from typing import Any, Final
 
 from manager.render.gotemplate import verbs
 from manager.render.gotemplate.bounds import NESTED, ExecutionBudget
 from manager.render.gotemplate.errors import CallError, Exceeded
-from manager.render.gotemplate.value import ANY, MISSING, Map, Named, NamedInt, Object, Sized, Slice, gotype, text
+from manager.render.gotemplate.value import ANY, MISSING, Int64, Map, Named, NamedInt, Object, Sized, Slice, gotype, text
 from manager.render.gotemplate.verbs import Flags
 
 _LARGEST: Final = 1_000_000  # of a width, a precision or an index
 _FLAGS: Final = {"+": "plus", "-": "minus", "#": "sharp", " ": "space", "0": "zero"}
 _NUMBER: Final = re.compile("[0-9]*")
+_VERB: Final = re.compile("%.?", re.DOTALL)
+_AS_THEY_ARE: Final[Mapping[str, tuple[type, ...]]] = {"%s": (str,), "%d": (int, Int64), "%v": (str, int, Int64)}
+_SHORT: Final = 256  # characters of a pattern that is cached, and of a result that is not charged
+_FEW: Final = 8  # arguments that are joined before the size of the result is checked
 
 
 def sprint(args: list[Any], budget: ExecutionBudget) -> str:
@@ -30,9 +35,24 @@ def sprintln(args: list[Any], budget: ExecutionBudget) -> str:
     return _joined([" ".join(text(None if arg is MISSING else arg, budget) for arg in args), "\n"], budget)
 
 
-def sprintf(pattern: str, args: list[Any], budget: ExecutionBudget) -> str:
+def sprintf(pattern: str, args: Sequence[Any], budget: ExecutionBudget) -> str:
     """The pattern with its verbs replaced; what is wrong with it is written into the text, as Go does."""
-    return _Pattern(pattern, args, budget).text()
+    plain = _plain(pattern, *map(type, args)) if len(pattern) <= _SHORT and len(args) <= _FEW else None
+    if plain is None:
+        return _Pattern(pattern, args, budget).text()
+    made = plain % tuple(args)
+    if len(made) >= _SHORT:
+        budget.take(len(made))
+    return made
+
+
+@lru_cache(maxsize=256)
+def _plain(pattern: str, *types: type) -> str | None:
+    """The pattern for Python's `%`, if it only inserts strings and integers as they are. Otherwise None."""
+    found = _VERB.findall(pattern)
+    if len(found) != len(types) or not all(type_ in _AS_THEY_ARE.get(verb, ()) for verb, type_ in zip(found, types, strict=True)):
+        return None
+    return _VERB.sub("%s", pattern)
 
 
 def _joined(pieces: list[str], budget: ExecutionBudget) -> str:
@@ -43,7 +63,7 @@ def _joined(pieces: list[str], budget: ExecutionBudget) -> str:
 class _Pattern:
     """A pattern while it is written out. `taken` counts the arguments used so far."""
 
-    def __init__(self, pattern: str, args: list[Any], budget: ExecutionBudget) -> None:
+    def __init__(self, pattern: str, args: Sequence[Any], budget: ExecutionBudget) -> None:
         self.pattern = pattern
         self.args = [None if arg is MISSING else arg for arg in args]
         self.printer = _Printer(budget)
@@ -73,6 +93,7 @@ class _Pattern:
         return self.pattern[self.at : self.at + 1]
 
     def _verb(self) -> None:
+        self.printer.budget.step(4)  # about the time that a verb takes
         self.good = True
         flags = Flags()
         while self._peek() in _FLAGS:

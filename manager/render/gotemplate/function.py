@@ -27,12 +27,14 @@ class CallContext:
         """The time, with its zone. Raises CallError where templates have none."""
         if self.time is None:
             raise CallError("the time is not available here")
+        self.budget.repeatable = False
         return self.time
 
     def source(self) -> Callable[[int], bytes]:
         """The source of random bytes. Raises CallError where templates have none, and nothing random may be made."""
         if self.random is None:
             raise CallError("random values are not available here")
+        self.budget.repeatable = False
         return self.random
 
     def bytes(self, count: int) -> bytes:
@@ -54,6 +56,7 @@ class TemplateFunction:
     call: Callable[..., Any]
     takes: tuple[str, ...] = ()
     rest: str = ""
+    direct: Callable[..., Any] | None = field(default=None, kw_only=True)  # the same as `call`, if that needs no context
 
     @property
     def least(self) -> int:

@@ -28,6 +28,8 @@ _JS: Final = {"\\": "\\\\", "'": "\\'", '"': '\\"', "<": "\\u003C", ">": "\\u003
 
 def index(context: CallContext, item: Any, *indexes: Any) -> Any:
     """`item[a][b]...`"""
+    if type(item) is dict and len(indexes) == 1 and type(indexes[0]) is str:
+        return item.get(indexes[0])
     if item is None or item is MISSING:
         raise CallError("index of untyped nil")
     for at in indexes:
@@ -36,7 +38,7 @@ def index(context: CallContext, item: Any, *indexes: Any) -> Any:
         if isinstance(item, dict):
             item = item.get(_key(at), zero(element(item)))
         elif isinstance(item, list | str):
-            context.budget.look(len(item))
+            context.budget.look(len(item) if isinstance(item, str) else 0)
             item = _at(item, at)
         else:
             raise CallError(f"can't index item of type {_behind(item)}")
@@ -106,12 +108,14 @@ def length(context: CallContext, item: Any) -> int:
         raise CallError("reflect: call of reflect.Value.Type on zero Value")
     if not isinstance(item, str | list | dict):
         raise CallError(f"len of type {_behind(item)}")
+    if not isinstance(item, str):
+        return len(item)
     context.budget.look(len(item))
-    return len(encoded(item)) if isinstance(item, str) else len(item)
+    return len(encoded(item))
 
 
-def _not(_: CallContext, value: Any) -> bool:
-    return not truth(value)
+def _not(value: Any) -> bool:
+    return not (value if type(value) is bool else truth(value))
 
 
 def _print(context: CallContext, *args: Any) -> str:
@@ -123,7 +127,7 @@ def _println(context: CallContext, *args: Any) -> str:
 
 
 def _printf(context: CallContext, pattern: str, *args: Any) -> str:
-    return formats.sprintf(pattern, list(args), context.budget)
+    return formats.sprintf(pattern, args, context.budget)
 
 
 def _escaper(escape: Callable[[str], str]) -> Callable[..., str]:
@@ -180,7 +184,7 @@ FUNCTIONS: Final[Functions] = {
         TemplateFunction("index", index, (VALUE,), VALUE),
         TemplateFunction("js", _escaper(js), rest=ANY),
         TemplateFunction("len", length, (VALUE,)),
-        TemplateFunction("not", _not, (VALUE,)),
+        TemplateFunction("not", lambda _, value: _not(value), (VALUE,), direct=_not),
         TemplateFunction("print", _print, rest=ANY),
         TemplateFunction("printf", _printf, ("string",), ANY),
         TemplateFunction("println", _println, rest=ANY),

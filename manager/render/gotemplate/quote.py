@@ -25,6 +25,8 @@ def printable(char: str) -> bool:
 
 def quote(text: str, mark: str = '"', *, ascii: bool = False) -> str:
     """The literal between `mark`s; with `ascii`, all else is escaped."""
+    if text.isascii() and text.isprintable() and mark not in text and "\\" not in text:
+        return f"{mark}{text}{mark}"
     return f"{mark}{''.join(_escaped(char, mark, ascii=ascii) for char in text)}{mark}"
 
 

@@ -1,21 +1,20 @@
 """`GoTemplate`: parse a template once, and execute it with any data."""
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any
 
 from manager.render.gotemplate.bounds import SOURCE, ExecutionBudget
 from manager.render.gotemplate.errors import TemplateError
-from manager.render.gotemplate.evaluate import Execution, MissingKey
-from manager.render.gotemplate.expressions import Slot
+from manager.render.gotemplate.evaluate import Execution, MissingKey, Program
 from manager.render.gotemplate.function import CallContext, Functions
 from manager.render.gotemplate.functions import FUNCTIONS
 from manager.render.gotemplate.nodes import Nodes
 from manager.render.gotemplate.parser import trees
 from manager.render.gotemplate.source import TemplateText
 from manager.render.gotemplate.value import MISSING, encoded
-from manager.render.output import RenderedText, output
+from manager.render.output import RenderedText
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,6 +24,10 @@ class GoTemplate:
     source: TemplateText
     functions: Functions
     trees: Mapping[str, Nodes]
+    _program: Program = field(init=False, repr=False, compare=False)
+
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "_program", Program(self.source, self.functions, self.trees))
 
     @property
     def names(self) -> frozenset[str]:
@@ -45,19 +48,8 @@ class GoTemplate:
         `now` is the time that its functions see, `random` answers so many random bytes; without them, those functions fail.
         """
         context = CallContext(ExecutionBudget() if budget is None else budget, now, random)
-        out: list[tuple[int, str]] = []
-        name, dot = self.source.name, Slot(MISSING if data is None else data)
-        Execution(
-            name,
-            dot,
-            out,
-            trees=self.trees,
-            source=self.source,
-            functions=self.functions,
-            context=context,
-            missingkey=missingkey,
-        ).run(dot, self.trees[name])
-        text = output(self.source.text, out)
+        name = self.source.name
+        text = Execution(self._program, context, missingkey).run(name, MISSING if data is None else data)
         if not _is_utf8(text):
             raise TemplateError(f"template: {name}: the output is not valid UTF-8", name=name)
         return text

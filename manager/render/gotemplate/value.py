@@ -121,6 +121,9 @@ class Object(Named):
 
     kind: ClassVar[str] = "struct"
 
+    def __bool__(self) -> bool:
+        return True  # in Go, every struct is true
+
     def fields(self) -> Mapping[str, Any]:
         """The fields that a template sees, by their names; it prints like them where there are any."""
         return {}
@@ -133,6 +136,8 @@ def strings(items: Iterable[str]) -> Slice:
 
 def gotype(value: Any) -> str:
     """The Go type, as `%T` prints it."""
+    if name := _EXACT.get(type(value)):
+        return name
     if value is None or value is MISSING:
         return "<nil>"
     if isinstance(value, Sized | Named):
@@ -156,6 +161,7 @@ _TYPES: tuple[tuple[type, str], ...] = (
     (list, LIST),
     (dict, DICT),
 )
+_EXACT: Final = dict(_TYPES)
 
 
 def kind(value: Any) -> str:
@@ -184,7 +190,7 @@ def basic(value: Any) -> Literal["bool", "int", "uint", "float", "string", ""]:
 
 def truth(value: Any) -> bool:
     """Is it true to `if`: neither false, zero, nil, missing nor empty?"""
-    return value is not MISSING and (isinstance(value, Object) or bool(value))
+    return value is not MISSING and bool(value)
 
 
 def is_nil(value: Any) -> bool:
@@ -229,14 +235,14 @@ def decoded(data: Any, *, integers: type[Int64] | type[float] = Int64) -> Any:
 
     Integers are int64 where they fit, as in Kubernetes, or float64, as in encoding/json; half a surrogate pair is U+FFFD.
     """
+    if isinstance(data, str):
+        return data if data.isascii() else _LONE.sub("\ufffd", data)
+    if type(data) is dict or isinstance(data, Mapping):  # the first check is faster
+        return {key if key.isascii() else decoded(key): decoded(item, integers=integers) for key, item in data.items()}
     if isinstance(data, bool) or data is None:
         return data
     if isinstance(data, int):
         return Int64(data) if integers is Int64 and -(1 << 63) <= data < 1 << 63 else float(data)
-    if isinstance(data, str):
-        return _LONE.sub("\ufffd", data)
-    if isinstance(data, Mapping):
-        return {_LONE.sub("\ufffd", key): decoded(item, integers=integers) for key, item in data.items()}
     if isinstance(data, list | tuple):
         return [decoded(item, integers=integers) for item in data]
     return data

@@ -254,7 +254,7 @@ def test_run_passes_on_what_concerns_families(started: list[Any]) -> None:
     words = (
         "--family stakater-v1 --family stakater-v2 --take-over --template-service-account a/b --template-v2-service-account c/d "
         "--helm /opt/helm3 --helm /opt/helm4 --chart-address 10.0.0.0/8 --chart-address ::1 --identity i "
-        "--allow-chart-digest-mismatch "
+        "--allow-chart-digest-mismatch --max-template-steps 7 "
         "--health-probe-bind-address :8081 --kind templateinstances.templates.v2.stakater.com --kind tr"
     )
     assert call("run", *words.split()).exit_code == 0
@@ -268,6 +268,7 @@ def test_run_passes_on_what_concerns_families(started: list[Any]) -> None:
         helm=("/opt/helm3", "/opt/helm4"),
         chart_addresses=(ip_network("10.0.0.0/8"), ip_network("::1")),
         allow_chart_digest_mismatch=True,
+        max_template_steps=7,
         listen=":8081",
     )
 

@@ -17,7 +17,7 @@ from manager.render.pool import Renderer
 from tests.support.rendering import Shared
 
 NOW = datetime(2026, 1, 31, 8, tzinfo=UTC)
-LIMITS = wire.WorkerLimits(wall=60.0)  # the engine ends a template long before
+LIMITS = wire.WorkerLimits(wall=60.0, template_steps=1_000_000)  # the engine ends a template long before
 GOOD = GoJob("good", "{{ .name | upper }}", {"name": "solar"})
 DEEP = '{{ define "again" }}{{ template "again" . }}{{ end }}{{ template "again" . }}'
 

@@ -69,7 +69,7 @@ def _made(context: CallContext, asked: _Asked, key: keys.Key, by: _Signer | None
 
     addresses = [_address(context, ip) for ip in asked.ips]
     others = [*(_host(context, host) for host in asked.hosts), *addresses]
-    context.budget.step(4 * len(others))
+    context.budget.slow(4 * len(others))
     serial, now = int.from_bytes(context.bytes(16), "big"), context.now().astimezone(UTC).replace(microsecond=0)
     signing = key if by is None else by.key
     keys.signing(context, signing)
@@ -187,7 +187,7 @@ def _certificate(context: CallContext, data: bytes) -> "x509.Certificate":
     from cryptography import x509
     from cryptography.exceptions import UnsupportedAlgorithm
 
-    context.budget.step(len(data) // 2)
+    context.budget.slow(len(data) // 2)
     try:
         found = x509.load_pem_x509_certificate(data)
         _ = found.subject, found.public_key(), found.extensions
@@ -220,7 +220,7 @@ def signed(
 
 def custom(context: CallContext, cert: str, key: str) -> Certificate:
     """A certificate and its key from PEM in Base64, as they are: whether they belong together is not looked at."""
-    context.budget.step((len(cert) + len(key)) // 2)
+    context.budget.slow((len(cert) + len(key)) // 2)
     certificate = bytes64(encoded(cert))
     if certificate is None:
         raise CallError("unable to decode base64 certificate")

@@ -113,7 +113,7 @@ def derived(budget: ExecutionBudget, counter: int, form: str, password: str, use
     templates = _TEMPLATES.get(form)
     if templates is None:
         return f"cannot find password template {form}"
-    budget.step(_DERIVING)
+    budget.slow(_DERIVING)
     key = hashlib.scrypt(encoded(password), salt=_SEED + _counted(user), n=32768, r=8, p=2, maxmem=1 << 27, dklen=64)
     seed = hmac.digest(key, _SEED + _counted(site) + counter.to_bytes(4, "big"), "sha256")
     template = templates[seed[0] % len(templates)]

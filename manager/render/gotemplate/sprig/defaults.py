@@ -5,7 +5,7 @@ from typing import Any, NoReturn
 
 from manager.render.gotemplate.errors import CallError
 from manager.render.gotemplate.function import Functions
-from manager.render.gotemplate.sprig.table import BOOL, STRING, plain
+from manager.render.gotemplate.sprig.table import BOOL, STRING, instant, plain
 from manager.render.gotemplate.value import ANY, gotype, kind, truth
 
 
@@ -40,17 +40,17 @@ def _like(target: str, value: Any) -> bool:
 FUNCTIONS: Functions = {
     function.name: function
     for function in (
-        plain("default", default, ANY, rest=ANY),
-        plain("empty", empty, ANY),
-        plain("coalesce", coalesce, rest=ANY),
-        plain("all", lambda *values: all(map(truth, values)), rest=ANY),
-        plain("any", lambda *values: any(map(truth, values)), rest=ANY),
-        plain("ternary", lambda one, other, chosen: one if chosen else other, ANY, ANY, BOOL),
+        instant("default", default, ANY, rest=ANY),
+        instant("empty", empty, ANY),
+        instant("coalesce", coalesce, rest=ANY),
+        instant("all", lambda *values: all(map(truth, values)), rest=ANY),
+        instant("any", lambda *values: any(map(truth, values)), rest=ANY),
+        instant("ternary", lambda one, other, chosen: one if chosen else other, ANY, ANY, BOOL),
         plain("fail", fail, STRING),
-        plain("typeOf", gotype, ANY),
-        plain("typeIs", _is(gotype), STRING, ANY),
-        plain("typeIsLike", _like, STRING, ANY),
-        plain("kindOf", kind, ANY),
-        plain("kindIs", _is(kind), STRING, ANY),
+        instant("typeOf", gotype, ANY),
+        instant("typeIs", _is(gotype), STRING, ANY),
+        instant("typeIsLike", _like, STRING, ANY),
+        instant("kindOf", kind, ANY),
+        instant("kindIs", _is(kind), STRING, ANY),
     )
 }

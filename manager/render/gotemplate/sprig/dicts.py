@@ -5,9 +5,9 @@ from typing import Any
 
 from manager.render.gotemplate.bounds import NESTED, ExecutionBudget
 from manager.render.gotemplate.errors import CallError, Exceeded
-from manager.render.gotemplate.function import Functions
+from manager.render.gotemplate.function import Functions, TemplateFunction
 from manager.render.gotemplate.sprig.equality import copied
-from manager.render.gotemplate.sprig.table import STRING, growing, plain, words
+from manager.render.gotemplate.sprig.table import STRING, growing, instant, plain, words
 from manager.render.gotemplate.value import ANY, DICT, gotype, is_nil, strings, truth
 
 Entries = dict[str, Any]
@@ -20,7 +20,7 @@ def make(budget: ExecutionBudget, *parts: Any) -> Entries:
 
 def put(entries: Entries, key: str, value: Any) -> Entries:
     """The map, in which the key has this value now."""
-    if is_nil(entries):
+    if type(entries) is not dict and is_nil(entries):
         raise CallError("assignment to entry in nil map")
     entries[key] = value
     return entries
@@ -62,21 +62,23 @@ def dig(*parts: Any) -> Any:
     if len(parts) < 3:
         raise CallError("dig needs at least three arguments")
     *path, otherwise, found = parts
-    found = _converted(found, DICT)
-    steps = [_converted(key, STRING) for key in path]
-    for number, key in enumerate(steps):
+    if type(found) is not dict:
+        _check_type(found, DICT)
+    for key in path:
+        if type(key) is not str:
+            _check_type(key, STRING)
+    for key in path:
+        if type(found) is not dict:
+            _check_type(found, DICT)
         if key not in found:
             return otherwise
         found = found[key]
-        if number < len(steps) - 1:
-            found = _converted(found, DICT)
     return found
 
 
-def _converted(value: Any, wanted: str) -> Any:
+def _check_type(value: Any, wanted: str) -> None:
     if value is None or gotype(value) != wanted:
         raise CallError(f"interface conversion: interface {{}} is {'nil' if value is None else gotype(value)}, not {wanted}")
-    return value
 
 
 def _merging(*, overwrite: bool) -> Callable[..., Entries]:
@@ -118,17 +120,17 @@ def _empty(value: Any) -> bool:
 FUNCTIONS: Functions = {
     function.name: function
     for function in (
-        growing("dict", make, rest=ANY),
-        plain("get", lambda entries, key: entries.get(key, ""), DICT, STRING),
-        plain("set", put, DICT, STRING, ANY),
-        plain("unset", unset, DICT, STRING),
-        plain("hasKey", lambda entries, key: key in entries, DICT, STRING),
+        TemplateFunction("dict", lambda context, *parts: make(context.budget, *parts) if parts else {}, rest=ANY),
+        instant("get", lambda entries, key: entries.get(key, ""), DICT, STRING),
+        instant("set", put, DICT, STRING, ANY),
+        instant("unset", unset, DICT, STRING),
+        instant("hasKey", lambda entries, key: key in entries, DICT, STRING),
         plain("pluck", pluck, STRING, rest=DICT),
         plain("keys", keys, rest=DICT),
         plain("values", values, DICT),
         plain("pick", pick, DICT, rest=STRING),
         plain("omit", omit, DICT, rest=STRING),
-        plain("dig", dig, rest=ANY),
+        instant("dig", dig, rest=ANY),
         growing("merge", _merging(overwrite=False), DICT, rest=DICT),
         growing("mustMerge", _merging(overwrite=False), DICT, rest=DICT),
         growing("mergeOverwrite", _merging(overwrite=True), DICT, rest=DICT),

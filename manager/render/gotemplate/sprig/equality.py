@@ -34,6 +34,9 @@ def _same(budget: ExecutionBudget, left: Any, right: Any, depth: int) -> bool:
 
 def contained(budget: ExecutionBudget, items: Iterable[Any], needle: Any) -> bool:
     """Is one of them equal?"""
+    if isinstance(needle, str) and isinstance(items, list | tuple):
+        budget.step(len(items) * (1 + (len(needle) >> 8)) >> 5)
+        return needle in items
     return any(same(budget, item, needle) for item in items)
 
 

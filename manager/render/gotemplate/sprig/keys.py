@@ -73,14 +73,14 @@ def private(context: CallContext, type_: str) -> str:
     if type_ not in _TYPES:
         return f"Unknown type {type_}"
     context.source()
-    context.budget.step(_MAKING[type_])
+    context.budget.slow(_MAKING[type_])
     return written(_TYPES[type_]())
 
 
 def common(context: CallContext) -> Key:
     """A new key as certificates have one that is not given: RSA with 2048 bits."""
     context.source()
-    context.budget.step(_MAKING_2048)
+    context.budget.slow(_MAKING_2048)
     return _rsa(2048)
 
 
@@ -91,7 +91,7 @@ def read(context: CallContext, text: str) -> "PrivateKeyTypes":
 
     if len(text) > LONGEST:
         raise Exceeded(f"a private key has at most {LONGEST} characters")
-    context.budget.step(_reading(len(text)))
+    context.budget.slow(_reading(len(text)))
     try:
         key = load_pem_private_key(encoded(text), None)
     except (ValueError, TypeError, UnsupportedAlgorithm):
@@ -115,7 +115,7 @@ def signing(context: CallContext, key: Key) -> None:
     """Charge for one signature."""
     from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey
 
-    context.budget.step(_SIGNING_2048 * key.key_size**3 // 2048**3 if isinstance(key, RSAPrivateKey) else _SIGNING)
+    context.budget.slow(_SIGNING_2048 * key.key_size**3 // 2048**3 if isinstance(key, RSAPrivateKey) else _SIGNING)
 
 
 def written(key: "PrivateKeyTypes") -> str:

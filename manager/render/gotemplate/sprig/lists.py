@@ -6,10 +6,10 @@ from typing import Any
 
 from manager.render.gotemplate.bounds import ExecutionBudget
 from manager.render.gotemplate.errors import CallError
-from manager.render.gotemplate.function import Functions, TemplateFunction
+from manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
 from manager.render.gotemplate.sprig.equality import contained, same
 from manager.render.gotemplate.sprig.numbers import to_integer
-from manager.render.gotemplate.sprig.table import INT, NIL_POINTER, growing, plain
+from manager.render.gotemplate.sprig.table import INT, NIL_POINTER, growing, instant, plain
 from manager.render.gotemplate.value import ANY, LIST, Slice, element, kind, truth
 
 Items = list[Any]
@@ -117,6 +117,16 @@ def chunk(size: int, value: Any) -> Slice:
     return Slice((items[at * size : (at + 1) * size] for at in range(count)), LIST)
 
 
+def _extending(name: str, function: Callable[[Any, Any], Items], *takes: str, rest: str = "") -> TemplateFunction:
+    """A function that copies a list to add one element. It is charged for the copy, and not for the size of the element."""
+
+    def call(context: CallContext, value: Any, item: Any) -> Items:
+        context.budget.take(len(value) + 1 if isinstance(value, list) else 0)
+        return function(value, item)
+
+    return TemplateFunction(name, call, takes, rest)
+
+
 def _each(
     name: str, makes: Callable[..., TemplateFunction], call: Callable[..., Any], *takes: str, rest: str = ""
 ) -> list[TemplateFunction]:
@@ -128,13 +138,13 @@ def _each(
 FUNCTIONS: Functions = {
     function.name: function
     for function in (
-        plain("list", lambda *items: list(items), rest=ANY),
-        plain("tuple", lambda *items: list(items), rest=ANY),
-        *_each("append", plain, append, ANY, ANY),
-        *_each("push", plain, append, ANY, ANY),
-        *_each("prepend", plain, prepend, ANY, ANY),
-        *_each("first", plain, first, ANY),
-        *_each("last", plain, last, ANY),
+        instant("list", lambda *items: list(items), rest=ANY),
+        instant("tuple", lambda *items: list(items), rest=ANY),
+        *_each("append", _extending, append, ANY, ANY),
+        *_each("push", _extending, append, ANY, ANY),
+        *_each("prepend", _extending, prepend, ANY, ANY),
+        *_each("first", instant, first, ANY),
+        *_each("last", instant, last, ANY),
         *_each("rest", plain, rest, ANY),
         *_each("initial", plain, initial, ANY),
         *_each("reverse", plain, reverse, ANY),

@@ -23,7 +23,7 @@ def hashed(context: CallContext, password: str) -> str:
     data = encoded(password)
     if len(data) > _LONGEST:
         return "failed to encrypt string with bcrypt: bcrypt: password length exceeds 72 bytes"
-    context.budget.step(_HASHING)
+    context.budget.slow(_HASHING)
     salt = base64.b64encode(context.bytes(16)).rstrip(b"=").translate(_ALPHABET)
     return bcrypt.hashpw(data, b"$2a$" + _COST + b"$" + salt).decode()
 

@@ -15,6 +15,8 @@ BOOL: Final = "bool"
 UINT32: Final = "uint32"
 TIME: Final = "time.Time"
 
+_SIZED: Final = (str, list, dict)
+
 NIL_POINTER: Final = "runtime error: invalid memory address or nil pointer dereference"
 """What Go says of the type of nil."""
 
@@ -23,17 +25,22 @@ def plain(name: str, function: Callable[..., Any], *takes: str, rest: str = "") 
     """A function of its arguments alone. It is charged for the size of what it gets; what it makes is no larger."""
 
     def call(context: CallContext, *arguments: Any) -> Any:
-        context.budget.step(sum(map(_size, arguments)) >> 4)
+        context.budget.step(1 + (_sizes(arguments) >> 4))
         return function(*arguments)
 
     return TemplateFunction(name, call, takes, rest)
+
+
+def instant(name: str, function: Callable[..., Any], *takes: str, rest: str = "") -> TemplateFunction:
+    """A function whose time does not depend on the size of its arguments, such as a lookup in a map. It has no extra charge."""
+    return TemplateFunction(name, lambda _, *arguments: function(*arguments), takes, rest, direct=function)
 
 
 def slow(name: str, function: Callable[..., Any], *takes: str) -> TemplateFunction:
     """The same for a function that looks at each character: it is charged for each."""
 
     def call(context: CallContext, *arguments: Any) -> Any:
-        context.budget.step(sum(map(_size, arguments)))
+        context.budget.step(_sizes(arguments))
         return function(*arguments)
 
     return TemplateFunction(name, call, takes)
@@ -43,7 +50,7 @@ def growing(name: str, function: Callable[..., Any], *takes: str, rest: str = ""
     """A function of a budget and its arguments, which may make more than it gets or look at what is nested."""
 
     def call(context: CallContext, *arguments: Any) -> Any:
-        context.budget.step(sum(map(_size, arguments)) >> 4)
+        context.budget.step(1 + (_sizes(arguments) >> 4))
         return function(context.budget, *arguments)
 
     return TemplateFunction(name, call, takes, rest)
@@ -54,8 +61,12 @@ def method(name: str, call: Callable[..., Any], *takes: str) -> TemplateFunction
     return TemplateFunction(name, lambda _, value, *arguments: call(value, *arguments), takes)
 
 
-def _size(value: Any) -> int:
-    return len(value) if isinstance(value, str | list | dict) else 0
+def _sizes(values: tuple[Any, ...]) -> int:
+    total = 0
+    for value in values:
+        if isinstance(value, _SIZED):
+            total += len(value)
+    return total
 
 
 def words(value: Any, budget: ExecutionBudget) -> str:

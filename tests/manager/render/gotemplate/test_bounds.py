@@ -5,8 +5,9 @@ import re
 import pytest
 
 from manager.render.gotemplate.bounds import SOURCE, ExecutionBudget
-from manager.render.gotemplate.errors import TemplateError
+from manager.render.gotemplate.errors import Exceeded, TemplateError
 from manager.render.gotemplate.template import parse
+from manager.render.gotexts import ALL
 
 
 @pytest.mark.parametrize(
@@ -28,7 +29,7 @@ from manager.render.gotemplate.template import parse
 def test_an_execution_ends_within_its_bounds(text: str, message: str) -> None:
     """Steps, depth, the size of values and of the output."""
     with pytest.raises(TemplateError, match=message) as failed:
-        parse("hostile", text).execute(None)
+        parse("hostile", text).execute(None, budget=ExecutionBudget(steps=500_000))
     assert re.match(r"template: hostile(:1:\d+: executing|: the output)", failed.value.message)
 
 
@@ -65,3 +66,29 @@ def test_a_long_node_is_cut_in_a_message() -> None:
             None
         )
     assert len(failed.value.message) < 2000
+
+
+@pytest.mark.parametrize("function", ["hasKey $map `a`", "get $map `a`", "default dict $map", "dig `a` 1 $map", "len $map"])
+def test_a_lookup_costs_the_same_in_a_large_map(function: str) -> None:
+    """Loops over namespaces keep maps with thousands of keys."""
+    template = parse("t", f"{{{{ $map := . }}}}{{{{ $_ := {function} }}}}", ALL)
+    small, large = ExecutionBudget(), ExecutionBudget()
+    template.execute({}, budget=small)
+    template.execute(dict.fromkeys(map(str, range(5000))), budget=large)
+    assert small.steps == large.steps
+
+
+def test_the_nodes_after_continue_are_not_charged() -> None:
+    """A loop that skips most elements pays for its long body only where it runs."""
+    budget = ExecutionBudget()
+    parse("t", "{{range 1000}}{{if true}}{{continue}}{{end}}" + "{{print 1}}" * 500 + "{{end}}").execute(None, budget=budget)
+    assert budget.limit - budget.steps < 5000
+
+
+def test_slow_functions_have_a_limit_of_their_own() -> None:
+    """It does not grow with the step limit: two RSA keys with 4096 bits fit, and a third does not."""
+    budget = ExecutionBudget(steps=10**12)
+    budget.slow(400_000)
+    budget.slow(400_000)
+    with pytest.raises(Exceeded, match="keys, certificates and password hashes need too many steps"):
+        budget.slow(400_000)

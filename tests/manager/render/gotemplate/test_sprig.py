@@ -13,6 +13,7 @@ from manager.render.gotemplate.functions import FUNCTIONS as BUILTIN
 from manager.render.gotemplate.sprig import ABSENT, FUNCTIONS
 from manager.render.gotemplate.template import parse
 from manager.render.gotemplate.value import decoded
+from manager.render.wire import WorkerLimits
 
 NOON = datetime(2026, 11, 30, 12, tzinfo=UTC)
 CYCLE = '{{ $d := dict }}{{ $_ := set $d "self" $d }}'
@@ -153,7 +154,7 @@ HOSTILE = {
 @pytest.mark.soak
 def test_a_hostile_template_ends(text: str) -> None:
     """With an error that has a position, long before the process around it is ended."""
-    budget = ExecutionBudget()
+    budget = ExecutionBudget(steps=1_000_000)
     assert refusal(text, budget=budget, now=NOON, random=Random(1).randbytes).startswith("template: test:1:")
 
 
@@ -195,7 +196,7 @@ def test_a_template_of_common_size_stays_far_below_the_bounds() -> None:
     )
     budget = ExecutionBudget()
     rendered(text, {"name": "Some-Name", "labels": {"app": "web"}}, budget=budget)
-    assert budget.steps > ExecutionBudget().steps // 2
+    assert budget.limit - budget.steps < WorkerLimits().short_steps
 
 
 def test_a_long_text_may_be_searched_line_by_line() -> None:
@@ -203,7 +204,7 @@ def test_a_long_text_may_be_searched_line_by_line() -> None:
     budget, text = ExecutionBudget(), ("x" * 39 + "\n") * 2500
     assert rendered('{{ regexReplaceAll "(?m)^ *#.*$" .s "" | len }}', {"s": text}, budget=budget) == "100000"
     assert rendered('{{ regexFindAll "x+\\n" .s -1 | len }}', {"s": text}, budget=budget) == "2500"
-    assert budget.steps > ExecutionBudget().steps // 2
+    assert budget.limit - budget.steps < WorkerLimits().short_steps
 
 
 def test_an_error_is_text_even_where_it_quotes_bytes_that_are_none() -> None:

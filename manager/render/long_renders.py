@@ -1,0 +1,73 @@
+"""Remembers long renders, so that a reconcile with unchanged inputs does not repeat them.
+
+A long render is a Go template that needs more than `WorkerLimits.short_steps` steps, or a fifth of a batch's time. The worker
+stops its first attempt. The pool then sends it again on its own, and the worker pauses it for other requests.
+"""
+
+import hashlib
+from collections import OrderedDict
+from collections.abc import Callable, Sequence
+from contextvars import ContextVar
+from dataclasses import dataclass
+
+import orjson
+
+from apis.meta import Manifest
+from manager.render import wire
+from manager.render.documents import GoJob
+from manager.render.requests import gojob_as_sent
+
+BEFORE_LONG_RENDER: ContextVar[Callable[[], None]] = ContextVar("before_long_render", default=lambda: None)
+"""Called before a task waits for a long render. It can raise Unavailable to postpone the render."""
+
+KEPT = 32 * wire.MIB
+"""The approximate size of all remembered results, in bytes."""
+
+_ENTRY = 1024  # bytes of an entry without its text
+
+
+@dataclass(frozen=True, slots=True)
+class _Entry:
+    template: int  # the hash of the template's text
+    answer: Manifest
+    size: int
+
+
+class LongRenders:
+    """The worker's answers for the most recently used long jobs."""
+
+    def __init__(self, most: int = KEPT) -> None:
+        self._most = most
+        self._size = 0
+        self._entries: OrderedDict[bytes, _Entry] = OrderedDict()
+
+    def find(self, jobs: Sequence[GoJob]) -> list[Manifest | None]:
+        """For each job, the remembered answer or None. Only the inputs of templates that were long before are hashed."""
+        templates = {entry.template for entry in self._entries.values()}
+        return [self._find(job) if hash(job.text) in templates else None for job in jobs]
+
+    def keep(self, job: GoJob, answer: Manifest) -> None:
+        """Remember an answer. If it depends on the time or on random values, remember only that the job is long."""
+        kept: Manifest = answer if answer.get("repeatable") else wire.LONG
+        key = _digest(job)
+        entry = _Entry(hash(job.text), kept, _ENTRY + len(kept.get("text", "")) + 40 * len(kept.get("lines", ())))
+        if (former := self._entries.pop(key, None)) is not None:
+            self._size -= former.size
+        self._entries[key] = entry
+        self._size += entry.size
+        while self._size > self._most:
+            self._size -= self._entries.popitem(last=False)[1].size
+
+    def _find(self, job: GoJob) -> Manifest | None:
+        try:
+            key = _digest(job)
+        except orjson.JSONEncodeError:
+            return None  # the pool reports such inputs
+        if key not in self._entries:
+            return None
+        self._entries.move_to_end(key)
+        return self._entries[key].answer
+
+
+def _digest(job: GoJob) -> bytes:
+    return hashlib.sha256(orjson.dumps(gojob_as_sent(job), option=orjson.OPT_SORT_KEYS)).digest()

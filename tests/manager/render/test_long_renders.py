@@ -1,0 +1,179 @@
+"""A long Go template renders with the default limits, lets other requests pass, and is not repeated for the same inputs."""
+
+import asyncio
+from collections.abc import AsyncIterator
+from dataclasses import replace
+from datetime import UTC, datetime
+from typing import Any
+
+import pytest
+
+from apis.problems import Invalid
+from bench.gotemplates import NAMESPACES, TEMPLATE, TENANTS, baseline, parameters
+from manager.render import gotexts, wire
+from manager.render.documents import GoJob
+from manager.render.gotemplate.bounds import ExecutionBudget
+from manager.render.long_renders import LongRenders
+from manager.render.pool import TRIED, Renderer
+from manager.render.requests import gojob_as_sent
+from tests.support.rendering import Shared
+
+NOW = datetime(2026, 1, 31, tzinfo=UTC)
+LIMITS = wire.WorkerLimits(wall=60.0, short_steps=1, template_steps=10**15)
+SHORT = GoJob("short", "{{ .name | upper }}", {"name": "solar"})
+ENDLESS = GoJob("endless", "{{ range 1000000000000000 }}{{ end }}", {})
+COSTLY = '{{ range %d }}{{ $x := repeat 4000000 "x" }}{{ end }}'
+"""Each iteration uses 62,500 steps, and almost no time."""
+
+
+class Counting(Shared):
+    """Counts the long renders that reach a worker."""
+
+    long = 0
+
+    async def _ask_long(self, frame: bytes) -> dict[str, Any] | None:
+        self.long += 1
+        return await super()._ask_long(frame)
+
+
+class Watched(Renderer):
+    """Sets `paused` whenever a worker has paused a long render."""
+
+    def __init__(self, limits: wire.WorkerLimits) -> None:
+        super().__init__(limits=limits)
+        self.paused = asyncio.Event()
+
+    async def _release(self, worker: Any, answer: dict[str, Any]) -> None:
+        await super()._release(worker, answer)
+        if "paused" in answer:
+            self.paused.set()
+
+
+@pytest.fixture
+async def single() -> AsyncIterator[Watched]:
+    """A renderer with one worker, which counts as worn after every request."""
+    renderer = Watched(replace(LIMITS, resident=1))
+    yield renderer
+    await renderer.close()
+
+
+def test_the_default_limit_allows_four_times_the_nested_loops_of_a_large_cluster() -> None:
+    """The steps of a small case, scaled to 300 tenants and 3,000 namespaces."""
+    budget = ExecutionBudget()
+    gotexts.execute(gojob_as_sent(GoJob("t", TEMPLATE, {"parameters": parameters(30, 100)})), NOW, LIMITS, budget)
+    assert 4 * (budget.limit - budget.steps) * TENANTS * NAMESPACES // (30 * 100) < wire.TEMPLATE_STEPS
+
+
+@pytest.mark.soak
+async def test_300_tenants_and_3000_namespaces_render_with_the_default_limits() -> None:
+    """The inputs are whole objects, and the untrimmed actions write more blank lines than the output may have."""
+    renderer, given = Renderer(), parameters()
+    try:
+        (text,) = await renderer.gotemplates([GoJob("t", TEMPLATE, {"parameters": given}, missing_error=True)], NOW)
+        assert isinstance(text, str), text
+        (documents,) = await renderer.manifests([text], "gotemplate")
+    finally:
+        await renderer.close()
+    assert isinstance(documents, list), documents
+    assert {one.manifest["metadata"]["name"]: one.manifest["data"]["namespaces"] for one in documents} == baseline(**given)
+
+
+async def test_short_requests_are_answered_while_long_renders_never_end() -> None:
+    """One worker serves them all. Cancelling the long renders leaves no paused worker behind."""
+    renderer = Watched(LIMITS)
+    endless = [asyncio.create_task(renderer.gotemplates([replace(ENDLESS, name=name)], NOW)) for name in "abc"]
+    try:
+        await renderer.paused.wait()
+        assert await renderer.gotemplates([SHORT], NOW) == ["SOLAR"]
+        assert await renderer.conditions([("1 < 2", None)], NOW) == [True]
+        assert not any(task.done() for task in endless)
+    finally:
+        for task in endless:
+            task.cancel()
+        await asyncio.gather(*endless, return_exceptions=True)
+        assert not any(worker.paused for worker in renderer._idle)
+        await renderer.close()
+
+
+@pytest.mark.soak
+async def test_a_paused_render_keeps_its_state_while_the_same_template_runs(single: Watched) -> None:
+    """The worker is not replaced during the pause, although it is worn."""
+    text = "{{ $sum := 0 }}{{ range $i := until (int .count) }}{{ $sum = add $sum $i }}{{ end }}{{ $sum }}"
+    long = asyncio.create_task(single.gotemplates([GoJob("t", text, {"count": 100_000})], NOW))
+    await single.paused.wait()
+    assert await single.gotemplates([GoJob("t", text, {"count": 4})], NOW) == ["6"]
+    assert await long == [str(sum(range(100_000)))]
+
+
+@pytest.mark.soak
+async def test_a_long_render_starts_again_if_another_job_ends_its_worker(single: Watched) -> None:
+    """That is not a failure of the long template."""
+    long = asyncio.create_task(single.gotemplates([GoJob("t", "{{ range 1000000 }}{{ end }}done", {})], NOW))
+    for _ in range(2):
+        await single.paused.wait()
+        async with single._slots:
+            single.paused.clear()
+            await single._idle.pop().end()
+    assert await long == ["done"]
+
+
+@pytest.mark.parametrize(
+    ("text", "renders"),
+    [
+        pytest.param(COSTLY % 10 + "{{ .a }}", 2, id="a result"),
+        pytest.param(COSTLY % 10 + "{{ fail .a }}", 2, id="an error"),
+        pytest.param("{{ now }}" + COSTLY % 100, 2, id="a runaway"),
+        pytest.param(COSTLY % 10 + "{{ now.Year }}", 3, id="the time"),
+        pytest.param(COSTLY % 10 + "{{ randAlpha 3 | len }}", 3, id="a random value"),
+    ],
+)
+async def test_a_long_render_is_repeated_only_if_its_result_can_change(text: str, renders: int) -> None:
+    """Three calls, of which the last has other inputs."""
+    renderer = Counting()
+    first, second, _ = [await renderer.gotemplates([GoJob("t", text, {"a": a})], NOW) for a in "xxy"]
+    assert str(first[0]) == str(second[0])
+    assert renderer.long == renders
+
+
+async def test_a_runaway_template_does_not_use_all_steps_for_each_namespace() -> None:
+    """The error names the limit and the flag. A job for which the same template is short keeps its own result."""
+    renderer = Counting()
+    text = "{{ if .loop }}" + COSTLY % 100 + "{{ end }}ok"
+    jobs = [GoJob("t", text, {"loop": number}) for number in (1, 2, 3, 4, 0)]
+    for _ in range(2):
+        *failed, last = await renderer.gotemplates(jobs, NOW)
+        assert all(isinstance(one, Invalid) and "the limit is 1000000; " in one.message for one in failed)
+        assert "--max-template-steps" in str(failed[-1])
+        assert (last, renderer.long) == ("ok", TRIED)
+
+
+def test_the_least_recently_used_results_are_dropped() -> None:
+    """Their total size is limited."""
+    kept, jobs = LongRenders(most=25_000), [GoJob("t", "text", number) for number in range(3)]
+    answer = {"text": "x" * 10_000, "repeatable": True}
+    kept.keep(jobs[0], answer)
+    kept.keep(jobs[1], answer)
+    kept.find(jobs[:1])
+    kept.keep(jobs[2], answer)
+    assert kept.find(jobs) == [answer, None, answer]
+
+
+@pytest.mark.parametrize(
+    ("text", "limits", "message"),
+    [
+        pytest.param(
+            '{{ $all := list }}{{ range 100 }}{{ $all = append $all (repeat 4000000 "x") }}{{ end }}',
+            LIMITS,
+            "values need more than 128 MiB",
+            id="memory",
+            marks=pytest.mark.soak,
+        ),
+        pytest.param(ENDLESS.text, replace(LIMITS, cpu=-10), "too long for its number of steps", id="time"),
+    ],
+)
+def test_a_high_step_limit_allows_no_more_memory_or_uncounted_work(text: str, limits: wire.WorkerLimits, message: str) -> None:
+    """The error has a position."""
+    answer = gotexts.supervised(gojob_as_sent(GoJob("t", text, {})), NOW, limits, lambda: None)
+    assert answer["exceeded"]
+    assert answer["failure"].startswith("template: t:1:")
+    assert message in answer["failure"]
