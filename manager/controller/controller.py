@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
+from functools import partial
 from time import monotonic
 from typing import Any
 
@@ -33,6 +34,7 @@ from manager.reconcile.plan_context import InstanceSource
 from manager.reconcile.recover import recover
 from manager.reconcile.state import WHOLE, ParentState, pruned_of, ready_of
 from manager.render.coercion import Schemas
+from manager.render.long_renders import BEFORE_LONG_RENDER
 from manager.render.pool import Renderer
 from manager.transport import client
 from policy.account import Accounts
@@ -46,6 +48,9 @@ URGENT = "urgent"
 
 URGENT_WORKERS = 16
 """Urgent parents that are reconciled concurrently. They mostly wait for the API server."""
+
+LONG_RENDERS = 8
+"""Reconciles that can wait for a long render at the same time. Each keeps its inputs in memory, so further ones are postponed."""
 
 SILENT_ATTEMPTS = 3
 """Transient failures in a row that are only logged."""
@@ -123,6 +128,7 @@ class Controller:
             cluster, Clock(now), self.scheduler, observer, options.width, options.patience, options.account_grace
         )
         self._tasks: list[asyncio.Task[None]] = []
+        self._replaced: set[asyncio.Task[Any] | None] = set()  # workers that end after their current reconcile
         self._draining: dict[int, Callable[[str], bool]] = {}
         self._halts: Counter[str] = Counter()  # consecutive reconciles that ended before the status was written
 
@@ -175,7 +181,9 @@ class Controller:
 
     async def _work(self, line: str) -> None:
         client.URGENT.set(line == URGENT)
-        while True:
+        worker = asyncio.current_task()
+        BEFORE_LONG_RENDER.set(partial(self._replace, worker, line))
+        while worker not in self._replaced:
             uid, work = await self.queue.take(line)
             try:
                 with self.elector.writing(uid):
@@ -186,6 +194,18 @@ class Controller:
                 self.queue.later(uid, None, FAILURE_DELAY)
             finally:
                 self.queue.done(uid)
+        self._replaced.remove(worker)
+        self._tasks = [task for task in self._tasks if task is not worker]
+
+    def _replace(self, worker: asyncio.Task[Any] | None, line: str) -> None:
+        """Start another worker in place of one that waits for a long render, so that the other parents do not wait too."""
+        if worker in self._replaced:
+            return
+        if len(self._replaced) >= LONG_RENDERS:
+            message = f"{LONG_RENDERS} other instances are waiting for long Go templates: Copyhold will try this one again"
+            raise Unavailable(message, retry_after=FAILURE_DELAY)
+        self._replaced.add(worker)
+        self._tasks.append(asyncio.create_task(self._work(line)))
 
     async def _stand_by(self, uid: str) -> None:
         parent, standby = self.cache.parents.get(uid), self.extensions.standby
