@@ -42,6 +42,7 @@ class V2Reason(StrEnum):
     PARAMETERS = "AllParametersResolved"
     OUTPUTS = "AllOutputsResolved"
     OUTPUTS_FAILED = "OutputResolutionFailed"
+    OUTPUTS_UNWATCHED = "OutputsWatchFailed"
     SYNC_ACTIVE = "SyncActive"
     FROZEN = "Frozen"
     RECONCILED = "Reconciled"
@@ -49,13 +50,17 @@ class V2Reason(StrEnum):
     WATCHES_INACTIVE = "WatchesInactive"
 
 
-SYNC_ACTIVE = "drift watches and enforcement are active"
+SYNC_ACTIVE = "the objects are watched, and drift is reverted"
 FROZEN = "sync.mode is off: the objects are not updated; set sync.mode of the Template to revert or strict to apply again"
 UNENFORCED = (
     "sync.mode is strict, but the webhook that denies changes is not registered, so changes are only reverted:"
     " check the controller's log and its --admission-service, or set sync.mode of the Template to revert"
 )
 UNWATCHED = "the controller cannot watch these sources, and reads them only at the resync; see its log"
+KINDS_UNWATCHED = (
+    "the controller detects drift only at the resync: grant it list and watch for these resources, with the chart value"
+    ' watch.kinds or a ClusterRole labelled rbac.copyhold.dev/aggregate-to-watch: "true"'
+)
 
 STAGE_OF: Mapping[Reason, Stage] = {
     Reason.TEMPLATE_NOT_FOUND: Stage.TEMPLATE,
@@ -107,6 +112,8 @@ class Summary:
     terminating: tuple[str, ...] = ()  # a line for each pruned object that waits for another controller's finalizer
     parameters: str = ""  # the message of ParametersValid if it is True
     unwatched: tuple[str, ...] | None = None  # the sources of parameters that are not watched; None if none is needed
+    unwatched_outputs: tuple[str, ...] = ()  # the sources of outputs that are not watched
+    unwatched_kinds: tuple[str, ...] = ()  # the resources of the objects that are not watched for drift
 
     @property
     def good(self) -> bool:
@@ -166,6 +173,8 @@ def _stages(failure: StageFailure | None, parameters: str, hooks: str) -> Iterat
 def _extras(summary: Summary) -> Iterator[_Row]:
     if summary.outputs:
         yield "OutputsResolved", "False", V2Reason.OUTPUTS_FAILED, summarize("not resolved", summary.outputs)
+    elif summary.unwatched_outputs:
+        yield "OutputsResolved", "False", V2Reason.OUTPUTS_UNWATCHED, summarize(UNWATCHED, summary.unwatched_outputs)
     elif summary.outputs is not None:
         yield "OutputsResolved", "True", V2Reason.OUTPUTS, ""
     if summary.unwatched:
@@ -174,6 +183,8 @@ def _extras(summary: Summary) -> Iterator[_Row]:
         yield "ParameterWatchesActive", "True", V2Reason.WATCHES_ACTIVE, ""
     if summary.frozen:
         yield "Synced", "False", V2Reason.FROZEN, FROZEN
+    elif summary.synced and summary.unwatched_kinds:
+        yield "Synced", "False", V2Reason.SYNC_ACTIVE, summarize(KINDS_UNWATCHED, summary.unwatched_kinds)
     elif summary.unenforced:
         yield "Synced", "True", V2Reason.SYNC_ACTIVE, UNENFORCED
     elif summary.synced:

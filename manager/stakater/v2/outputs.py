@@ -19,6 +19,7 @@ from manager.reconcile.state import ParentState
 from policy.account import account
 from policy.kube.jsonpath import VisitBudget
 from policy.stakater.outputs import MAX_VISITS, Extracted, context_of, extract, join_outputs, sources, visible_parameters
+from policy.stakater.v2labels import INSTANCE_UID
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,6 +56,7 @@ class _Reader:
         self._reader = plan_ctx.reader
         self._actor = Actor(account(parent.intent(), parent.namespace, plan_ctx.accounts), parent.uid)
         self._home = parent.namespace
+        self._selector = f"{INSTANCE_UID}={parent.uid}"
         self._records = {record.ref: record for record in state.records.values() if record.uid and not record.gone}
         self._budget = VisitBudget(MAX_VISITS)
         self._read: dict[Key, Manifest | None] = {}
@@ -67,6 +69,10 @@ class _Reader:
             refs = sources(output, context, self._records, self._home, self._budget)
         except Invalid as problem:
             return Extracted(failures=(str(problem),))
+        for ref in refs:
+            # The objects of `fromAll` share one watch, because the number of watches is limited.
+            place = ("", "", self._selector) if "fromAll" in output else (ref.namespace, ref.name, "")
+            self.sources.add(Source(resource_of(self._records[ref]), *place))
         try:
             objects = await asyncio.gather(*(self._object(self._records[ref]) for ref in refs))
         except Problem as problem:
@@ -76,7 +82,6 @@ class _Reader:
 
     async def _object(self, record: Record) -> Manifest | None:
         resource, ref = resource_of(record), record.ref
-        self.sources.add(Source(resource, ref.namespace, ref.name, ""))
         if record.key not in self._read:
             self._read[record.key] = await self._reader.get(resource, ref.namespace, ref.name, actor=self._actor)
         return self._read[record.key]

@@ -232,6 +232,8 @@ class _Reconcile:
             terminating=tuple(self._undisposed(deleted).values()),
             outputs=back.failures,
             unwatched=unwatched,
+            unwatched_outputs=self.ctx.scheduler.unwatched_sources(back.sources),
+            unwatched_kinds=self.ctx.scheduler.unwatched(self.state),
             unenforced=unenforced(self.ctx.scheduler.plan_context(self.state.parent), template),
         )
         if summary.frozen:  # a frozen instance would never update these records

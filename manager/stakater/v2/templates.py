@@ -14,6 +14,7 @@ from manager.stakater.finalizers import desired_finalizers, write
 from manager.stakater.library import TemplateLoop, unenforced
 from manager.stakater.v2.check import check_template
 from policy.kube.timestamps import format_time
+from policy.stakater.frozen import mode
 from policy.stakater.v2template import TemplateVerdict, template_status
 
 log = structlog.get_logger("copyhold")
@@ -56,7 +57,7 @@ class V2TemplateLoop(TemplateLoop[_Judged]):
         await self._write_status(
             KIND, template, template_status(template, verdict, users, format_time(self._now()), unenforced=lax)
         )
-        if lax or verdict.source:
+        if verdict.source or mode(template) == "strict":  # no event reports that a webhook is refused or registered
             self.later(key, REVALIDATE_DELAY)
 
     async def _verdict(self, key: Key, template: Manifest) -> TemplateVerdict:

@@ -1,6 +1,9 @@
 """Outputs of v2: values that only a live object has, read back into the status of the instance."""
 
+import json
+
 from apis.problems import Unavailable
+from tests.scenario.cases.widgets import definition, install, version, widget
 from tests.support.api import Manifest, eventually
 from tests.support.faults import Call, Fault, Faulty, fail
 from tests.support.stage import config_map
@@ -121,3 +124,31 @@ def test_an_output_that_cannot_be_read_for_a_moment_stays_as_it_was(stage: Templ
     becomes(stage, instance, {"OutputsResolved": ("False", "OutputResolutionFailed"), "Ready": ("True", "Reconciled")})
     outage.clear()
     becomes(stage, instance, {"OutputsResolved": ("True", "AllOutputsResolved")}, timeout=60)
+
+
+def test_an_instance_reports_that_its_objects_and_outputs_are_not_watched(stage: TemplateStage) -> None:
+    """The controller has no permission to watch the kind. The instance is Ready and has its outputs."""
+    install(stage, definition(stage, version()))
+    stage.manager()
+    wanted = widget(stage, "w", {"a": "1"}, stage.home)
+    source = {"apiVersion": wanted["apiVersion"], "kind": wanted["kind"], "name": "w"}
+    declared = [{"name": "widget", "from": source, "fields": [{"name": "a", "jsonPath": "{.spec.a}"}]}]
+    template = stage.v2_template("app", stage.home, json.dumps(wanted, indent=1), outputs=declared, sync={"mode": "revert"})
+    instance = stage.v2_instance("app", template, stage.home)
+    live = becomes(stage, instance, {"Synced": ("False", "SyncActive"), "OutputsResolved": ("False", "OutputsWatchFailed")})
+    assert (live["status"]["phase"], outputs(live)) == ("Ready", {"a": {"w": "1"}})
+    assert message(live, "Synced").endswith(": widgets")
+    stage.delete(instance)
+
+
+def test_from_all_needs_one_watch_for_any_number_of_objects(stage: TemplateStage) -> None:
+    """A parent with hundreds of child instances would otherwise use all watches of the controller."""
+    stage.manager(streams=1)
+    declared = [
+        {"name": "all", "fromAll": CONFIGS, "keyTemplate": "{.metadata.name}", "fields": [{"name": "a", "jsonPath": "{.data.a}"}]}
+    ]
+    template = stage.v2_template("app", stage.home, documents(settings("one"), settings("two")), outputs=declared)
+    instance = stage.v2_instance("app", template, stage.home)
+    becomes(stage, instance, {"OutputsResolved": ("True", "AllOutputsResolved"), "Synced": ("False", "Frozen")})
+    stage.api.merge_patch(config("two", stage.home), {"data": {"a": "2"}}).expect(200)
+    stage.becomes(instance, lambda live: outputs(live) == {"a": {"one": "1", "two": "2"}})
