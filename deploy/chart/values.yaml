@@ -71,7 +71,7 @@ templatesV2:
   additionalRules: []
 
 # The number of steps after which a Go template fails. See "Go templates" in docs/reference/template-operator.md.
-maxTemplateSteps: 100000000
+maxTemplateSteps: 200000000
 
 # Helm charts that Templates render. The image does not contain helm: docs/guides/template-operator.md shows how to add it.
 charts:

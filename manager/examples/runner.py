@@ -278,7 +278,11 @@ class _Runner:
             await asyncio.sleep(RETRY_INTERVAL)
 
     async def _expect(self, expect: Expect) -> str:
-        deadline = monotonic() + seconds(expect.within)
+        def clock() -> float:
+            """It does not advance during long renders, whose time depends on the machine."""
+            return monotonic() - self.manager.scheduler.renderer.long_seconds
+
+        deadline = clock() + seconds(expect.within)
         with suppress(TimeoutError):
             async with asyncio.timeout(seconds(expect.within)):
                 await rest(self.manager)
@@ -286,7 +290,7 @@ class _Runner:
             failures = await self.checker.failures(expect)
             if not failures:
                 return ""
-            if monotonic() > deadline:
+            if clock() > deadline:
                 return "\n".join([*failures, f"(after {expect.within})"])
             await asyncio.sleep(RETRY_INTERVAL)
 

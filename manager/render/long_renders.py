@@ -1,4 +1,4 @@
-"""Remembers long renders, so that a reconcile with unchanged inputs does not repeat them.
+"""Caches the results of long renders, so that a reconcile with unchanged inputs does not repeat the work.
 
 A long render is a Go template that needs more than `WorkerLimits.short_steps` steps, or a fifth of a batch's time. The worker
 stops its first attempt. The pool then sends it again on its own, and the worker pauses it for other requests.
@@ -21,7 +21,7 @@ BEFORE_LONG_RENDER: ContextVar[Callable[[], None]] = ContextVar("before_long_ren
 """Called before a task waits for a long render. It can raise Unavailable to postpone the render."""
 
 KEPT = 32 * wire.MIB
-"""The approximate size of all remembered results, in bytes."""
+"""The approximate size of all cached results, in bytes."""
 
 _ENTRY = 1024  # bytes of an entry without its text
 
@@ -42,12 +42,12 @@ class LongRenders:
         self._entries: OrderedDict[bytes, _Entry] = OrderedDict()
 
     def find(self, jobs: Sequence[GoJob]) -> list[Manifest | None]:
-        """For each job, the remembered answer or None. Only the inputs of templates that were long before are hashed."""
+        """For each job, the cached answer or None. Only the inputs of templates that were long before are hashed."""
         templates = {entry.template for entry in self._entries.values()}
         return [self._find(job) if hash(job.text) in templates else None for job in jobs]
 
     def keep(self, job: GoJob, answer: Manifest) -> None:
-        """Remember an answer. If it depends on the time or on random values, remember only that the job is long."""
+        """Cache an answer. If it depends on the time or on random values, record only that the job is long."""
         kept: Manifest = answer if answer.get("repeatable") else wire.LONG
         key = _digest(job)
         entry = _Entry(hash(job.text), kept, _ENTRY + len(kept.get("text", "")) + 40 * len(kept.get("lines", ())))

@@ -62,6 +62,7 @@ class Renderer:
         self._long_slots = asyncio.Semaphore(max(workers - 1, 1))
         self._shares_worker = workers == 1
         self._long_renders = LongRenders()
+        self.long_seconds = 0.0  # the time that long renders have taken so far
         self._idle: list[Worker] = []
         self._closed = False
         self._rendered = rendered
@@ -321,9 +322,11 @@ class Renderer:
                         self._idle.remove(worker)
                     else:
                         return None
+                    started = monotonic()
                     answer = await worker.ask(wire.RESUME if worker.paused else frame, self._limits, bound)
                     while "paused" in answer and not self._shares_worker and not self._closed:
                         answer = await worker.ask(wire.RESUME, self._limits, bound)
+                    self.long_seconds += monotonic() - started
                     worker.paused = "paused" in answer
                     await self._release(worker, answer)
                     if not worker.paused:

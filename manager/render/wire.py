@@ -19,7 +19,7 @@ LONG = {"long": True}
 PAUSED, RESUME = b'{"paused":true}', b'{"op":"resume"}'
 """The frame with which a worker pauses a long render, and the request that continues it."""
 
-TEMPLATE_STEPS = 100_000_000
+TEMPLATE_STEPS = 200_000_000
 """The default of `--max-template-steps`."""
 
 

@@ -1,6 +1,6 @@
 """Limits the steps, output, depth and value size of one template execution, with errors that name the template line.
 
-The worker process (`manager.render.worker`) limits time and memory.
+`manager.render.supervisor` and the worker process limit time and memory.
 """
 
 from collections.abc import Callable

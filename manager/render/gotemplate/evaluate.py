@@ -38,7 +38,8 @@ class Program:
         """The closure of a template, and the size of its frame."""
         if name not in self._compiled:
             blocks = _Blocks(name, source=self.source, functions=self._functions)
-            self._compiled[name] = blocks.block(DOT, self.trees[name]), blocks.scope.size
+            tree = self.trees[name]
+            self._compiled[name] = blocks.block(DOT, tree, _start(tree)), blocks.scope.size
         return self._compiled[name]
 
 
@@ -67,9 +68,8 @@ class Execution:
             budget.checkpoint = outer
             return self.writer.text()
         except (Exceeded, RecursionError) as error:
-            tree = self.program.trees[name]
             errors = Expressions(name, source=self.program.source, functions={})
-            raise errors.error(tree.nodes[-1] if tree.nodes else tree, _message(error)) from error
+            raise errors.error(_start(self.program.trees[name]), _message(error)) from error
         finally:
             budget.checkpoint = outer
 
@@ -85,26 +85,28 @@ class Execution:
 class _Blocks(Expressions):
     """Compiles the nodes of one template."""
 
-    def block(self, dot: int, nodes: Nodes) -> Code:
+    def block(self, dot: int, nodes: Nodes, at: Located) -> Code:
         """The nodes in order, until one of them leaves the range around them.
 
-        Steps are charged in advance, for all nodes up to the next one that can leave.
+        Steps are charged in advance, for all nodes up to the next one that can leave. An exceeded limit is reported at `at`.
         """
         outer, self.cost = self.cost, 0
-        sections: list[tuple[int, Located, list[Code]]] = []
+        sections: list[tuple[int, list[Code]]] = []
         codes: list[Code] = []
         with self.scope.block():
-            for number, node in enumerate(nodes.nodes, 1):
+            for node in nodes.nodes:
                 codes.append(self._node(dot, node))
-                if number == len(nodes.nodes) or _leaves(node):
-                    sections.append((1 + self.cost // 4, node, codes))
+                if _leaves(node):
+                    sections.append((2 + self.cost // 4, codes))
                     codes, self.cost = [], 0
+        if codes or not sections:  # an empty iteration is charged too
+            sections.append((2 + self.cost // 4, codes))
         self.cost = outer
 
         def run(frame: Frame) -> Any:
             budget = frame[BUDGET]
             left = None
-            for cost, at, section in sections:
+            for cost, section in sections:
                 budget.stretch = budget.steps = steps = budget.steps - cost
                 if steps < budget.due:
                     self._check(budget, at)
@@ -172,8 +174,8 @@ class _Blocks(Expressions):
         with self.scope.block():
             condition = (self.pipeline if node.pipe.variables else self.commands)(dot, node.pipe).code
             inner = self.scope.allocate() if isinstance(node, With) else dot
-            body = self.block(inner, node.body)
-            otherwise = None if node.otherwise is None else self.block(dot, node.otherwise)
+            body = self.block(inner, node.body, node.pipe)
+            otherwise = None if node.otherwise is None else self.block(dot, node.otherwise, node.pipe)
 
         def run(frame: Frame) -> Any:
             value = condition(frame)
@@ -190,10 +192,8 @@ class _Blocks(Expressions):
             over = self.pipeline(dot, node.pipe)
             bind = self._binding(node, over)
             inner = self.scope.allocate()
-            body = self.block(inner, node.body)
-            otherwise = None if node.otherwise is None else self.block(dot, node.otherwise)
-        if not node.body.nodes:
-            body = self.block(inner, Nodes(node.at, (Continue(node.at),)))  # an empty iteration is charged too
+            body = self.block(inner, node.body, node.pipe)
+            otherwise = None if node.otherwise is None else self.block(dot, node.otherwise, node.pipe)
 
         def run(frame: Frame) -> Any:
             value = over.code(frame)
@@ -265,6 +265,11 @@ class _Blocks(Expressions):
             budget.leave()
 
         return run
+
+
+def _start(tree: Nodes) -> Located:
+    """The position for an error about a whole template: its first pipeline, if it has one."""
+    return next((node.pipe for node in tree.nodes if isinstance(node, ActionNode | If | With | Range)), tree)
 
 
 def _leaves(node: Node) -> bool:

@@ -57,11 +57,11 @@ async def single() -> AsyncIterator[Watched]:
     await renderer.close()
 
 
-def test_the_default_limit_allows_four_times_the_nested_loops_of_a_large_cluster() -> None:
+def test_the_default_limit_allows_eight_times_the_nested_loops_of_a_large_cluster() -> None:
     """The steps of a small case, scaled to 300 tenants and 3,000 namespaces."""
     budget = ExecutionBudget()
     gotexts.execute(gojob_as_sent(GoJob("t", TEMPLATE, {"parameters": parameters(30, 100)})), NOW, LIMITS, budget)
-    assert 4 * (budget.limit - budget.steps) * TENANTS * NAMESPACES // (30 * 100) < wire.TEMPLATE_STEPS
+    assert 8 * (budget.limit - budget.steps) * TENANTS * NAMESPACES // (30 * 100) < wire.TEMPLATE_STEPS
 
 
 @pytest.mark.soak
@@ -87,6 +87,7 @@ async def test_short_requests_are_answered_while_long_renders_never_end() -> Non
         assert await renderer.gotemplates([SHORT], NOW) == ["SOLAR"]
         assert await renderer.conditions([("1 < 2", None)], NOW) == [True]
         assert not any(task.done() for task in endless)
+        assert renderer.long_seconds > 0
     finally:
         for task in endless:
             task.cancel()

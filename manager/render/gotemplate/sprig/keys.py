@@ -23,7 +23,7 @@ LONGEST: Final = 4 << 10
 """Characters of a key that is read: more than one of RSA with 4,096 bits has. To see whether others are sound takes seconds."""
 
 # Steps: each takes about as long as so many. How long RSA and DSA take is a matter of chance: on one core of 2026 0.7 and 0.5
-# seconds on average, and 3 and 2 one time in fifty. A template may make two such keys, which stays below the bound of a worker.
+# seconds on average, and 3 and 2 one time in fifty. `bounds.SLOW` allows two such keys in a template.
 _MAKING: Final[Mapping[str, int]] = {"rsa": 400_000, "dsa": 400_000, "ecdsa": 300, "ed25519": 300}
 _MAKING_2048: Final = 50_000
 _SIGNING: Final = 500

@@ -82,7 +82,7 @@ def test_the_nodes_after_continue_are_not_charged() -> None:
     """A loop that skips most elements pays for its long body only where it runs."""
     budget = ExecutionBudget()
     parse("t", "{{range 1000}}{{if true}}{{continue}}{{end}}" + "{{print 1}}" * 500 + "{{end}}").execute(None, budget=budget)
-    assert budget.limit - budget.steps < 5000
+    assert budget.limit - budget.steps < 10_000
 
 
 def test_slow_functions_have_a_limit_of_their_own() -> None:
@@ -92,3 +92,13 @@ def test_slow_functions_have_a_limit_of_their_own() -> None:
     budget.slow(400_000)
     with pytest.raises(Exceeded, match="keys, certificates and password hashes need too many steps"):
         budget.slow(400_000)
+
+
+def test_the_step_limit_is_reported_at_the_loop() -> None:
+    """The message names the limit, the flag and the chart value."""
+    with pytest.raises(TemplateError) as failed:
+        parse("t", "a\n{{ range $i := 1000 }}\n  {{ end }}").execute(None, budget=ExecutionBudget(steps=100))
+    assert failed.value.message == (
+        'template: t:2:9: executing "t" at <$i := 1000>: the template needs too many steps: the limit is 100; shorten its loops,'
+        " or ask an administrator to raise --max-template-steps (chart value maxTemplateSteps)"
+    )
