@@ -133,4 +133,7 @@ def test_the_released_controller_constructor_builds_a_wired_controller() -> None
 def test_released_write_options_keep_the_labels_of_an_instance() -> None:
     """`Manner` protected them from `ignore` without being asked to."""
     manner = old("apis.intent:Manner")(ignore=("metadata",))
-    assert (manner, manner.keep[0]) == (WriteOptions(ignore=("metadata",)), "templates.v2.stakater.com/")
+    assert manner == WriteOptions(ignore=("metadata",))
+    assert all(
+        f"templates.v2.stakater.com/{name}".startswith(manner.keep) for name in ("instance", "instance-uid", "instance-ref")
+    )
