@@ -16,20 +16,30 @@ class SourceNotFound(Blocked):
     """The object that a parameter names does not exist."""
 
 
-class BadSelector(Invalid):
-    """`namespaceSelector` does not fit the other fields of its source."""
+class BadSource(Invalid):
+    """A source is written incorrectly, so it can never be read."""
 
 
-def check_selector(source: ObjectRef, *, namespaced: bool = True) -> None:
-    """Raise BadSelector unless the source lists a namespaced kind, or has no `namespaceSelector`."""
-    faults = (
-        (source.name, "name: remove one of them"),
-        (source.namespace, "namespace: remove one of them"),
-        (not namespaced, "a cluster-scoped kind: remove it, and filter in jsonPath or in the template"),
-    )
-    for present, fault in faults:
-        if present and source.namespaces is not None:
-            raise BadSelector(Reason.PARAMETER_RESOLUTION_FAILED, f"objectFieldRef.namespaceSelector cannot be used with {fault}")
+def check_source(source: ObjectRef) -> None:
+    """Raise BadSource for the mistakes that do not depend on the cluster."""
+    try:
+        jsonpath.parse(source.json_path)
+    except jsonpath.BadPath as error:
+        raise _bad(f"jsonPath: {error}") from None
+    if source.namespaces is not None and (source.name or source.namespace):
+        raise _bad(f"namespaceSelector cannot be used with {'name' if source.name else 'namespace'}: remove one of them")
+
+
+def check_scope(source: ObjectRef, *, namespaced: bool) -> None:
+    """Raise BadSource if the source does not fit the scope of its kind."""
+    if source.namespaces is not None and not namespaced:
+        raise _bad("namespaceSelector cannot be used with a cluster-scoped kind: remove it, and filter in the template")
+    if namespaced and source.name and not source.namespace:
+        raise _bad("namespace is missing: the kind is namespaced, so set it")
+
+
+def _bad(message: str) -> BadSource:
+    return BadSource(Reason.PARAMETER_RESOLUTION_FAILED, f"objectFieldRef.{message}")
 
 
 def selected(source: ObjectRef, matching: Iterable[Manifest]) -> list[str]:
@@ -42,24 +52,24 @@ def selected(source: ObjectRef, matching: Iterable[Manifest]) -> list[str]:
 
 
 def value_of_object(source: ObjectRef, manifest: Manifest) -> Any:
-    """The match of the path in one object, or a list if there are several. Raises Blocked if there is none, and Invalid."""
+    """The match of the path in one object, or a list if there are several. Raises Blocked if there is none, and BadSource."""
     _, found = _matches(source, manifest, "correct it")
     return found[0] if len(found) == 1 else found
 
 
 def value_of_list(source: ObjectRef, items: list[Manifest]) -> list[Any]:
-    """The matches of the path in a list of objects, or the list that a path such as `.items` names. Raises Blocked, Invalid."""
+    """The matches of the path in a list of objects, or the list that a path such as `.items` names. Raises Blocked, BadSource."""
     root = {"apiVersion": source.api_version, "kind": f"{source.kind}List", "items": items}
     path, found = _matches(source, root, "correct it, use .items for a list that may be empty")
     return found[0] if not path.many and isinstance(found[0], list) else found
 
 
 def _matches(source: ObjectRef, root: Manifest, remedy: str) -> tuple[jsonpath.JsonPath, list[Any]]:
+    path = jsonpath.parse(source.json_path)
     try:
-        path = jsonpath.parse(source.json_path)
         found = [value for value in path.find(root) if value is not None]
-    except (jsonpath.BadPath, jsonpath.TooMuch) as error:
-        raise Invalid(Reason.PARAMETER_RESOLUTION_FAILED, f"objectFieldRef.jsonPath: {error}") from None
+    except jsonpath.TooMuch as error:
+        raise _bad(f"jsonPath: {error}") from None
     if not found:
         raise Blocked(Reason.PARAMETER_RESOLUTION_FAILED, f"the path finds nothing: {remedy}, or set a defaultValue")
     return path, found
@@ -84,7 +94,7 @@ def fallback_reason(problem: Problem) -> FallbackReason | None:
 
     After an outage, the objects would change to the default and back. A default would also hide a mistake in the setup.
     """
-    if isinstance(problem, Unavailable | BadSelector) or problem.reason is Reason.IMPERSONATION_NOT_PERMITTED:
+    if isinstance(problem, Unavailable | BadSource) or problem.reason is Reason.IMPERSONATION_NOT_PERMITTED:
         return None
     if isinstance(problem, Forbidden):
         return FallbackReason.ACCESS_DENIED

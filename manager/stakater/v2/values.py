@@ -15,7 +15,15 @@ from manager.reconcile.sources import Inputs, Source
 from manager.stakater.errors import with_reason
 from policy.account import Accounts, resolve_account
 from policy.stakater.keys import text as text_of
-from policy.stakater.v2sources import SourceNotFound, check_selector, selected, source_failure, value_of_list, value_of_object
+from policy.stakater.v2sources import (
+    SourceNotFound,
+    check_scope,
+    check_source,
+    selected,
+    source_failure,
+    value_of_list,
+    value_of_object,
+)
 
 SECRETS: Final = ("", "Secret")  # group and kind
 
@@ -68,16 +76,14 @@ class ValueReader:
         return text_of(source.kind, found, source.key)
 
     async def _object(self, source: ObjectRef) -> Any:
-        check_selector(source)
+        check_source(source)
         resource = await self.inputs.resource(source.api_version, source.kind)
-        check_selector(source, namespaced=resource.namespaced)
+        check_scope(source, namespaced=resource.namespaced)
         namespace = source.namespace if resource.namespaced else ""
         if source.namespaces is not None:
             return value_of_list(source, await self._across(resource, await self._namespaces(source)))
         if not source.name:
             return value_of_list(source, await self._read(resource, namespace, ""))
-        if resource.namespaced and not namespace:
-            raise _invalid("objectFieldRef.namespace is missing: the kind is namespaced, so set it")
         return value_of_object(source, await self._one(resource, namespace, source.name))
 
     async def _namespaces(self, source: ObjectRef) -> list[str]:
@@ -113,12 +119,9 @@ class ValueReader:
 def check_secrets(namespace: str, reserved: frozenset[str]) -> None:
     """Raise Invalid for the controller's namespace, whose Secrets contain its keys."""
     if namespace in reserved:
-        raise _invalid(f"Secrets of namespace {namespace} belong to the controller: use another namespace")
+        message = f"Secrets of namespace {namespace} belong to the controller: use another namespace"
+        raise Invalid(Reason.PARAMETER_RESOLUTION_FAILED, message)
 
 
 def _is_secret(resource: Resource) -> bool:
     return (resource.group, resource.kind) == SECRETS
-
-
-def _invalid(message: str) -> Invalid:
-    return Invalid(Reason.PARAMETER_RESOLUTION_FAILED, message)

@@ -10,9 +10,10 @@ from apis.problems import Blocked, Forbidden, Gone, Invalid, Problem, Unavailabl
 from apis.reasons import Reason
 from apis.selector import Selector
 from policy.stakater.v2sources import (
-    BadSelector,
+    BadSource,
     SourceNotFound,
-    check_selector,
+    check_scope,
+    check_source,
     fallback_reason,
     selected,
     source_failure,
@@ -54,15 +55,28 @@ def test_path_without_a_match_is_a_failure(path: str, items: list[Any]) -> None:
 
 
 @pytest.mark.parametrize(
-    ("fields", "namespaced", "fault"),
-    [({"name": "web"}, True, "name:"), ({"namespace": "a"}, True, "namespace:"), ({}, False, "a cluster-scoped kind")],
+    ("source", "fault"),
+    [
+        (replace(SHARED, name="web"), "namespaceSelector cannot be used with name:"),
+        (replace(SHARED, namespace="a"), "namespaceSelector cannot be used with namespace:"),
+        (replace(SHARED, json_path=".items["), "jsonPath: a bracket is not closed"),
+    ],
 )
-def test_selector_needs_a_list_of_a_namespaced_kind(fields: dict[str, str], namespaced: bool, fault: str) -> None:
-    """The same fields are valid without a selector."""
-    source = replace(SHARED, **fields)
-    with pytest.raises(BadSelector, match=f"namespaceSelector cannot be used with {fault}"):
-        check_selector(source, namespaced=namespaced)
-    check_selector(replace(source, namespaces=None), namespaced=namespaced)
+def test_mistake_in_a_source_is_found_before_it_is_read(source: ObjectRef, fault: str) -> None:
+    """A default would otherwise hide it while the object or the kind does not exist."""
+    with pytest.raises(BadSource, match=fault):
+        check_source(source)
+
+
+@pytest.mark.parametrize(
+    ("source", "namespaced", "fault"),
+    [(SHARED, False, "cluster-scoped kind"), (ObjectRef("v1", "Service", ".spec", "web"), True, "namespace is missing")],
+)
+def test_source_must_fit_the_scope_of_its_kind(source: ObjectRef, namespaced: bool, fault: str) -> None:
+    """The same source is valid for a kind of the other scope."""
+    with pytest.raises(BadSource, match=fault):
+        check_scope(source, namespaced=namespaced)
+    check_scope(source, namespaced=not namespaced)
 
 
 def test_terminating_namespace_is_not_selected() -> None:
@@ -81,7 +95,7 @@ def test_terminating_namespace_is_not_selected() -> None:
         (Blocked(Reason.KIND_UNKNOWN, "x"), FAILED, "ResolutionFailed"),
         (Invalid(Reason.INVALID, "x"), FAILED, "ResolutionFailed"),
         (Blocked(Reason.SELECTOR_MATCHED_ZERO, "x"), Reason.SELECTOR_MATCHED_ZERO, "ResolutionFailed"),
-        (BadSelector(FAILED, "x"), FAILED, None),
+        (BadSource(FAILED, "x"), FAILED, None),
         (Unavailable("x"), FAILED, None),
         (Gone("x"), FAILED, None),
         (Forbidden('User "c" cannot impersonate resource "serviceaccounts"'), Reason.IMPERSONATION_NOT_PERMITTED, None),
