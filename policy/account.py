@@ -64,9 +64,8 @@ def of_family(family: Family, accounts: Accounts) -> Identity:
     """The one account of a family whose API has none. Whoever configured it may have it in a guarded namespace."""
     chosen = accounts.families.get(family)
     if chosen is None:
-        message = (
-            f"no ServiceAccount is configured for Template instances: start the controller with {_FLAGS[family]} NAMESPACE/NAME"
-        )
+        remedy = f"start the controller with {_FLAGS[family]} NAMESPACE/NAME, or pass that flag to the command that you ran"
+        message = f"no ServiceAccount is configured for Template instances: {remedy}"
         raise Blocked(Reason.ACCOUNT_MISSING, message)
     return chosen
 

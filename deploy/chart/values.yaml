@@ -67,7 +67,7 @@ templatesV2:
     # An existing ServiceAccount to use instead, as NAMESPACE/NAME.
     existing: ""
   # Additional RBAC rules for `copyhold-templates-v2`. It needs get, list, watch, create, update, patch and delete on each kind
-  # that Templates render, and get, list and watch on each kind that parameters read.
+  # that Templates render, and get and list on each kind that it reads for parameters. Add custom resources to `watch.kinds` too.
   additionalRules: []
 
 # The number of steps after which a Go template fails. See "Go templates" in docs/reference/template-operator.md.

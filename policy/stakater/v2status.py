@@ -56,11 +56,12 @@ UNENFORCED = (
     "sync.mode is strict, but the webhook that denies changes is not registered, so changes are only reverted:"
     " check the controller's log and its --admission-service, or set sync.mode of the Template to revert"
 )
-UNWATCHED = "the controller cannot watch these sources, and reads them only at the resync; see its log"
-KINDS_UNWATCHED = (
-    "the controller detects drift only at the resync: grant it list and watch for these resources, with the chart value"
-    ' watch.kinds or a ClusterRole labelled rbac.copyhold.dev/aggregate-to-watch: "true"'
+_GRANT = 'with the chart value watch.kinds or a ClusterRole labelled rbac.copyhold.dev/aggregate-to-watch: "true"'
+UNWATCHED = (
+    f"the controller reads these sources only once a minute: grant it list and watch for them, {_GRANT}."
+    " If it has these permissions, it has reached its limit of watches"
 )
+KINDS_UNWATCHED = f"the controller detects drift only at the resync: grant it list and watch for these resources, {_GRANT}"
 
 STAGE_OF: Mapping[Reason, Stage] = {
     Reason.TEMPLATE_NOT_FOUND: Stage.TEMPLATE,

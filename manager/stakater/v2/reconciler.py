@@ -220,7 +220,8 @@ class _Reconcile:
             await self._remember()  # what was read before stays told
             return
         disposal = self._undisposed(left)
-        if left:
+        unwatched_outputs = self.ctx.scheduler.unwatched_sources(back.sources)
+        if left or unwatched or unwatched_outputs:
             self.result.requeue_after(WHOLE, SLOW_RETRY_DELAY)
         if not disposal and not back.problems:
             self.state.retries.reset(WHOLE)
@@ -232,7 +233,7 @@ class _Reconcile:
             terminating=tuple(self._undisposed(deleted).values()),
             outputs=back.failures,
             unwatched=unwatched,
-            unwatched_outputs=self.ctx.scheduler.unwatched_sources(back.sources),
+            unwatched_outputs=unwatched_outputs,
             unwatched_kinds=self.ctx.scheduler.unwatched(self.state),
             unenforced=unenforced(self.ctx.scheduler.plan_context(self.state.parent), template),
         )

@@ -1,9 +1,10 @@
 # The ServiceAccount that Copyhold impersonates for all instances of stakater-v2. Anyone who can edit a Template in any
 # namespace can use all its permissions, so by default it can only manage instances and read namespaces.
 #
-# It needs get, list, watch, create, update, patch and delete on each kind that your Templates render, and get, list and
-# watch on each kind that parameters read. Grant them in a ClusterRole with the label
-# rbac.copyhold.dev/aggregate-to-templates-v2: "true".
+# It needs get, list, watch, create, update, patch and delete on each kind that your Templates render, and get and list on
+# each kind that it reads for parameters. Grant them in a ClusterRole with the label
+# rbac.copyhold.dev/aggregate-to-templates-v2: "true". For custom resources, also let the controller list and watch them, in
+# a ClusterRole with the label rbac.copyhold.dev/aggregate-to-watch: "true".
 apiVersion: v1
 kind: ServiceAccount
 metadata:
