@@ -199,7 +199,7 @@ def live_plan(stage: TemplateStage, kubeconfig: str, parent: Manifest, *files: s
 
 
 def test_an_edit_of_a_template_is_tried_on_the_server(family_stage: TemplateStage, kubeconfig: str, tmp_path: Path) -> None:
-    """With the Template in a file: what would change, with what a null removes, and nothing for the line that is dropped."""
+    """With the Template in a file: the plan shows a changed key, and the removal of a null and a dropped key."""
     stage = family_stage
     stage.manager()
     made = stage.template("settings", config_map("settings", {"a": "1", "b": "1", "c": "1"}))
@@ -212,6 +212,6 @@ def test_an_edit_of_a_template_is_tried_on_the_server(family_stage: TemplateStag
     code, targets = live_plan(stage, kubeconfig, instance, "-f", str(tmp_path / "template.yaml"))
     assert code == 2
     assert [(one["verb"], one["changes"]) for one in targets] == [
-        ("Apply", [{"path": ".data.b", "before": "1"}, {"path": ".data.c", "before": "1", "after": "2"}])
+        ("Apply", [{"path": f".data.{key}", "before": "1", **({"after": "2"} if key == "c" else {})} for key in "abc"])
     ]
     assert stage.read(config_map("settings", namespace=stage.home))["data"] == {"a": "1", "b": "1", "c": "1"}
