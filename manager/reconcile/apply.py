@@ -12,6 +12,7 @@ from apis.meta import Key, Manifest
 from apis.problems import Conflict, Forbidden, Gone, Problem, Stale, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
+from apis.stakater.marks import STRICT
 from manager.kube.interfaces import WRITE_TIMEOUT, Cluster
 from manager.reconcile.context import ReconcileContext, Result, Wait
 from manager.reconcile.executor import Between, ExecuteOptions, Outcome, execute
@@ -260,7 +261,7 @@ async def patch_finalizer(cluster: Cluster, known: Parent, *, present: bool) -> 
     """Add or remove the finalizer, and return the parent in its known generation. Raises Gone if it is too late to add it."""
     parent = known
     resource = await cluster.resource(parent.kind.api_version, parent.kind.kind)
-    proof = parent.uid if parent.kind.gated else ""
+    proof = parent.uid if parent.kind.gated or STRICT in parent.labels else ""  # admission guards both
     for _ in range(MAX_ATTEMPTS):
         others = [name for name in parent.finalizers if name != parent.kind.finalizer]
         wanted = [*others, parent.kind.finalizer] if present else others

@@ -2,6 +2,7 @@
 
 from apis.kind import Kind
 from apis.meta import Manifest
+from apis.stakater.marks import STRICT
 from manager.kube.interfaces import Cluster
 
 
@@ -21,4 +22,7 @@ async def write(cluster: Cluster, kind: Kind, template: Manifest, finalizers: li
     metadata = template["metadata"]
     resource = await cluster.resource(kind.api_version, kind.kind)
     patch = {"uid": metadata["uid"], "resourceVersion": metadata["resourceVersion"], "finalizers": finalizers}
-    return await cluster.merge_patch(resource, metadata.get("namespace") or "", metadata["name"], {"metadata": patch})
+    proof = metadata["uid"] if STRICT in (metadata.get("labels") or {}) else ""  # a strict Template has rendered this one
+    return await cluster.merge_patch(
+        resource, metadata.get("namespace") or "", metadata["name"], {"metadata": patch}, proof=proof
+    )

@@ -3,13 +3,14 @@
 from collections.abc import Iterator
 
 import pytest
+import yaml
 
 from apis.stakater import V2_VERSION, VERSION
 from tests.support.api import Manifest, Reply, eventually, ref
 from tests.support.stage import config_map
 from tests.support.template_webhook import TemplateWebhookServer, template_webhook
 from tests.support.templates import LEGACY, V1, V2, TemplateStage, labelled
-from tests.support.v2 import force_away
+from tests.support.v2 import config, force_away, settings
 
 BOTH = pytest.mark.parametrize("group", [V1, LEGACY])
 CLUSTER_KIND = {V1: "ClusterTemplateInstance", LEGACY: "TemplateGroupInstance"}
@@ -128,6 +129,22 @@ def test_the_manager_changes_and_removes_a_strict_output(stage: TemplateStage, s
     stage.becomes(strict, lambda found: found["data"] == {"bound": "c", "free": "mine"})
     stage.delete(ref(f"{V2}/{V2_VERSION}", "TemplateInstance", stage.name("app"), stage.home))
     stage.gone(strict)
+
+
+def test_strict_template_can_render_a_template_and_its_instance(stage: TemplateStage, strict: Manifest) -> None:
+    """The webhook lets the controller add and remove its finalizers on them."""
+    template, instance = (ref(f"{V2}/{V2_VERSION}", kind, "child", stage.home) for kind in ("Template", "TemplateInstance"))
+    children = [
+        stage.marked(template | {"spec": {"gotemplate": settings("leaf")}}),
+        stage.marked(instance | {"spec": {"templateRef": {"name": "child"}}}),
+    ]
+    outer = stage.v2_template("outer", stage.home, yaml.safe_dump_all(children), sync={"mode": "strict"})
+    parent = stage.v2_instance("outer", outer, stage.home)
+    stage.there(config("leaf", stage.home))
+    stage.becomes(template, lambda live: f"{V2}/finalizer" in live["metadata"]["finalizers"])
+    stage.delete(parent)
+    for each in (config("leaf", stage.home), instance, template):
+        stage.gone(each)
 
 
 def test_a_strict_output_ends_with_its_namespace(stage: TemplateStage, strict: Manifest) -> None:
