@@ -5,7 +5,7 @@
 3. Record and apply every object. Only if all succeed, prune the objects that are no longer rendered.
 4. Read the outputs, and write the conditions up to the first stage that failed.
 
-While a new rendering fails, the previous objects stay. Finalizing needs only the inventory, or else the objects' labels.
+While a new rendering fails, Copyhold deletes nothing. Finalizing needs only the inventory, or else the objects' labels.
 """
 
 from collections.abc import Callable, Collection, Iterable, Mapping
@@ -102,6 +102,7 @@ class _Reconcile:
         if home in proposal.frozen:
             await self._stay(proposal)
         elif home in proposal.failed:
+            await self._carry_out(proposal.plan, _lingering)
             await self._fail(failure_of(proposal.failed[home]), [proposal.failed[home]])
         else:
             await self._apply(proposal, proposal.instances[home])
@@ -130,6 +131,7 @@ class _Reconcile:
         self.tracked = track_kinds(self.tracked, refs)
         plan, verdict = await self._rehearse(plan, proposal)
         if verdict.refused:
+            await self._carry_out(plan, _lingering)
             await self._fail(not_applied(verdict.lines), verdict.refused, made)
             return
         await self._carry_out(plan, _desired)
@@ -322,6 +324,11 @@ def _passing(problems: Collection[Problem], attempt: int) -> bool:
 
 def _everything(_: Decision) -> bool:
     return True
+
+
+def _lingering(decision: Decision) -> bool:
+    """Whether another client has deleted the object. Its finalizer would block its namespace while the instance fails."""
+    return decision.verb is Verb.REMOVE and decision.reason == Reason.TERMINATING
 
 
 def _desired(decision: Decision) -> bool:

@@ -10,7 +10,7 @@ from policy.account import Accounts
 from tests.support.api import Manifest, eventually, ref
 from tests.support.policies import refused
 from tests.support.templates import V2, TemplateStage
-from tests.support.v2 import becomes, config, edit, message, nudge, settings
+from tests.support.v2 import becomes, config, documents, edit, message, nudge, settings
 
 REVERT = {"mode": "revert"}
 TEXT = settings("app", "{a: '{{ .parameters.a }}'}")
@@ -166,6 +166,23 @@ def test_namespace_selector_follows_namespaces_and_their_objects(stage: Template
     becomes(stage, instance, {"ParametersValid": ("False", "NamespaceSelectorMatchedZero")})
     matched()
     value(stage, "two;")
+
+
+@pytest.mark.parametrize(
+    ("failure", "reason"), [("{{ fail `no` }}", "TemplateExecutionFailed"), (settings("Not_a_name"), "ApplyFailed")]
+)
+def test_failed_instance_does_not_block_the_deletion_of_a_namespace(stage: TemplateStage, failure: str, reason: str) -> None:
+    """A fan-out can fail for good when its last namespace is deleted. The instance's other objects stay."""
+    space = stage.namespace("a")
+    stage.manager()
+    text = documents(settings("near"), settings("far", namespace=space))
+    template = stage.v2_template("app", stage.home, text, sync=REVERT)
+    instance = stage.phase(stage.v2_instance("app", template, stage.home))
+    edit(stage, template, gotemplate=failure)
+    becomes(stage, instance, {"Ready": ("False", reason)})
+    stage.api.delete(ref("v1", "Namespace", space)).expect(200)
+    stage.gone(config("far", space))
+    assert "deletionTimestamp" not in stage.read(config("near", stage.home))["metadata"]
 
 
 def test_named_service_account_must_list_the_namespaces_of_a_selector(stage: TemplateStage) -> None:
