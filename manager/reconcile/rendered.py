@@ -1,7 +1,7 @@
 """The result of rendering an instance of a Template: its documents, and the details that its status reports."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from apis.meta import Manifest, Ref
@@ -40,3 +40,4 @@ class RenderedInstance:
     space: str = ""  # the UID of the namespace
     unserved: bool = False  # a source's kind is not served, and a default was used instead
     hooks: Sequence[Ref] = ()  # the Helm hooks of the chart, which are not applied
+    withheld: frozenset[str] = field(default=frozenset(), repr=False)  # values from Secrets, which no message may quote

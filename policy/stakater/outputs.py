@@ -66,7 +66,9 @@ def sources(output: Manifest, context: Manifest, there: Collection[Ref], home: s
     name = _text(wanted.get("name") or "", context, f"{title}: name", budget)
     found = [ref for ref in alike if ref.name == name and ref.namespace in (namespace or home, "")]
     if not found:
-        raise Invalid(Reason.INVALID, f"{title}: this instance has no {kind} {name!r}: name an object that the Template renders")
+        # The message quotes the name as it is written, because a parameter may come from a Secret.
+        message = f"{title}: this instance has no {kind} {wanted.get('name')!r}: name an object that the Template renders"
+        raise Invalid(Reason.INVALID, message)
     return found[:1]
 
 
@@ -177,8 +179,8 @@ def text(value: Any) -> str:
 
 
 def _found(path: str, root: Any, where: str, budget: VisitBudget) -> list[Any]:
-    if not (path.startswith("{") and path.endswith("}")):
-        raise Invalid(Reason.INVALID, f"{where}: {path!r} is not a JSONPath in braces: write {{.spec.field}}")
+    if not (path.startswith("{") and path.endswith("}")) or ("}" in path[1:-1] and "?(" not in path):
+        raise Invalid(Reason.INVALID, f"{where}: {path!r} is not one JSONPath in braces: write {{.spec.field}}")
     try:
         return parse(path[1:-1]).found(root, budget)
     except (BadPath, TooMuch) as problem:

@@ -7,7 +7,6 @@ import re
 import resource
 import shutil
 import tempfile
-from base64 import b64encode
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -18,6 +17,7 @@ from apis.reasons import Reason
 from manager import processes
 from manager.confine import confine_child
 from manager.render.helm.chart import Release
+from policy.withheld import withhold
 
 MIB: Final = 1 << 20
 NAMES: Final = ("helm", "helm3", "helm4")
@@ -157,25 +157,12 @@ def summarize_error(code: int, errors: str, withheld: Iterable[str], limits: Hel
         how = f"was ended by signal {-code}" if code < 0 else f"ended with code {code}"
         more = "; raise the controller's memory limit" if limits.data < HelmLimits().data else ""
         return f"helm {how}: the chart may need more than {limits.data} bytes of memory or {limits.cpu} s of CPU{more}"
-    said = _without(errors, withheld)
+    said = withhold(errors, withheld)
     _, mark, told = said.partition("Error: ")
     text = " ".join((told if mark else said).split()).removesuffix("Use --debug flag to render out invalid YAML").strip()
     if "failed to parse values.yaml" in text:
         text = f"the values are not a YAML mapping: {text}"
     return text if len(text) <= MESSAGE else text[: MESSAGE - 3] + "..."
-
-
-def _without(text: str, withheld: Iterable[str]) -> str:
-    """A text with "(withheld)" for each of some others, for their lines and for their base64."""
-    parts = {
-        part
-        for whole in withheld
-        for part in (whole, *whole.splitlines(), b64encode(whole.encode()).decode())
-        if len(part.strip()) > 2
-    }
-    for part in sorted(parts, key=len, reverse=True):
-        text = text.replace(part, "(withheld)")
-    return text
 
 
 async def run(command: Sequence[str], folder: str, limits: HelmLimits) -> _Said:

@@ -59,6 +59,7 @@ from policy.stakater.v2status import (
     tracked_kinds,
     undisposed,
 )
+from policy.withheld import withhold
 
 log = structlog.get_logger("copyhold")
 
@@ -208,6 +209,8 @@ class _Reconcile:
     async def _fail(self, failure: StageFailure, problems: Collection[Problem], made: RenderedInstance | None = None) -> None:
         """Say so, and come back; what passes by itself is only spoken of when it stays."""
         attempt = self._again(problems, stubborn=failure.stage is Stage.APPLIED)
+        if made is not None:  # the name or the kind of a refused object may come from a Secret
+            failure = replace(failure, message=withhold(failure.message, made.withheld))
         if not _passing(problems, attempt):
             await self._write(self._summary(failure=failure), made)
 

@@ -23,6 +23,7 @@ from policy.stakater.v2labels import add_labels, check_deletion_policy, write_op
 from policy.stakater.v2parameters import check, fallback, resolve
 from policy.stakater.v2targets import check_output, check_target
 from policy.tenancy import Unit, labels_of
+from policy.withheld import withhold
 
 
 async def render_instances(
@@ -41,6 +42,7 @@ async def _made(
 ) -> RenderedInstance | Problem:
     if instance is None:
         raise ValueError("a group of an instance names its Template")
+    withheld: frozenset[str] = frozenset()
     try:
         template, spec = _template(plan_ctx, instance.template)
         labels = labels_of(plan_ctx.tenancy.namespaces.get(unit.namespace) or {"metadata": {}})
@@ -50,11 +52,14 @@ async def _made(
         own = await reader.as_account(instance.reader, plan_ctx.accounts) if instance.reader else reader
         read = await own.values(instance.parameters)
         parameters = resolve(spec.parameters, instance.parameters, read)
-        documents, hooks = await _documents(plan_ctx, reader, spec, instance, parameters, now)
+        secrets = [parameters[one.name] for one in instance.parameters if _secret(one)]
+        withheld = frozenset(_texts(secrets))
+        context = TemplateData(parameters, inputs.parent.name, unit.namespace, inputs.parent.labels, bool(secrets), withheld)
+        documents, hooks = await _documents(plan_ctx, reader, spec, instance, context, now)
     except Problem as problem:
-        return problem
+        return problem.reworded(withhold(problem.message, withheld))  # the name of an object may be such a value
     resolved = tuple(_resolved(inputs, instance, parameters, read))
-    return RenderedInstance(template, documents, resolved, unserved=own.inputs.unserved, hooks=hooks)
+    return RenderedInstance(template, documents, resolved, unserved=own.inputs.unserved, hooks=hooks, withheld=withheld)
 
 
 def _template(plan_ctx: PlanContext, ref: Ref) -> tuple[Manifest, TemplateSpec]:
@@ -75,13 +80,11 @@ async def _documents(
     reader: ValueReader,
     spec: TemplateSpec,
     instance: Instance,
-    parameters: Mapping[str, Any],
+    context: TemplateData,
     now: datetime,
 ) -> tuple[Sequence[Document], Sequence[Ref]]:
     """Credentials of charts are read as the account of the family, and never leave the Template's namespace."""
     parent = reader.inputs.parent
-    secrets = [parameters[one.name] for one in instance.parameters if _secret(one)]
-    context = TemplateData(parameters, parent.name, reader.home, parent.labels, bool(secrets), frozenset(_texts(secrets)))
     engines = Engines(plan_ctx.renderer, library(plan_ctx).charts, partial(reader.secret, instance.template.namespace), now)
     documents, hooks = await engines.render(spec, context)
     for document in documents:
@@ -91,7 +94,7 @@ async def _documents(
         replace(
             document,
             manifest=add_labels(document.manifest, parent.object, spec.mode),
-            write_options=write_options(spec.sync, secret=bool(secrets), manifest=document.manifest),
+            write_options=write_options(spec.sync, secret=context.secret, manifest=document.manifest),
         )
         for document in documents
     ], hooks

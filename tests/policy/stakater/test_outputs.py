@@ -77,6 +77,12 @@ def test_an_object_that_the_instance_did_not_render_is_never_read() -> None:
         sources(output(**{"from": source("Secret", name="root")}), CONTEXT, THERE, HOME)
 
 
+def test_value_of_a_parameter_is_not_quoted() -> None:
+    """It may come from a Secret."""
+    with pytest.raises(Invalid, match=r"has no Service '\{\.parameters\.port\}'"):
+        sources(output(**{"from": source(name="{.parameters.port}")}), CONTEXT, THERE, HOME)
+
+
 def test_a_parameter_that_a_frozen_instance_does_not_know_is_named() -> None:
     """The remedy is in the message: exposeInStatus."""
     frozen = context_of(INSTANCE, visible_parameters([{"name": "name"}, {"name": "shown", "value": "x"}]))
@@ -198,7 +204,7 @@ def test_what_is_not_there_yet_is_said_and_hides_nothing_else() -> None:
     )
 
 
-@pytest.mark.parametrize("path", [".spec.clusterIP", "{.spec[}"])
+@pytest.mark.parametrize("path", [".spec.clusterIP", "{.spec[}", "{.metadata.name}:{.spec.ports[*].port}"])
 def test_a_path_that_is_none_is_shown_to_its_author(path: str) -> None:
     """Braces are needed here, unlike in objectFieldRef."""
     found = extract(output(fields=[{"name": "x", "jsonPath": path}], **{"from": source(name="web")}), [service()])

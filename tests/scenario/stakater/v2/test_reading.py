@@ -220,6 +220,10 @@ def test_source_beyond_the_watch_limit_is_reported(stage: TemplateStage) -> None
         pytest.param(TEXT, [{"name": "a", "type": "number"}], "InvalidParameter", id="another type"),
         pytest.param(TEXT, [{"name": "a", "type": "object"}], "InvalidParameter", id="no JSON"),
         pytest.param(REFUSED, PARAMETERS, "ApplyFailed", id="a value that the API server refuses"),
+        pytest.param(settings("'{{ .parameters.a }}!'"), PARAMETERS, "ApplyFailed", id="a name"),
+        pytest.param(
+            settings("'{{ .parameters.a }}'", namespace="copyhold-system"), PARAMETERS, "TemplateExecutionFailed", id="a place"
+        ),
     ],
 )
 def test_what_a_secret_holds_is_in_no_status_no_event_and_no_log(
