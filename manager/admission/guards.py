@@ -90,7 +90,9 @@ _MAY_IMPERSONATE = Validation(
     ),
     message="naming a ServiceAccount needs the permission to impersonate it",
     explain=(
-        "'spec.' + variables.field + ' names ' + variables.who + ', which you may not impersonate: '"
+        "'spec.' + variables.field + ' names ' + variables.who + ', which '"
+        " + (request.userInfo.username.startsWith('system:serviceaccount:') ? request.userInfo.username : 'you')"
+        " + ' may not impersonate: '"
         " + 'ask for verb impersonate on serviceaccounts/' + variables.name + ' in namespace '"
         " + variables.home + ', or name another ServiceAccount'"
     ),

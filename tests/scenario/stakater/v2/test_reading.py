@@ -113,6 +113,9 @@ def test_naming_a_service_account_needs_the_permission_to_impersonate_it(stage: 
     author, instance = stage.api.as_user(user), naming(stage, "reader", template)
     said = eventually(lambda: refused(author.create(instance, dryRun="All"), "copyhold-accounts-v2"))
     assert f"spec.serviceAccountRef names ServiceAccount {stage.home}/reader, which you may not impersonate" in said
+    robot = stage.service_account("robot")
+    stage.grant(robot, [{"apiGroups": [V2], "resources": ["templateinstances"], "verbs": ALL}], stage.home)
+    assert f"which {robot.user} may not" in refused(stage.api.as_user(robot.user).create(instance), "copyhold-accounts-v2")
 
     stage.create(instance)
     change = {"spec": {"parameters": [{"name": "a", "value": "b"}]}}
