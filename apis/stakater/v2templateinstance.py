@@ -67,7 +67,7 @@ class Parameter(Published):
     name: Text
     """The name of the parameter, as the Template declares it."""
     value: Scalar | None = None
-    """A literal value: a string, a number or a boolean."""
+    """A literal value: a string, a number or a boolean. Write a list or a map as a JSON string."""
     value_from: ValueFrom | None = None
     """The source to read the value from. Copyhold watches the source for changes."""
     default_value: Scalar | None = None

@@ -89,7 +89,7 @@ spec:
                       type: string
                       minLength: 1
                     value:
-                      description: 'A literal value: a string, a number or a boolean.'
+                      description: 'A literal value: a string, a number or a boolean. Write a list or a map as a JSON string.'
                       maxItems: 0
                       maxProperties: 0
                       minItems: 1
