@@ -376,7 +376,7 @@ class Informers:
         streams = {source: self._streams.get(("source", source)) for source in sources}
         new = [source for source, stream in streams.items() if stream is None]
         refused = [source for source, stream in streams.items() if stream is not None and stream.refused]
-        return refused + new[max(self._sources_bound - self._count("source"), 0) :]
+        return refused + new[max(self._sources_bound - self._count("source"), 0) :] if new else refused
 
     def _source(self, source: Source) -> None:
         ready = reported = False

@@ -53,7 +53,6 @@ from policy.stakater.v2status import (
     failure_of,
     line,
     not_applied,
-    skipped_hooks,
     still_terminating,
     track_kinds,
     tracked_kinds,
@@ -310,9 +309,6 @@ class _Reconcile:
         await self.state.save(without_inventory(self.state.parent.status) | tracked)
 
     async def _write(self, summary: Summary, made: RenderedInstance | None = None, back: OutputValues | None = None) -> None:
-        before = (each for each in self.state.parent.status.get("conditions") or () if each["type"] == Stage.RENDERED)
-        reported = next((each.get("message", "") for each in before if each["status"] == "True"), "")
-        summary = replace(summary, hooks=reported if made is None else skipped_hooks(made.hooks))
         status = build_status(self.state, summary, self.tracked, made, back)
         await self.state.save(status)
         if announce_ready(self.ctx, self.state, status, Reason.SUCCEEDED) and self.state.ready[0] == "True":

@@ -10,7 +10,7 @@ from manager.reconcile.rendered import RenderedInstance, ResolvedParameter
 from manager.reconcile.state import ParentState
 from manager.stakater.v2.outputs import OutputValues
 from policy.stakater.outputs import text
-from policy.stakater.v2status import Summary, build_conditions, phase_of, rendered_resources
+from policy.stakater.v2status import Stage, Summary, build_conditions, phase_of, rendered_resources, skipped_hooks
 
 
 def build_status(
@@ -41,8 +41,16 @@ def build_status(
             notes.append(f"{len(matched)} namespaces match, and status.matchedNamespaces lists the first {MATCHED_MAX}")
     if back is not None and back.values != status["outputs"]:
         status |= {"outputs": back.values, "outputsObservedAt": summary.now}
-    status["conditions"] = build_conditions(replace(summary, parameters="; ".join(notes)), before.get("conditions") or ())
+    conditions = before.get("conditions") or ()
+    hooks = _reported_hooks(conditions) if made is None else skipped_hooks(made.hooks)
+    status["conditions"] = build_conditions(replace(summary, parameters="; ".join(notes), hooks=hooks), conditions)
     return {name: value for name, value in status.items() if value is not None}
+
+
+def _reported_hooks(conditions: Iterable[Manifest]) -> str:
+    return next(
+        (each.get("message", "") for each in conditions if (each["type"], each["status"]) == (Stage.RENDERED, "True")), ""
+    )
 
 
 def _matched(state: ParentState) -> list[str]:

@@ -97,7 +97,7 @@ class ValueReader:
     async def _across(self, resource: Resource, namespaces: Sequence[str]) -> list[Manifest]:
         """List each namespace separately, so that a RoleBinding in each is enough. They share one cluster-wide watch."""
         watched = Source(resource, "", "", "")
-        readable = [name for name in namespaces if not (_is_secret(resource) and name in self.reserved)]
+        readable = [name for name in namespaces if not self._is_hidden(resource, name)]
         found = await asyncio.gather(*(self.inputs.read(replace(watched, namespace=name), name, watched) for name in readable))
         return [item for items in found for item in items]
 
@@ -109,11 +109,13 @@ class ValueReader:
         return found[0]
 
     async def _read(self, resource: Resource, namespace: str, name: str) -> list[Manifest]:
-        secret = _is_secret(resource)
-        if secret:
+        if self._is_hidden(resource, namespace):
             check_secrets(namespace, self.reserved)
         items = await self.inputs.read(Source(resource, namespace, name, ""))
-        return [item for item in items if item["metadata"].get("namespace") not in self.reserved] if secret else items
+        return [item for item in items if not self._is_hidden(resource, item["metadata"].get("namespace", ""))]
+
+    def _is_hidden(self, resource: Resource, namespace: str) -> bool:
+        return namespace in self.reserved and (resource.group, resource.kind) == SECRETS
 
 
 def check_secrets(namespace: str, reserved: frozenset[str]) -> None:
@@ -121,7 +123,3 @@ def check_secrets(namespace: str, reserved: frozenset[str]) -> None:
     if namespace in reserved:
         message = f"Secrets of namespace {namespace} belong to the controller: use another namespace"
         raise Invalid(Reason.PARAMETER_RESOLUTION_FAILED, message)
-
-
-def _is_secret(resource: Resource) -> bool:
-    return (resource.group, resource.kind) == SECRETS
