@@ -224,13 +224,13 @@ class Layout:
         return parts
 
 
-def choose(current: Layout, records: Records, *, inline: bool = True) -> Layout:
+def choose(current: Layout, records: Records, *, inline: bool = True, most: int = INLINE) -> Layout:
     """The layout for these records: shards double as they fill and are joined only when three quarters would be empty.
 
     `inline` False is for kinds whose status has no place for items: they have shards from the first record on.
     """
     count = len(records)
-    if count <= (INLINE if inline else 0):
+    if count <= (most if inline else 0):
         return Layout()
     needed = _power_of_two(-(-count // SHARD))
     kept = needed <= current.shards and 4 * count >= SHARD * current.shards
@@ -438,12 +438,17 @@ def stored_size(value: object) -> int:
     return len(raw) + 5 * sum(map(raw.count, (b"<", b">", b"&")))
 
 
-def plan_write(uid: str, before: StoredInventory, after: Records, *, inline: bool = True, room: int = OBJECT) -> WritePlan:
-    """The writes that store `after` for parent `uid`. Only changed shards are written, and items take at most `room` bytes."""
-    items = status_items(after.values()) if inline and len(after) <= INLINE else []
+def plan_write(
+    uid: str, before: StoredInventory, after: Records, *, inline: bool = True, room: int = OBJECT, most: int = INLINE
+) -> WritePlan:
+    """The writes that store `after` for parent `uid`. Only changed shards are written.
+
+    The status lists up to `most` items, in at most `room` bytes.
+    """
+    items = status_items(after.values()) if inline and len(after) <= most else []
     # Records return from shards only with room to spare, so that they do not move with every message.
     fits = stored_size(items) <= (room // 2 if before.layout.shards else room)
-    layout = choose(before.layout, after, inline=inline and fits)
+    layout = choose(before.layout, after, inline=inline and fits, most=most)
     drops = () if layout == before.layout else tuple(sorted(before.parts))
     if not layout.shards:
         return WritePlan((), {"size": len(after)} | ({"processedItems": items} if inline else {}), drops, StoredInventory())

@@ -155,7 +155,7 @@ def release(kind: str, name: str, namespace: str, force: bool, kubeconfig: str |
       1  an error
       2  wrong usage, or not confirmed
     """
-    from manager.install.release import check_parents, free, living, whoami
+    from manager.install.release import check_parents, free, library_owners, living, whoami
     from manager.kube.restmapper import resolve_kind
 
     if not name:
@@ -174,12 +174,14 @@ def release(kind: str, name: str, namespace: str, force: bool, kubeconfig: str |
             if found is None:
                 say(f"copyhold: {title} does not exist: correct the name or the namespace")
                 return 1
-            held = check_parents(found, await living(cluster))
+            owners, unsure = await library_owners(cluster, found)
+            held = check_parents(found, await living(cluster) | owners)
             for uid in held.dead:
                 click.echo(f"{title}: removing the labels and annotations of the deleted parent {plain(uid)}")
             for uid, parent in held.living.items():
                 what, hint = ("removing", "") if force else ("keeping", " (--force removes them too)")
-                click.echo(plain(f"{title}: {what} the labels and annotations of {parent} ({uid}), which exists{hint}"))
+                state = "may exist: its kind cannot be listed" if uid in unsure else "exists"
+                click.echo(plain(f"{title}: {what} the labels and annotations of {parent} ({uid}), which {state}{hint}"))
             uids = (*held.dead, *(held.living if force else ()))
             if not uids:
                 click.echo(f"{title}: nothing to remove")

@@ -13,7 +13,7 @@ from manager.kube.interfaces import Actor, Cluster, Resource
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.inventory import sweep as sweep_shards
 from policy.plan.restore import was_restored
-from policy.ssa.ownership import applied_by, orphan_patch
+from policy.ssa.ownership import applied_by, may_exist, orphan_patch
 from policy.ssa.permit_marks import permit_marks
 
 log = structlog.get_logger("copyhold")
@@ -40,7 +40,7 @@ def _marked_by_others(index: TargetIndex, living: Collection[str]) -> Iterator[K
     for group, kind in list(index.kinds()):
         for key in list(index.keys(group, kind)):
             live = index.live(key)
-            if live is not None and any(hold.parent not in living for hold in live.holdings):
+            if live is not None and not all(may_exist(hold.manager, living.__contains__) for hold in live.holdings):
                 yield key
 
 
@@ -79,7 +79,7 @@ async def release(cluster: Cluster, resource: Resource, key: Key, exists: Callab
             return done
         if not all(exists(permit.uid) for permit in permit_marks(key, found["metadata"])):
             return done  # without its labels, the target of a deleted permit would never be revoked
-        dead = next((holder for holder in applied_by(found) if not exists(holder.rpartition("/")[2])), None)
+        dead = next((holder for holder in applied_by(found) if not may_exist(holder, exists)), None)
         if dead is None:
             return done
         parent = dead.rpartition("/")[2]

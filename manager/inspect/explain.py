@@ -24,7 +24,7 @@ from manager.reconcile.plan_context import PlanRequest
 from manager.reconcile.planner import frozen_units
 from policy.ssa.fields import Holder, Path, at, holders, steps
 from policy.ssa.masking import mask_targets
-from policy.ssa.ownership import Holding, field_manager, observe
+from policy.ssa.ownership import Holding, field_manager, is_library, library_title, observe
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,6 +98,13 @@ async def explain(planner: Planner, word: str, namespace: str = "", field: str =
     )
 
 
+def _unlisted(live: Manifest, hold: Holding) -> ParentClaim:
+    """The claim of a parent that is not among the listed ones."""
+    if is_library(hold.manager):
+        return ParentClaim(f"{library_title(live, hold.manager)}, through the Python library", hold.mark)
+    return ParentClaim(f"a deleted parent ({hold.manager})", hold.mark)
+
+
 def _may_render(claim: ParentClaim) -> bool:
     """Does it render the field, or would it with another parameter; or is that not known?"""
     return claim.renders or any(one.reach in (Effect.REACHES, Effect.UNCLEAR) for one in claim.influences)
@@ -141,8 +148,8 @@ class _Asker:
                 continue
             if parent.uid in held or record is not None:
                 found.append(await self._claim(parent, held.get(parent.uid), record))
-        ghosts = held.keys() - self.cache.parents.keys()
-        found += [ParentClaim(f"a deleted parent ({held[uid].manager})", held[uid].mark) for uid in sorted(ghosts)]
+        if live is not None:
+            found += [_unlisted(live, held[uid]) for uid in sorted(held.keys() - self.cache.parents.keys())]
         if found or (live is not None and not isinstance(self.planner.reader, Folder)):
             return found
         makers = [await self._claim(parent, None, None) for parent in parents if not parent.kind.gated]

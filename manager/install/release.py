@@ -13,13 +13,13 @@ from urllib.parse import quote, urlencode
 import orjson
 
 from apis.kind import EVERY, Kind, Parent, parents
-from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, GROUP, PARENT_EXTRA, PARENT_PREFIX, TARGET_PREFIX, Manifest
-from apis.problems import Blocked, Forbidden, Invalid, Stale
+from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, GROUP, PARENT_EXTRA, PARENT_PREFIX, TARGET_PREFIX, Manifest, Ref
+from apis.problems import Blocked, Forbidden, Invalid, Problem, Stale
 from apis.reasons import Reason
 from manager.kube.addressing import request_info
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
-from policy.ssa.ownership import applied_by, disowning, observe, orphan_patch
+from policy.ssa.ownership import applied_by, disowning, is_library, library_prefix, library_title, observe, orphan_patch
 
 REVIEW = Resource("authentication.k8s.io", "v1", "SelfSubjectReview", "selfsubjectreviews", False)
 
@@ -49,6 +49,28 @@ async def living(cluster: ApiCluster) -> dict[str, str]:
         for manifest in await _metadata(cluster, kind):
             found[manifest["metadata"]["uid"]] = str(Parent(kind, manifest))
     return found
+
+
+async def library_owners(cluster: ApiCluster, manifest: Manifest) -> tuple[dict[str, str], set[str]]:
+    """The library's owners of an object that count as existing, as in `living`, and the UIDs of those that may not exist.
+
+    An owner counts as deleted only if a list of its kind lacks it.
+    """
+    found: dict[str, str] = {}
+    unsure: set[str] = set()
+    for holder in filter(is_library, applied_by(manifest)):
+        house, _, uid = holder.rpartition("/")
+        kinds = [one for one in await cluster.served() if f"{library_prefix(one.group, one.kind)}/{one.kind.lower()}" == house]
+        try:
+            owners = (await cluster.list(kinds[0], metadata=True)).items if kinds else None
+        except Problem:
+            owners = None  # the command says that the owner may exist
+        if owners is None:
+            found[uid] = library_title(manifest, holder)
+            unsure.add(uid)
+        elif owner := next((one for one in owners if one["metadata"]["uid"] == uid), None):
+            found[uid] = str(Ref.of(owner))
+    return found, unsure
 
 
 async def _metadata(cluster: ApiCluster, kind: Kind) -> list[Manifest]:

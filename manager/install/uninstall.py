@@ -27,7 +27,7 @@ from manager.install.release import MAX_ATTEMPTS, Administrator, free, parents_o
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
 from manager.kube.resources import DEPLOYMENTS, LEASES
-from manager.reconcile.inventory import API_VERSION, KIND, RECORD_OF, Inventory, sweep
+from manager.reconcile.inventory import API_VERSION, KIND, RECORD_OF, Inventory, is_of_library, sweep
 from manager.reconcile.live import resource_of
 from manager.reconcile.recover import recover
 from manager.stakater.cleanup import unhold
@@ -36,6 +36,7 @@ from policy.election.leases import MEMBER_PREFIX, SHARD_PREFIX
 from policy.kube.timestamps import format_time
 from policy.permits.schedule import is_finished, kept_until
 from policy.plan.deletion import ORPHANING
+from policy.ssa.ownership import is_library
 
 POLL_INTERVAL = 1.0
 """Seconds between two looks at what is left."""
@@ -354,8 +355,9 @@ async def _unmark(cluster: ApiCluster, administrator: Administrator) -> list[Uni
             continue
         for manifest in listing.items:
             ref = Ref.of(manifest)
+            uids = [uid for uid, holder in parents_of(manifest).items() if not is_library(holder)]  # those need no controller
             try:
-                await free(cluster, administrator, resource, ref.namespace, ref.name, parents_of(manifest).keys(), _nobody)
+                await free(cluster, administrator, resource, ref.namespace, ref.name, uids, _nobody)
             except Gone:
                 continue
             except Problem as problem:
@@ -371,7 +373,16 @@ def _nobody(_: str) -> bool:
 
 
 async def delete_crds(cluster: ApiCluster) -> tuple[str, ...]:
-    """Delete the definitions of our kinds, and with them whatever objects are left (Tenants); answers their names."""
+    """Delete the definitions of our kinds, and with them whatever objects are left (Tenants); answers their names.
+
+    Raises Blocked while an owner of the Python library has TargetRecords.
+    """
+    records = await _served(cluster, API_VERSION, KIND)
+    for record in (await cluster.list(records)).items if records is not None else ():
+        if is_of_library(owner := record["parent"]):
+            name = Key(owner["group"], owner["kind"], owner.get("namespace", ""), owner["name"])
+            message = f"TargetRecord {record['metadata']['name']} is the inventory of {name}: delete that first, or omit --crds"
+            raise Blocked(Reason.WAITING, message)
     resource = await cluster.resource("apiextensions.k8s.io/v1", "CustomResourceDefinition")
     deleted = []
     for kind in kinds():

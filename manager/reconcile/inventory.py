@@ -20,6 +20,7 @@ from apis.reasons import Reason
 from apis.record import Record
 from manager.kube.interfaces import Cluster, Resource
 from policy.inventory import (
+    INLINE,
     OBJECT,
     Shard,
     StoredInventory,
@@ -48,7 +49,8 @@ class Inventory:
     The Lease should exclude other writers. A concurrent write is detected by resourceVersion, and raises Stale.
     """
 
-    def __init__(self, cluster: Cluster, parent: Parent, record: Resource, resource: Resource, *, inline: bool) -> None:
+    def __init__(self, cluster: Cluster, parent: Parent, record: Resource | None, resource: Resource, *, inline: bool) -> None:
+        self.most_inline = INLINE  # records that the status may list
         self.records: dict[Key, Record] = {}
         self.failure: Problem | None = None  # why the last write failed
         self._limit = OBJECT  # bytes up to which items may fill the parent
@@ -82,9 +84,8 @@ class Inventory:
     @classmethod
     async def unread(cls, cluster: Cluster, parent: Parent) -> "Inventory":
         """An inventory whose records are not loaded. It may only `amend` the status."""
-        record = await cluster.resource(API_VERSION, KIND)
         resource = await cluster.resource(parent.kind.api_version, parent.kind.kind)
-        return cls(cluster, parent, record, resource, inline=parent.kind.family is Family.NATIVE)
+        return cls(cluster, parent, None, resource, inline=parent.kind.family is Family.NATIVE)
 
     @classmethod
     async def load(cls, cluster: Cluster, parent: Parent) -> "Inventory":
@@ -124,7 +125,7 @@ class Inventory:
 
     async def _write(self, records: dict[Key, Record], status: Manifest) -> bool:
         room = self._limit - stored_size(self._object | {"status": status})
-        plan = plan_write(self._parent.uid, self._stored, records, inline=self._inline, room=room)
+        plan = plan_write(self._parent.uid, self._stored, records, inline=self._inline, room=room, most=self.most_inline)
         for shard in plan.puts:
             await self._put(shard, plan)
         try:
@@ -137,13 +138,18 @@ class Inventory:
         self.records = dict(records)
         self._stored = plan.stored
         if plan.drops:
-            await self._drop_others()
+            await self.drop_unused()
         return bool(plan.puts or told or plan.drops)
 
     async def forget(self) -> None:
         """Delete the TargetRecords after the last target. The status is written first, so that a crash is not seen as a loss."""
         if self._stored.layout.shards:
             await self.write({}, without_inventory(self._wanted))
+
+    async def _target_records(self) -> Resource:
+        """The resource of TargetRecords. A small inventory works without their CRD."""
+        self._record = self._record or await self._cluster.resource(API_VERSION, KIND)
+        return self._record
 
     async def _read(self) -> None:
         index = index_of(self._parent.uid, self._parent.status)
@@ -152,7 +158,7 @@ class Inventory:
             return
         parts: dict[str, StoredShard] = {}
         for name in index.names:
-            live = await self._cluster.get(self._record, "", name)
+            live = await self._cluster.get(await self._target_records(), "", name)
             if live is None:
                 raise unreadable(f"TargetRecord {name} is listed in the status of {self._parent}, but does not exist")
             # A digest that differs from the status means a crash between the two writes. The shard is the newer one.
@@ -172,33 +178,35 @@ class Inventory:
             self._stored = changed(self._stored, parts=parts)
 
     async def _create(self, shard: Shard) -> Manifest:
+        record = await self._target_records()
         try:
-            return await self._cluster.create(self._record, "", self._manifest(shard, {}))
+            return await self._cluster.create(record, "", self._manifest(shard, {}))
         except Gone:
             raise
         except Stale:
             # A crash left it behind, or the response to the create was lost. The status does not count it yet.
-            live = await self._cluster.get(self._record, "", shard.name)
+            live = await self._cluster.get(record, "", shard.name)
             if live is None:
                 raise
             if live.get("digest") == shard.digest:
                 return live
-            return await self._cluster.replace(self._record, self._manifest(shard, live["metadata"]))
+            return await self._cluster.replace(record, self._manifest(shard, live["metadata"]))
 
     async def _replace(self, shard: Shard, metadata: Manifest) -> Manifest:
+        record = await self._target_records()
         try:
-            return await self._cluster.replace(self._record, self._manifest(shard, metadata))
+            return await self._cluster.replace(record, self._manifest(shard, metadata))
         except Gone:
             return await self._create(shard)  # another client deleted it: restore it
         except Stale:
-            live = await self._cluster.get(self._record, "", shard.name)
+            live = await self._cluster.get(record, "", shard.name)
             if live is None:
                 raise
             if live.get("digest") == shard.digest:
                 return live  # the response to an earlier replace was lost
             known = self._stored.parts.get(shard.name)
             if known is not None and live.get("digest") == known.digest:  # only its metadata changed
-                return await self._cluster.replace(self._record, self._manifest(shard, live["metadata"]))
+                return await self._cluster.replace(record, self._manifest(shard, live["metadata"]))
             raise
 
     def _manifest(self, shard: Shard, metadata: Manifest) -> Manifest:
@@ -223,12 +231,13 @@ class Inventory:
             "data": shard.data,
         }
 
-    async def _drop_others(self) -> None:
+    async def drop_unused(self) -> None:
         """Delete this parent's unused TargetRecords: those of the previous layout, and those that a crash left behind."""
-        listing = await self._cluster.list(self._record, labels=f"{RECORD_OF}={self._parent.uid}", metadata=True)
+        record = await self._target_records()
+        listing = await self._cluster.list(record, labels=f"{RECORD_OF}={self._parent.uid}", metadata=True)
         for item in listing.items:
             if item["metadata"]["name"] not in self._stored.parts:
-                await _drop(self._cluster, self._record, item["metadata"])
+                await _drop(self._cluster, record, item["metadata"])
                 self._shards.pop(item["metadata"]["name"], None)
 
     async def _tell(self, wanted: Manifest) -> bool:
@@ -354,11 +363,18 @@ async def sweep(cluster: Cluster, living: Collection[str]) -> int:
     return dropped
 
 
+def is_of_library(parent: Manifest) -> bool:
+    """Whether the `parent` of a TargetRecord is an owner of the Python library. Only the library deletes such a TargetRecord."""
+    return parent["group"] != GROUP and find(parent["group"], parent["kind"]) is None
+
+
 async def _sweep_one(cluster: Cluster, record: Resource, name: str) -> bool:
     live = await cluster.get(record, "", name)
     if live is None:
         return False
     parent = live["parent"]
+    if is_of_library(parent):
+        return False
     kind = find(parent["group"], parent["kind"])
     if kind is None:
         raise Blocked(

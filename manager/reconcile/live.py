@@ -12,7 +12,7 @@ from manager.kube.interfaces import Actor, ClusterReader, Resource
 from manager.kube.resources import NAMESPACES
 from manager.reconcile.denials import Denials
 from manager.reconcile.index import TargetIndex
-from policy.ssa.ownership import Holding, Live, observe
+from policy.ssa.ownership import Holding, Live, may_exist, observe
 from policy.ssa.payload import Desired
 from policy.tenancy import Tenancy, terminating
 
@@ -112,7 +112,7 @@ class LiveReader:
 
     def held(self, live: Live | None, manager: str) -> tuple[Holding, ...]:
         """The other existing parents that own this object, according to its managedFields."""
-        return () if live is None else tuple(hold for hold in live.others(manager) if self.exists(hold.parent))
+        return () if live is None else tuple(hold for hold in live.others(manager) if may_exist(hold.manager, self.exists))
 
     async def is_kin(self, desired: Desired, held: tuple[Holding, ...]) -> bool:
         """Whether an existing kin parent created this object. Both its label and its record must say so."""

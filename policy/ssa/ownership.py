@@ -29,6 +29,11 @@ from policy.ssa.retention import Retention, retention_of
 
 MANAGER_PREFIX = f"{GROUP}/"
 
+MANAGER_LENGTH = 128
+"""The API server's limit for the name of a field manager."""
+
+UID_LENGTH = 36
+
 DATA_FIELDS = ("data", "binaryData")
 """The maps with the content of a ConfigMap or Secret."""
 
@@ -36,6 +41,29 @@ DATA_FIELDS = ("data", "binaryData")
 def field_manager(holder: str) -> str:
     """The field manager that a holder sends: itself, unless its kind shares one among all its objects (`Kind.field_manager`)."""
     return holder if holder.startswith(MANAGER_PREFIX) else holder.partition("/")[0]
+
+
+def library_prefix(group: str, kind: str) -> str:
+    """`Kind.field_manager` for an owner of the Python library. A group that would exceed the limit is shortened."""
+    room = MANAGER_LENGTH - len(f"{MANAGER_PREFIX}/{kind}/") - UID_LENGTH
+    return MANAGER_PREFIX + (group if len(group) <= room else f"{group[: room - 9]}-{digest_of(group)[:8]}")
+
+
+def is_library(holder: str) -> bool:
+    """Whether a holder is an owner of the Python library: `copyhold.dev/<group>/<kind>/<uid>`."""
+    return holder.startswith(MANAGER_PREFIX) and holder.count("/") == 3
+
+
+def may_exist(holder: str, exists: Callable[[str], bool]) -> bool:
+    """Whether a holder counts as existing. The controller does not watch the library's owners, so those always do."""
+    return is_library(holder) or exists(holder.rpartition("/")[2])
+
+
+def library_title(manifest: Manifest, holder: str) -> str:
+    """How messages name an owner of the Python library that manages this object."""
+    _, group, kind, uid = holder.split("/")
+    title = next((one.title for one in origins(manifest["metadata"]) if one.parent == uid and one.title), "")
+    return title.replace("//", "/").replace("/", " ", 1) or f"a {kind}.{group}"
 
 
 @cache
@@ -138,7 +166,7 @@ def _holdings(metadata: Manifest) -> Iterator[Holding]:
 def _holders(manager: str, labels: Manifest) -> Iterator[str]:
     """The parents for whom an entry may speak: the one whose own manager it is, or those whose labels a shared one owns."""
     if manager.startswith(MANAGER_PREFIX):
-        if manager.count("/") == 2:
+        if manager.count("/") == 2 or is_library(manager):
             yield manager
     elif manager in _sharing():
         prefix = f"f:{PARENT_PREFIX}"
@@ -212,7 +240,7 @@ def orphan_patch(manifest: Manifest, manager: str, *, exists: Callable[[str], bo
     applied to the object that was looked at.
     """
     metadata = manifest["metadata"]
-    others = [hold for hold in observe(manifest).others(manager) if exists(hold.parent)]
+    others = [hold for hold in observe(manifest).others(manager) if may_exist(hold.manager, exists)]
     staying = _Staying(frozenset(hold.parent for hold in others), metadata.get("annotations") or {})
     operations: list[Manifest] = [{"op": "test", "path": "/metadata/resourceVersion", "value": metadata["resourceVersion"]}]
     for place in ("labels", "annotations"):
@@ -247,7 +275,7 @@ def disowning(manifest: Manifest, holder: str, *, exists: Callable[[str], bool])
 
     Those to the parent itself; and to other objects of ours, as a Template, unless another living parent holds the object.
     """
-    alone = not any(exists(hold.parent) for hold in observe(manifest).others(holder))
+    alone = not any(may_exist(hold.manager, exists) for hold in observe(manifest).others(holder))
     owners = manifest["metadata"].get("ownerReferences") or []
     operations: list[Manifest] = []
     for index in reversed(range(len(owners))):
