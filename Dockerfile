@@ -9,6 +9,7 @@ COPY pyproject.toml README.md LICENSE ./
 COPY apis ./apis
 COPY policy ./policy
 COPY manager ./manager
+COPY copyhold ./copyhold
 COPY examples ./examples
 RUN python -m venv --without-pip /opt/copyhold \
  && pip --python /opt/copyhold/bin/python install --no-cache-dir --no-index --find-links /wheels .

@@ -131,7 +131,7 @@ realserver: $(READY) ## A real control plane in the foreground, to try things by
 
 # The processes that render templates and pull charts write no bytecode, so each would compile its own modules again.
 bytecode: $(READY)
-	@$(BIN)/python -m compileall -q -j0 apis policy manager
+	@$(BIN)/python -m compileall -q -j0 apis policy manager copyhold
 
 # Built before pytest starts, so that the progress is seen and no test waits for a build. Where they cannot be had, the
 # tests that need them are skipped; with CI set that is a failure.

@@ -173,6 +173,7 @@ class Group:
     instance: Instance | None = None  # a Template instead of the sources above
     engine: Engine = Engine.JINJA
     namespace_names: NameFilter | None = None
+    place: str = ""  # its path in messages, if that is not its position in `spec.resources`
 
     @property
     def reads_secrets(self) -> bool:
@@ -204,6 +205,10 @@ class Identity:
     def user(self) -> str:
         """Its user name in RBAC."""
         return f"system:serviceaccount:{self.namespace}:{self.name}"
+
+
+CALLER = Identity("", "")
+"""No ServiceAccount: the Python library uses its caller's credentials."""
 
 
 @dataclass(frozen=True, slots=True)

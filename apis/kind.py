@@ -66,6 +66,8 @@ class Kind:
     prune_budget: bool = True  # whether the delete budget limits its removals
     target_finalizer: str = ""  # a finalizer that its targets carry
     selectable: tuple[str, ...] = ()  # JSONPaths for `--field-selector`, on servers that support them
+    library: bool = False  # the kind of an owner of the Python library; the controller does not serve it
+    origins: bool = True  # False if admission would refuse the origin annotation on its targets
 
     @property
     def api_version(self) -> str:

@@ -23,6 +23,7 @@ AREAS = {
         "scenario/test_process.py",
         "policy/election/test_leases.py",
     ),
+    "library": ("*/library/*",),
     "permits": ("*/permits/*", "manager/cli/permit/*", "manager/app/test_replica_permits.py"),
     "charts": ("manager/render/helm/*", "*/test_charts.py", "*_helm_charts.py"),
     "render": ("manager/render/*",),

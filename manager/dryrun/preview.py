@@ -15,11 +15,10 @@ it from managedFields, without the server's defaults.
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
-from typing import Any, Protocol
+from typing import TYPE_CHECKING, Any, Protocol
 
 from apis.meta import Manifest
 from apis.problems import Blocked, Conflict, Gone, Problem, Rejected
-from manager.dryrun.folder import Folder
 from manager.kube.interfaces import Cluster
 from manager.reconcile.denials import Denials
 from manager.reconcile.live import resource_of
@@ -31,6 +30,9 @@ from policy.ssa.fields import step
 from policy.ssa.merge_lists import Lists
 from policy.ssa.payload import SERVER_SET, is_mark
 from policy.ssa.simulate import falling, held_by_others, simulate_apply
+
+if TYPE_CHECKING:  # it loads a part of the embedded cluster, which the Python library does not need
+    from manager.dryrun.folder import Folder
 
 APPLIES = frozenset({Verb.CREATE, Verb.ADOPT, Verb.APPLY})
 
@@ -178,7 +180,7 @@ def _simulated(decision: Decision, owner: Owner, live: Manifest) -> Preview:
 class OfflinePreview:
     """Works it out from the objects of files."""
 
-    def __init__(self, folder: Folder) -> None:
+    def __init__(self, folder: "Folder") -> None:
         self._folder = folder
 
     async def __call__(self, decision: Decision, owner: Owner) -> Preview:
@@ -186,11 +188,16 @@ class OfflinePreview:
         desired, record, key = decision.item.desired, decision.item.record, decision.key
         source = desired or record
         live = None if source is None else self._folder.find(resource_of(source), key.namespace, key.name)
-        if live is None:
-            return Preview()
-        if decision.verb == Verb.RELEASE:
-            return Preview(falls=falling(live, owner.manager))
-        return _simulated(decision, owner, live) if decision.verb in APPLIES and desired is not None else Preview()
+        return preview_of(decision, owner, live)
+
+
+def preview_of(decision: Decision, owner: Owner, live: Manifest | None) -> Preview:
+    """The preview of a decision, computed from the live object alone."""
+    if live is None:
+        return Preview()
+    if decision.verb == Verb.RELEASE:
+        return Preview(falls=falling(live, owner.manager))
+    return _simulated(decision, owner, live) if decision.verb in APPLIES and decision.item.desired is not None else Preview()
 
 
 # Comparing two states of an object.

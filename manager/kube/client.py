@@ -123,7 +123,7 @@ class ApiCluster:
     ) -> Manifest | None:
         """The object, or None when it is not there. Raises Gone when its kind is not, Forbidden, Unavailable."""
         request = request_info("GET", resource, namespace, name)
-        headers = (_METADATA if metadata else _JSON) + _acting(actor)
+        headers = (_METADATA if metadata else _JSON) + self.acting(actor)
         try:
             response = await self._send(request, object_path(resource, namespace, name), headers=headers)
         except Gone as gone:
@@ -143,7 +143,7 @@ class ApiCluster:
         metadata: bool = False,
     ) -> Listing:
         """All objects over all pages, from one moment: when a page expires, the list begins anew, without what it had."""
-        headers = (_METADATA_LIST if metadata else _JSON) + _acting(actor)
+        headers = (_METADATA_LIST if metadata else _JSON) + self.acting(actor)
         for _ in range(RESTARTS):
             try:
                 return await self._pages(resource, namespace, _selected(labels, fields), headers)
@@ -205,9 +205,9 @@ class ApiCluster:
                 if line:
                     yield parse_event(request, resource, line)
 
-    async def get_raw(self, path: str, *, accept: str = "application/json") -> bytes:
-        """The body of a GET on any path (with its query), as the manager itself: discovery, OpenAPI, health."""
-        return await self._fetch(path, accept)
+    async def get_raw(self, path: str, *, accept: str = "application/json", headers: str = "") -> bytes:
+        """The body of a GET on any path (with its query), such as discovery, OpenAPI or health. `headers` are whole lines."""
+        return await self._fetch(path, accept, headers)
 
     async def version(self) -> tuple[int, int]:
         """The major and minor version of Kubernetes. Some providers write the minor version as `29+`."""
@@ -241,7 +241,7 @@ class ApiCluster:
             request,
             object_path(resource, namespace, name),
             query=_patch_query(manager, "true" if force else "false", dry_run=dry_run),
-            headers=_APPLY + (_METADATA if metadata else _JSON) + _acting(actor) + await self._proving(proof),
+            headers=_APPLY + (_METADATA if metadata else _JSON) + self.acting(actor) + await self.proving(proof),
             body=body,
         )
         return Applied(response.status == 201, with_kind(resource, parse_object(request, response)))
@@ -259,7 +259,7 @@ class ApiCluster:
         proof: str = "",
     ) -> Manifest:
         """A JSON patch; a failed `test` operation is Stale. Answers metadata only, except for a subresource."""
-        headers = _JSON_PATCH + (_JSON if subresource else _METADATA) + _acting(actor) + await self._proving(proof)
+        headers = _JSON_PATCH + (_JSON if subresource else _METADATA) + self.acting(actor) + await self.proving(proof)
         return await self._patch(resource, namespace, name, operations, manager, subresource, headers)
 
     async def merge_patch(
@@ -278,7 +278,7 @@ class ApiCluster:
 
         Answers the whole object.
         """
-        headers = _MERGE_PATCH + _JSON + await self._proving(proof)
+        headers = _MERGE_PATCH + _JSON + await self.proving(proof)
         return await self._patch(resource, namespace, name, patch, manager, subresource, headers, dry_run=dry_run)
 
     async def _patch(
@@ -312,7 +312,7 @@ class ApiCluster:
         """A server-side dry run of a create. Raises its problems, except that the name is taken: the server checks that last."""
         namespace, name = manifest["metadata"].get("namespace") or "", manifest["metadata"]["name"]
         request = request_info("POST", resource, namespace, name, sensitive=sensitive)
-        headers = _BODY + _METADATA + _acting(actor)
+        headers = _BODY + _METADATA + self.acting(actor)
         path = collection_path(resource, namespace)
         with suppress(AlreadyExists):
             await self.send(request, path, query="dryRun=All", headers=headers, body=orjson.dumps(manifest))
@@ -352,7 +352,7 @@ class ApiCluster:
             "preconditions": {key: value for key, value in wanted.items() if value},
             "propagationPolicy": "Orphan" if orphan else "Background",
         }
-        headers = _BODY + _METADATA + _acting(actor) + await self._proving(proof)
+        headers = _BODY + _METADATA + self.acting(actor) + await self.proving(proof)
         body = orjson.dumps(options)
         response = await self._send(request, object_path(resource, namespace, name), headers=headers, body=body, late=late)
         left = parse_object(request, response)
@@ -366,7 +366,11 @@ class ApiCluster:
         """Send any request that is answered with an object, with the same retries and checks as the other methods."""
         return parse_object(request, await self._send(request, path, query=query, headers=headers, body=body))
 
-    async def _proving(self, proof: str) -> str:
+    def acting(self, actor: Actor | None) -> str:
+        """The headers that impersonate a parent's ServiceAccount, with the parent's UID as the extra."""
+        return _impersonating(actor.identity.user, actor.parent) if actor is not None else ""
+
+    async def proving(self, proof: str) -> str:
         """The headers with which the manager acts as itself for a parent. Only who may `impersonate` the extra can send them."""
         if not proof:
             return ""
@@ -429,10 +433,10 @@ class ApiCluster:
         if self._warnings is not None:
             self._warnings.read(request, response.headers)
 
-    async def _fetch(self, path: str, accept: str) -> bytes:
+    async def _fetch(self, path: str, accept: str, headers: str = "") -> bytes:
         path, _, query = path.partition("?")
         request = RequestInfo("GET", path)
-        response = await self._send(request, path, query=query, headers=f"Accept: {accept}\r\n")
+        response = await self._send(request, path, query=query, headers=f"Accept: {accept}\r\n{headers}")
         key = next((key for prefix, key in _DOCUMENTS.items() if path.startswith(prefix)), None)
         if key is not None and not (response.body.startswith(b"{") and key in response.body):
             raise unexpected(request, response.status, response.body)
@@ -473,7 +477,3 @@ def _impersonating(user: str, parent: str) -> str:
     if not (user + parent).isascii() or not (user + parent).isprintable():
         raise Invalid(Reason.INVALID, f"{user[:80]!r} cannot be the name of a ServiceAccount")
     return f"Impersonate-User: {user}\r\nImpersonate-Extra-{quote(PARENT_EXTRA, safe='')}: {parent}\r\n"
-
-
-def _acting(actor: Actor | None) -> str:
-    return _impersonating(actor.identity.user, actor.parent) if actor is not None else ""

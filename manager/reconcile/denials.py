@@ -3,15 +3,12 @@
 import asyncio
 from collections.abc import Callable
 
-import structlog
-
 from apis.intent import Identity
 from apis.problems import Forbidden, Problem
 from manager.kube.interfaces import ClusterReader
 from manager.kube.resources import NAMESPACES, SERVICE_ACCOUNTS
+from manager.reconcile.logs import logger
 from policy.plan.denials import Denial, denial_in
-
-log = structlog.get_logger("copyhold")
 
 _Verdict = Callable[[Denial], Forbidden]
 
@@ -45,7 +42,7 @@ async def _verdict(reader: ClusterReader, account: Identity) -> _Verdict:
         others = await reader.list(SERVICE_ACCOUNTS, account.namespace, metadata=True)
         return _without_account([item["metadata"]["name"] for item in others.items])
     except Problem as problem:  # the denial is reported with what is known so far
-        log.debug("ServiceAccount not read", account=account.user, message=str(problem))
+        logger().debug("ServiceAccount not read", account=account.user, message=str(problem))
         return verdict
 
 

@@ -81,7 +81,7 @@ async def render(
                 trusted=bool(group.rendered) or group.instance is not None,
                 elsewhere=group.instance is not None and group.instance.elsewhere,
                 write_options=replace(document.write_options, secret=True) if group.reads_secrets else document.write_options,
-                immutable=bool(group.rendered),
+                immutable=bool(group.rendered) and not inputs.parent.kind.library,
             )
             documents.append((document, where))
     targets = await _placed(plan_ctx, documents, result, records)
@@ -128,7 +128,7 @@ def _title(group: Group, index: int) -> str:
     if group.instance is not None:
         template = group.instance.template
         return f"Template {template.namespace}/{template.name}" if template.namespace else f"Template {template.name}"
-    return f"spec.resources[{index}]"
+    return group.place or f"spec.resources[{index}]"
 
 
 async def _placed(

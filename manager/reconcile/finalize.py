@@ -6,8 +6,6 @@ from datetime import timedelta
 from functools import partial
 from typing import Protocol
 
-import structlog
-
 from apis.kind import Parent
 from apis.problems import Problem
 from apis.reasons import Reason
@@ -16,13 +14,12 @@ from manager.kube.resources import SERVICE_ACCOUNTS
 from manager.reconcile.apply import finish
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.hooks import Hooks, Prune
+from manager.reconcile.logs import logger
 from manager.reconcile.plan_context import PlanRequest
 from manager.reconcile.planner import propose_nothing
 from manager.reconcile.state import WHOLE, ParentState
 from policy.kube.timestamps import format_time
 from policy.plan.left_behind import describe, release_command
-
-log = structlog.get_logger("copyhold")
 
 _TRANSIENT = frozenset({Reason.UNAVAILABLE, Reason.STALE})
 """Failures that a retry can fix even without the ServiceAccount, because a binding to its name may remain."""
@@ -37,14 +34,14 @@ class SaveStatus(Protocol):
 
 async def finalize(ctx: ReconcileContext, state: ParentState, hooks: Hooks, save: SaveStatus) -> Result:
     """Prune the targets of a deleted parent. The finalizer is removed after the last one."""
-    if state.parent.kind.finalizer not in state.parent.finalizers:
+    library = state.parent.kind.library  # the finalizer of its operator may keep such an owner, before and after this one
+    if state.parent.kind.finalizer not in state.parent.finalizers and not (library and state.records):
         return Result(finished=True)
     result = await hooks.finalize(ctx, state, partial(save, working=True))
     result.merge(await give_up_without_account(ctx, state))
-    if not state.records:
-        return await finish(ctx, state)
-    await save()
-    return result
+    if state.records or library:
+        await save()
+    return result if state.records else await finish(ctx, state)
 
 
 async def give_up_without_account(ctx: ReconcileContext, state: ParentState) -> Result:
@@ -85,7 +82,7 @@ async def _missing(ctx: ReconcileContext, account: str) -> bool:
     try:
         return await ctx.cluster.get(SERVICE_ACCOUNTS, namespace, name, metadata=True) is None
     except Problem as problem:
-        log.warning("ServiceAccount not read", account=account, reason=str(problem.reason), message=str(problem))
+        logger().warning("ServiceAccount not read", account=account, reason=str(problem.reason), message=str(problem))
         return False
 
 
@@ -111,7 +108,9 @@ def _leave_behind(ctx: ReconcileContext, state: ParentState, records: Iterable[R
     dropped = list(records)
     left = sorted(each.key for each in dropped if (each.uid or each.pending) and not _is_going(each))
     for key in left:
-        log.warning("target left behind", parent=str(state.parent), target=str(key), cause=cause, command=release_command(key))
+        logger().warning(
+            "target left behind", parent=str(state.parent), target=str(key), cause=cause, command=release_command(key)
+        )
     if left:
         ctx.observer.event(state.parent, "Warning", Reason.TARGETS_LEFT_BEHIND, describe(cause, left))
     for record in dropped:

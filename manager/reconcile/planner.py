@@ -5,7 +5,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 
-from apis.intent import Deletion, Identity, Intent
+from apis.intent import CALLER, Deletion, Identity, Intent
 from apis.kind import EVERY, Parent, parents
 from apis.meta import CONFIRM_PRUNE, Key, Manifest
 from apis.problems import Forbidden, Invalid, Problem
@@ -115,7 +115,7 @@ async def propose(
 
 def owner_of(parent: Parent, identity: Identity | None, accounts: Accounts | None = None) -> Owner:
     """The owner of a parent's targets, when the parent impersonates this ServiceAccount."""
-    name = f"{identity.namespace}/{identity.name}" if identity else ""
+    name = f"{identity.namespace}/{identity.name}" if identity and identity != CALLER else ""
     return Owner(
         parent.manager,
         parent.uid,
@@ -152,7 +152,7 @@ async def propose_nothing(plan_ctx: PlanContext, parent: Parent, records: Mappin
     """The plan that prunes every target. It needs only the inventory: no template, source, condition or discovery."""
     identity = _last_account(parent, records, plan_ctx.accounts)
     owner = owner_of(parent, identity, plan_ctx.accounts)
-    live_reader = _live_reader(plan_ctx, parent, Actor(identity or Identity("", ""), parent.uid))
+    live_reader = _live_reader(plan_ctx, parent, Actor(identity or CALLER, parent.uid))
     wanted = [record for key, record in records.items() if request.only is None or key in request.only]
     items = await asyncio.gather(*(_leaving(live_reader, parent, record, known=True, request=request) for record in wanted))
     if owner.temporary:

@@ -12,8 +12,10 @@ from manager.kube.interfaces import Cluster, Resource
 from policy.ssa.ownership import entry_of, observe
 
 
-async def recover(cluster: Cluster, parent: Parent, kinds: Iterable[Resource] | None = None) -> dict[Key, Record]:
-    """Find the targets of a parent among `kinds`, or among all served kinds that the controller may list.
+async def recover(
+    cluster: Cluster, parent: Parent, kinds: Iterable[Resource] | None = None, namespace: str = ""
+) -> dict[Key, Record]:
+    """Find the targets of a parent among `kinds`, or among all kinds that the client may list. `namespace` limits the search.
 
     The policy is unknown until the next apply. Until then, pruning deletes a created target and releases an adopted one.
     """
@@ -23,7 +25,7 @@ async def recover(cluster: Cluster, parent: Parent, kinds: Iterable[Resource] | 
         if not {"list", "patch", "delete"} <= resource.verbs:
             continue
         try:
-            listings = [await cluster.list(resource, labels=selector, metadata=True) for selector in selectors]
+            listings = [await cluster.list(resource, namespace, labels=selector, metadata=True) for selector in selectors]
         except (Forbidden, Gone):
             continue
         for manifest in (item for listing in listings for item in listing.items):

@@ -30,7 +30,7 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from apis.intent import Creation, Deletion
-from apis.meta import Key, Manifest
+from apis.meta import Key, Manifest, Ref
 from apis.problems import Problem
 from apis.reasons import Reason
 from apis.record import Record
@@ -127,6 +127,13 @@ class Decision:
     def key(self) -> Key:
         """The identity of the target."""
         return self.item.key
+
+    @property
+    def ref(self) -> Ref:
+        """The reference to the target, from its manifest or else from its record."""
+        source = self.item.desired or self.item.record
+        assert source is not None  # noqa: S101 - an item is desired, recorded or both
+        return source.ref
 
     @property
     def joins(self) -> bool:

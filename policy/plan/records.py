@@ -7,7 +7,7 @@ from apis.reasons import Reason
 from apis.record import Record
 from policy.kube.conditions import cut
 from policy.plan.decide import TRIED, Decision, Owner, Verb, conflict_basis
-from policy.ssa.ownership import Live
+from policy.ssa.ownership import Live, is_library
 from policy.ssa.payload import Desired
 
 MESSAGE_LIMIT = 1024
@@ -91,6 +91,8 @@ def _kept(decision: Decision, desired: Desired, owner: Owner) -> Record | None:
     match decision.reason:
         case Reason.UNCHANGED:
             return replace(placed, policy=policy, ok=True, reason=Reason.SUCCEEDED, message="", seen="", pending=False)
+        case Reason.CONDITION_NOT_MET if is_library(owner.manager) and _has_applied(record, desired, live):
+            return replace(placed, policy=policy)  # after `object == null` has created it, the next call writes no status
         case Reason.CONDITION_NOT_MET:
             mine = live.held_by(owner.manager) if live is not None else None
             if live is not None and mine is not None and record.uid != live.uid:
@@ -123,6 +125,11 @@ def _kept(decision: Decision, desired: Desired, owner: Owner) -> Record | None:
             )
         case _:
             return replace(placed, ok=False, reason=decision.reason, message=_cut(decision.message))
+
+
+def _has_applied(record: Record, desired: Desired, live: Live | None) -> bool:
+    """Whether the last write applied this very payload to the live object, so that a condition withholds nothing new."""
+    return live is not None and (record.reason, record.uid, record.payload) == (Reason.SUCCEEDED, live.uid, desired.digest)
 
 
 def _after_failure(decision: Decision, owner: Owner, problem: Problem) -> Record | None:

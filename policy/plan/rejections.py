@@ -9,7 +9,7 @@ from policy.kube.cluster_objects import belongs_to_cluster
 from policy.plan.decide import Decision, Owner
 from policy.ssa.entries import UNKNOWN, below, entries_of, field_set, granted, is_own, own_entry, pinned, replacing, revoked
 from policy.ssa.fields import at, steps
-from policy.ssa.ownership import entry_of, is_item
+from policy.ssa.ownership import entry_of, is_item, is_library
 
 
 def leftovers(decision: Decision, problem: Rejected) -> frozenset[str]:
@@ -66,7 +66,7 @@ def may_recreate(decision: Decision, owner: Owner) -> bool:
 
 def _can_recreate(owner: Owner) -> bool:
     """Whether the kind of parent has `policy.recreate`."""
-    return bool(owner.title) and not owner.temporary
+    return (bool(owner.title) and not owner.temporary) or is_library(owner.manager)
 
 
 def recreates(decision: Decision, owner: Owner, problem: Rejected) -> bool:

@@ -28,7 +28,10 @@ VELERO_LABEL = "velero.io/restore-name"
 
 def origin_title(parent: Parent) -> str:
     """How the origin annotation names a parent. Template instances adopt any object, so they need no title."""
-    return f"{parent.kind.kind}/{parent.namespace}/{parent.name}" if parent.kind.family is Family.NATIVE else ""
+    kind = parent.kind
+    if kind.family is not Family.NATIVE or not kind.origins:
+        return ""
+    return f"{kind if kind.library else kind.kind}/{parent.namespace}/{parent.name}"
 
 
 def await_restore(

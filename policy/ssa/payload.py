@@ -162,7 +162,7 @@ def marks(
     With the parent's `title`, they include the origin annotation.
     """
     labels = {MANAGED: "true", f"{PARENT_PREFIX}{parent}": "created" if created else "adopted"}
-    annotations = {f"{ACCOUNT_PREFIX}{parent}": f"system:serviceaccount:{account.replace('/', ':')}"}
+    annotations = {f"{ACCOUNT_PREFIX}{parent}": f"system:serviceaccount:{account.replace('/', ':')}"} if account else {}
     if title:
         protection, orphan = desired.policy.protection, desired.policy.deletion == Deletion.ORPHAN
         annotations[f"{ORIGIN_PREFIX}{parent}"] = origin_value(desired.key, title, protection, created=created, orphan=orphan)

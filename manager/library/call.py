@@ -1,0 +1,230 @@
+"""One call of the library: reads the owner, and runs the controller's planner or reconciler with the caller's groups."""
+
+import asyncio
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from datetime import UTC, datetime
+
+from apis.intent import Group, Identity, Intent, Scope, ScopeKind
+from apis.kind import Kind, Parent
+from apis.meta import GROUP, Key, Manifest, Model, Ref
+from apis.problems import Blocked, Forbidden, Invalid, Problem
+from apis.reasons import Reason
+from apis.record import Record
+from manager.dryrun.preview import Preview, preview_of
+from manager.inspect.plan_report import PlannedTarget
+from manager.kube.addressing import object_path
+from manager.kube.client import ApiCluster
+from manager.kube.interfaces import Resource
+from manager.library import errors, report
+from manager.library.arguments import GivenOwner
+from manager.library.cluster import OwnerCluster
+from manager.library.loading import is_lost, load, stated_keys
+from manager.library.protection import find_protection, is_installed
+from manager.library.scheduler import SingleCall
+from manager.reconcile.apply import set_finalizer
+from manager.reconcile.context import Clock, Observer, ReconcileContext, Result
+from manager.reconcile.executor import Outcome
+from manager.reconcile.hooks import Hooks
+from manager.reconcile.inventory import Inventory
+from manager.reconcile.plan_context import PlanRequest
+from manager.reconcile.planner import check_templates, propose, propose_nothing
+from manager.reconcile.reconciler import reconcile
+from manager.reconcile.ssa import actor_for, resource_for
+from manager.reconcile.state import WHOLE, ParentState
+from manager.reconcile.status import StatusInput
+from manager.render.coercion import Schemas
+from policy.inventory import INLINE
+from policy.kube.timestamps import format_time, parse_time
+from policy.owner_status import ITEMS, ready_in
+from policy.plan.backoff import backoff
+from policy.plan.decide import Decision, Owner, Verb
+from policy.plan.deletion import keeping_targets
+from policy.ssa.ownership import library_prefix
+
+LARGE = f"nothing is applied, because an inventory of more than {INLINE} targets needs TargetRecords"
+NOT_INSTALLED = f"{LARGE}: install Copyhold's CRDs, or divide the targets between several owners"
+NOT_PERMITTED = f"{LARGE}: grant the caller all verbs on targetrecords.{GROUP}, and update on records.{GROUP}"
+
+
+def _now() -> datetime:
+    return datetime.now(UTC)
+
+
+@dataclass(slots=True)
+class Report:
+    """What a reconcile has done. It outlives an attempt that must be repeated."""
+
+    ready: bool = False
+    reason: str = ""
+    message: str = ""
+    records: Sequence[Record] = ()
+    writes: list[Outcome] = field(default_factory=list)
+    warnings: list[str] = field(default_factory=list)
+    requeue_after: float | None = None
+    finalized: bool = False
+
+    def show(self, condition: Manifest) -> None:
+        """Report a Ready condition."""
+        self.ready, self.reason, self.message = condition["status"] == "True", condition["reason"], condition["message"]
+
+    def finish(self, message: str, *, ready: bool) -> None:
+        """Report that the owner needs no further call."""
+        self.ready, self.reason, self.message = ready, str(Reason.DELETING), message
+        self.records, self.finalized = (), True
+
+
+@dataclass(frozen=True, slots=True)
+class Call:
+    """The arguments of a call."""
+
+    shared: ApiCluster
+    schemas: Schemas
+    given: GivenOwner
+    groups: Callable[[str], tuple[Group, ...]]  # takes the default namespace; raises InvalidInput
+    identity: Identity
+
+    async def plan(self) -> tuple[list[PlannedTarget], list[tuple[Ref, Problem]]]:
+        """The planned targets, and the problems that keep a target or the owner from being planned."""
+        cluster = OwnerCluster(self.shared, self.given)
+        resource, live = await cluster.open()
+        if self._is_deleted(live):
+            return [], []
+        new = {"name": self.given.ref.name, "namespace": self.given.ref.namespace, "uid": "new"}
+        parent, _ = await self._parent(cluster, resource, cluster.parent if live else {"metadata": new})
+        try:
+            plan_ctx, state = await load(cluster, self.schemas, parent)
+            if parent.deleting:
+                proposal = await propose_nothing(plan_ctx, parent, state.records, PlanRequest(_now()))
+            else:
+                await check_templates(plan_ctx, parent, parent.intent())
+                proposal = await propose(plan_ctx, parent, state.records, PlanRequest(_now()))
+        except (Blocked, Invalid) as problem:
+            return [], [(parent.ref, problem)]
+        if not parent.deleting and len(stated_keys(parent.intent())) > INLINE and not await is_installed(cluster):
+            return [], [(parent.ref, Blocked(Reason.KIND_UNKNOWN, NOT_INSTALLED))]
+        plan = keeping_targets(proposal.plan, parent)
+        targets = await asyncio.gather(*(_preview(cluster, each, plan.owner) for each in plan.decisions))
+        return targets, [(each.ref or parent.ref, each.problem) for each in proposal.problems]
+
+    async def reconcile(self, done: Report) -> None:
+        """Fill in the report. Raises Stale if another client has changed the inventory, and Unavailable."""
+        cluster, ref = OwnerCluster(self.shared, self.given), self.given.ref
+        resource, live = await cluster.open()
+        if self._is_deleted(live):
+            done.finish(f"{ref} no longer exists", ready=self.given.deleting)
+        elif live is None:
+            raise errors.InvalidOwner(f"{ref} does not exist: create it first, and pass the object that the API server returns")
+        elif self._is_outdated(live):
+            done.reason, done.requeue_after = str(Reason.STALE), 1.0
+            done.message = f"{ref}: a newer generation has been reconciled: read the owner again, and rebuild the groups"
+        else:
+            parent, done.warnings = await self._parent(cluster, resource, cluster.parent)
+            attempt = report.attempts(parent, _now())
+            try:
+                result = await self._reconcile(cluster, parent, done, attempt)
+            except (Blocked, Invalid) as problem:
+                done.show(await _halt(cluster, parent, problem))
+                done.records, done.requeue_after = (), backoff(Blocked(problem.reason, ""), attempt, 0.0)
+                return
+            if result.finished:
+                done.finish("all targets are pruned", ready=True)
+            else:
+                done.requeue_after = report.requeue_after(result, done.records, attempt)
+
+    def _is_deleted(self, live: Manifest | None) -> bool:
+        """Whether the given owner was stored once, and is absent or replaced now."""
+        return bool(self.given.uid) and (live is None or live["metadata"]["uid"] != self.given.uid)
+
+    def _is_outdated(self, live: Manifest) -> bool:
+        """Whether the groups would undo those of a newer spec."""
+        observed = (ready_in(live.get("status") or {}) or {}).get("observedGeneration")
+        newer = isinstance(observed, int) and 0 < self.given.generation < observed <= live["metadata"]["generation"]
+        return newer and "deletionTimestamp" not in live["metadata"]
+
+    async def _parent(self, cluster: OwnerCluster, resource: Resource, manifest: Manifest) -> tuple[Parent, list[str]]:
+        """The owner as a parent whose groups have the policies that are in effect, and the warnings about the others."""
+        ref, metadata = self.given.ref, manifest["metadata"]
+        namespace, deleting = ref.namespace if resource.namespaced else "", "deletionTimestamp" in metadata
+        try:
+            groups = tuple(group for group in self.groups(namespace) if group.rendered)
+        except errors.InvalidInput:
+            if not deleting:
+                raise
+            groups = ()  # finalizing needs only the inventory
+        found = await find_protection(self.shared, self.identity, metadata["uid"], object_path(resource, namespace, ref.name))
+        cluster.proof = found.proof
+        warns = found.warning and not deleting and any(group.policy.protect for group in groups)
+        if not found.protects:
+            groups = tuple(replace(group, policy=replace(group.policy, protect=False)) for group in groups)
+        kind = Kind(
+            *(ref.group, ref.version, ref.kind, resource.plural, ref.kind.lower(), resource.namespaced, Model),
+            kin="library",  # no kind of the controller has this value, so `creation: Owner` shares no target
+            field_manager=library_prefix(ref.group, ref.kind),
+            lower=lambda _model, _object: Intent(groups, Scope(ScopeKind.NONE), self.identity),
+            prune_budget=False,
+            library=True,
+            origins=found.origins,
+        )
+        return Parent(kind, manifest), [found.warning] if warns else []
+
+    async def _reconcile(self, cluster: OwnerCluster, parent: Parent, done: Report, attempt: int) -> Result:
+        plan_ctx, state = await load(cluster, self.schemas, parent)
+        wanted: dict[Key, Ref] = {}
+
+        def settled(_state: ParentState, outcome: Outcome) -> None:
+            if outcome.decision.item.desired is not None:
+                wanted[outcome.decision.key] = outcome.decision.ref
+            if outcome.wrote:
+                done.writes.append(outcome)
+
+        def event(_parent: Parent, _type: str, reason: Reason, note: str) -> None:
+            if reason == Reason.TARGETS_LEFT_BEHIND:
+                done.warnings.append(note)
+
+        def status(facts: StatusInput) -> Manifest:
+            records = report.with_skipped(facts.records, wanted)
+            ready = report.ready_condition(replace(facts, records=records, hints=tuple(done.warnings)))
+            done.show(ready)
+            done.records = [records[key] for key in sorted(records)]
+            return {"conditions": [ready]}
+
+        ctx = ReconcileContext(cluster, Clock(_now), SingleCall(plan_ctx), Observer(event=event, settled=settled))
+        state.retries.attempts = {WHOLE: attempt, "": attempt}
+        if parent.deleting:
+            await self._before_finalizing(state)
+        elif parent.kind.finalizer not in parent.finalizers:
+            await set_finalizer(ctx, state, present=True)
+        return await reconcile(ctx, state, hooks=Hooks(report=status))
+
+    async def _before_finalizing(self, state: ParentState) -> None:
+        """Start the wait for missing ServiceAccounts at the deletion, and delete the TargetRecords that a crash has left."""
+        accounts = {f"{self.identity.namespace}/{self.identity.name}", *(record.account for record in state.records.values())}
+        state.missing_accounts = dict.fromkeys(accounts, parse_time(state.parent.object["metadata"]["deletionTimestamp"]))
+        if state.parent.kind.finalizer in state.parent.finalizers:
+            with suppress(Blocked):  # without their CRD or the permission, the caller has created no TargetRecords
+                await state.inventory.drop_unused()
+
+
+async def _halt(cluster: OwnerCluster, parent: Parent, problem: Problem) -> Manifest:
+    """The inventory cannot be loaded or saved. Write and return the Ready condition, and leave the stored records unchanged."""
+    if problem.reason == Reason.KIND_UNKNOWN:
+        problem = problem.reworded(NOT_INSTALLED)
+    elif isinstance(problem, Blocked) and problem.reason != Reason.UNRESOLVED:
+        problem = problem.reworded(f"{NOT_PERMITTED} ({problem})")
+    latest = Parent(parent.kind, cluster.parent)
+    ready = report.ready_condition(StatusInput(latest, {}, format_time(_now()), hold=problem))
+    new = ITEMS not in latest.status and not is_lost(parent)
+    await (await Inventory.unread(cluster, latest)).amend({"conditions": [ready]} | ({ITEMS: []} if new else {}))
+    return ready
+
+
+async def _preview(cluster: OwnerCluster, decision: Decision, owner: Owner) -> PlannedTarget:
+    if decision.verb not in (Verb.ADOPT, Verb.APPLY, Verb.RELEASE):
+        return PlannedTarget(decision, Preview())
+    try:
+        live = await cluster.get(resource_for(decision), decision.key.namespace, decision.key.name, actor=actor_for(owner))
+    except Forbidden as problem:
+        return PlannedTarget(decision, Preview(problem=problem))
+    return PlannedTarget(decision, preview_of(decision, owner, live))

@@ -1,0 +1,156 @@
+"""The cluster as the reconciler sees it in one call: the owner looks like a parent, and requests use the caller's identity."""
+
+from datetime import UTC, datetime
+from textwrap import indent
+
+from apis.intent import CALLER
+from apis.meta import GROUP, Manifest
+from apis.problems import Blocked, Forbidden, Gone, Rejected
+from apis.reasons import Reason
+from manager.kube.client import ApiCluster
+from manager.kube.interfaces import Actor, Resource
+from manager.library import errors
+from manager.library.arguments import GivenOwner
+from policy.kube.timestamps import format_time
+from policy.owner_status import SCHEMA, as_parent, owner_patch, pruned_fields, sample
+
+
+class OwnerCluster(ApiCluster):
+    """Shares the connections and the discovery of `shared`. Call `open` first.
+
+    `get` and `merge_patch` convert the owner as `policy.owner_status` describes. Each patch of the owner has the
+    resourceVersion on which it was computed, so that no concurrent change of a condition is lost.
+    """
+
+    def __init__(self, shared: ApiCluster, given: GivenOwner) -> None:
+        super().__init__(shared.client)
+        self.discovery = shared.discovery
+        self.proof = ""  # the headers that identify this owner's requests to Copyhold's admission policies, if it can send them
+        self._given = given
+        self._where: tuple[Resource, str, str] | None = None
+        self._owner: Manifest = {}  # as it was last read or written
+        self._generation = given.generation
+        self._checked: set[bool] = set()
+        self._refreshed = False
+
+    async def open(self) -> tuple[Resource, Manifest | None]:
+        """The owner's resource, and the owner as it is stored. Raises InvalidOwner, and the problems of reading."""
+        ref = self._given.ref
+        try:
+            resource = await self.resource(ref.api_version, ref.kind)
+        except Blocked as problem:
+            if problem.reason == Reason.KIND_UNKNOWN:
+                raise errors.InvalidOwner(f"{ref}: {problem}") from problem
+            raise
+        if resource.namespaced and not ref.namespace:
+            raise errors.InvalidInput(f"owner: metadata.namespace is missing: set it, because {ref.kind} is namespaced")
+        self._where = resource, ref.namespace if resource.namespaced else "", ref.name
+        try:
+            self._owner = await super().get(*self._where) or {}
+        except Forbidden as problem:
+            raise self._refusal(problem) from problem
+        status = self._owner.get("status") or {}
+        if not isinstance(status, dict) or not isinstance(status.get("conditions") or [], list):
+            raise self._unfit("status.conditions is not a list")
+        self._generation = self._generation or self._owner.get("metadata", {}).get("generation", 0)
+        return resource, self._owner or None
+
+    @property
+    def parent(self) -> Manifest:
+        """The latest known owner, as a parent."""
+        return as_parent(self._owner, self._generation)
+
+    async def resource(self, api_version: str, kind: str) -> Resource:
+        """The served kind. The first miss of a call reads discovery again, because the caller may just have created the CRD."""
+        try:
+            return await super().resource(api_version, kind)
+        except Blocked:
+            if not self._refreshed:
+                await self.discovery.refresh()
+                self._refreshed = True
+        return await super().resource(api_version, kind)
+
+    def acting(self, actor: Actor | None) -> str:
+        """The impersonation headers. Without `proof` they have no extra, which needs a permission of its own."""
+        if actor is None:
+            return ""
+        return self.proof or ("" if actor.identity == CALLER else f"Impersonate-User: {actor.identity.user}\r\n")
+
+    async def get(
+        self, resource: Resource, namespace: str, name: str, *, actor: Actor | None = None, metadata: bool = False
+    ) -> Manifest | None:
+        """The object, or None if it does not exist."""
+        found = await super().get(resource, namespace, name, actor=actor, metadata=metadata)
+        if found is None or (resource, namespace, name) != self._where or actor is not None or metadata:
+            return found
+        self._owner = found
+        return self.parent
+
+    async def merge_patch(
+        self,
+        resource: Resource,
+        namespace: str,
+        name: str,
+        patch: Manifest,
+        *,
+        manager: str = "",
+        subresource: str = "",
+        proof: str = "",
+        dry_run: bool = False,
+    ) -> Manifest:
+        """A JSON merge patch. Before the first patch of an owner that is not being finalized, its schema is checked."""
+        if (resource, namespace, name) != self._where:
+            return await super().merge_patch(
+                resource, namespace, name, patch, manager=manager, subresource=subresource, proof=proof, dry_run=dry_run
+            )
+        if subresource:
+            patch = patch | {"status": owner_patch(self._owner.get("status") or {}, patch["status"])}
+            if not patch["status"]:
+                return self.parent
+        if subresource or "deletionTimestamp" not in self._owner["metadata"]:
+            await self._check_schema(sharded=False)
+        self._owner = await self._patch_owner(patch, subresource)
+        return self.parent
+
+    async def create(self, resource: Resource, namespace: str, manifest: Manifest, *, dry_run: bool = False) -> Manifest:
+        """Create a TargetRecord, if the owner's status can refer to it."""
+        if resource.group == GROUP:
+            await self._check_schema(sharded=True)
+        return await super().create(resource, namespace, manifest, dry_run=dry_run)
+
+    async def _check_schema(self, *, sharded: bool) -> None:
+        """Raise InvalidOwner if the server would prune the inventory. A dry run needs no permission to read the CRD."""
+        if self._checked & {True, sharded}:
+            return
+        sent = owner_patch(self._owner.get("status") or {}, sample(format_time(datetime.now(UTC)), sharded=sharded))
+        try:
+            answer = await self._patch_owner({"status": sent}, "status", dry_run=True)
+        except Gone as problem:
+            assert self._where is not None  # noqa: S101 - `open` has set it
+            if await super().get(*self._where, metadata=True) is None:
+                raise
+            remedy = "add `subresources: {status: {}}` to the version in the CRD"
+            raise errors.InvalidOwner(f"{self._given.ref}: its CRD has no status subresource: {remedy}") from problem
+        if lost := pruned_fields(sent, answer.get("status") or {}):
+            raise self._unfit(f"its CRD would prune {' and '.join(f'status.{name}' for name in lost)}")
+        self._checked.add(sharded)
+
+    async def _patch_owner(self, patch: Manifest, subresource: str, *, dry_run: bool = False) -> Manifest:
+        assert self._where is not None  # noqa: S101 - `open` has set it
+        try:
+            return await super().merge_patch(*self._where, patch, subresource=subresource, dry_run=dry_run)
+        except Rejected as problem:
+            if subresource:
+                raise self._unfit(f"the API server rejects its status ({problem})") from problem
+            raise
+        except Blocked as problem:
+            raise self._refusal(problem) from problem
+
+    def _unfit(self, cause: str) -> errors.InvalidOwner:
+        remedy = "in the CRD, add these properties to the schema of status, and require no other property"
+        return errors.InvalidOwner(f"{self._given.ref}: {cause}: {remedy}:\n{indent(SCHEMA, '  ')}")
+
+    def _refusal(self, problem: Blocked) -> errors.Forbidden:
+        plural = self._where[0].plural if self._where is not None else ""
+        remedy = f": the caller needs get and patch on {plural}, and patch on {plural}/status"
+        return errors.Forbidden(f"{problem}{remedy if ' is forbidden: ' in problem.message else ''}")

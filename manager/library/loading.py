@@ -1,0 +1,93 @@
+"""Loads what the controller would have in its cache: the owner's inventory, and the namespaces of its targets."""
+
+import asyncio
+from collections.abc import Iterable
+from contextlib import suppress
+from dataclasses import replace
+from datetime import UTC, datetime
+
+from apis.intent import Intent
+from apis.kind import Parent
+from apis.meta import Key, Manifest
+from apis.problems import Forbidden, Invalid
+from apis.record import Record
+from manager.kube.interfaces import Cluster
+from manager.kube.resources import NAMESPACES
+from manager.library.scheduler import ConditionsOnly
+from manager.reconcile.index import TargetIndex
+from manager.reconcile.inventory import Inventory
+from manager.reconcile.plan_context import PlanContext, PlanRequest
+from manager.reconcile.planner import propose
+from manager.reconcile.recover import recover
+from manager.reconcile.state import ParentState
+from manager.render.coercion import Schemas
+from policy.account import Accounts
+from policy.inventory import INLINE
+from policy.owner_status import ITEMS
+from policy.plan.placement import check_document
+from policy.plan.records import first_record
+from policy.tenancy import Tenancy
+
+
+async def load(cluster: Cluster, schemas: Schemas, parent: Parent) -> tuple[PlanContext, ParentState]:
+    """Only reads. Raises Blocked if the inventory cannot be read, Stale and Unavailable."""
+    inventory, intent = await Inventory.load(cluster, parent), parent.intent()
+    wanted = stated_keys(intent)
+    if len(wanted) <= INLINE:
+        inventory.most_inline = 2 * INLINE  # the new targets are recorded before the old ones are pruned
+    plan_ctx = PlanContext(
+        reader=cluster,
+        renderer=ConditionsOnly(),
+        schemas=schemas,
+        tenancy=Tenancy({}, await _namespaces(cluster, {key.namespace for key in (*inventory.records, *wanted)} - {""})),
+        accounts=Accounts(allowed=frozenset(filter(None, [intent.identity]))),  # RBAC decides whom the caller may impersonate
+        index=TargetIndex(),
+        exists=lambda _uid: True,
+        created_by=_never,
+        optimistic=False,
+    )
+    records = await _recovered(cluster, plan_ctx, parent) if is_lost(parent) else dict(inventory.records)
+    return plan_ctx, ParentState(parent, inventory, records)
+
+
+def stated_keys(intent: Intent) -> set[Key]:
+    """The identities that the targets state."""
+    keys: set[Key] = set()
+    for manifest in (each for group in intent.groups for each in group.rendered):
+        with suppress(Invalid):  # the planner reports it
+            keys.add(check_document(manifest, "").key)
+    return keys
+
+
+def is_lost(parent: Parent) -> bool:
+    """Whether the owner has the finalizer and no inventory, as after a client has replaced the whole status."""
+    return parent.kind.finalizer in parent.finalizers and ITEMS not in parent.status
+
+
+async def _never(_uid: str, _key: Key) -> bool:
+    return False
+
+
+async def _namespaces(cluster: Cluster, names: Iterable[str]) -> dict[str, Manifest]:
+    """The existing namespaces. One that the caller may not read is taken to exist."""
+
+    async def read(name: str) -> Manifest | None:
+        try:
+            return await cluster.get(NAMESPACES, "", name, metadata=True)
+        except (Forbidden, Invalid):  # a request for a target reports the cause, if it matters
+            return {"metadata": {"name": name}}
+
+    return {each["metadata"]["name"]: each for each in await asyncio.gather(*map(read, names)) if each is not None}
+
+
+async def _recovered(cluster: Cluster, plan_ctx: PlanContext, parent: Parent) -> dict[Key, Record]:
+    """Find the owner's targets by their labels and managedFields. Those among the given groups get their policy back."""
+    found = await recover(cluster, parent)
+    if parent.namespace:  # the caller may have only a Role
+        found |= await recover(cluster, parent, [one for one in await cluster.served() if one.namespaced], parent.namespace)
+    records = {key: replace(record, unit="") for key, record in found.items()}
+    for decision in (await propose(plan_ctx, parent, {}, PlanRequest(datetime.now(UTC)))).plan.decisions:
+        desired, live = decision.item.desired, decision.item.live
+        if desired is not None and live is not None and (mine := live.held_by(parent.manager)) is not None:
+            records[desired.key] = replace(first_record(desired), uid=live.uid, created=mine.mark == "created")
+    return records

@@ -1,0 +1,87 @@
+"""Finds out whether a call can protect its targets. That needs Copyhold's admission policy, and the extra that it trusts."""
+
+from contextlib import suppress
+from dataclasses import dataclass
+
+from apis.intent import CALLER, Identity
+from apis.meta import PARENT_EXTRA
+from apis.problems import Blocked, Forbidden, Gone, Invalid
+from manager.admission.fallback import kind_of
+from manager.admission.policies import API_VERSION, BINDING, POLICY, VALIDATING
+from manager.admission.protection import NAME
+from manager.admission.webhooks import EVERYWHERE
+from manager.kube.client import ApiCluster
+from manager.kube.interfaces import Actor
+from manager.reconcile import inventory
+from manager.transport.endpoint import As
+
+_IGNORED = "policy.protect has no effect, because {}, or set protect=False"
+NOT_INSTALLED = _IGNORED.format(f"the cluster has no admission policy {NAME}: install Copyhold")
+NOT_PERMITTED = _IGNORED.format(f"the caller may not impersonate {{}} with userextras/{PARENT_EXTRA}: grant it both")
+IMPERSONATING = _IGNORED.format("the kubeconfig impersonates a user: remove `as` from it")
+UNVERIFIED = f"policy.protect may have no effect, because the caller cannot read the admission policy {NAME}: grant it get"
+
+
+@dataclass(frozen=True, slots=True)
+class Protection:
+    """What a call can do. `warning` applies if a group asks for protection."""
+
+    protects: bool
+    origins: bool  # whether admission accepts the origin annotation from this caller
+    proof: str = ""  # impersonation headers with the extra
+    warning: str = ""
+
+
+async def find_protection(cluster: ApiCluster, identity: Identity, uid: str, owner_path: str) -> Protection:
+    """Only reads. Raises Unavailable, so that a failed request never removes the protection of a target."""
+    enforced = await _is_enforced(cluster)
+    if not enforced and not await is_installed(cluster):
+        return Protection(protects=False, origins=True, warning=NOT_INSTALLED)
+    impersonating = isinstance(cluster.client.endpoint.credentials, As)
+    proof = "" if impersonating else await _proof(cluster, identity, uid, owner_path)
+    if enforced is False:
+        warning = NOT_INSTALLED
+    elif not proof:
+        who = "itself" if identity == CALLER else f"ServiceAccount {identity.namespace}/{identity.name}"
+        warning = IMPERSONATING if impersonating else NOT_PERMITTED.format(who)
+    else:
+        warning = "" if enforced else UNVERIFIED
+    return Protection(bool(proof) and enforced is not False, bool(proof), proof, warning)
+
+
+async def is_installed(cluster: ApiCluster) -> bool:
+    """Whether the cluster serves Copyhold's CRDs. Every user may read that from discovery."""
+    try:
+        await cluster.resource(inventory.API_VERSION, inventory.KIND)
+    except Blocked:
+        return False
+    return True
+
+
+async def _is_enforced(cluster: ApiCluster) -> bool | None:
+    """Whether the policy, or the webhook that replaces it, denies requests. None if the caller may not read them."""
+    try:
+        if (policies := await kind_of(cluster, POLICY)) is None:
+            found = await cluster.get(await cluster.resource(API_VERSION, VALIDATING), "", EVERYWHERE.standing)
+            return any(webhook["name"].startswith(f"{NAME}.") for webhook in (found or {}).get("webhooks") or ())
+        binding = await cluster.get(await cluster.resource(API_VERSION, BINDING), "", NAME)
+        denies = binding is not None and "Deny" in binding["spec"]["validationActions"]
+        return denies and await cluster.get(policies, "", NAME, metadata=True) is not None
+    except Blocked:
+        return None
+
+
+async def _proof(cluster: ApiCluster, identity: Identity, uid: str, owner_path: str) -> str:
+    """The impersonation headers with the extra, or "" if the API server refuses them.
+
+    A caller that impersonates itself loses permissions that RBAC does not grant, such as those of a cloud's IAM. It therefore
+    tests the headers on the owner.
+    """
+    path = owner_path if identity == CALLER else "/version"
+    try:
+        headers = await cluster.proving(uid) if identity == CALLER else cluster.acting(Actor(identity, uid))
+        with suppress(Gone):  # `plan` accepts an owner that does not exist yet; the server has accepted the headers
+            await cluster.get_raw(path, headers=headers)
+    except (Forbidden, Invalid):
+        return ""
+    return headers

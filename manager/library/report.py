@@ -1,0 +1,67 @@
+"""Builds the Ready condition of a library's owner, and the delay until the next call."""
+
+from collections.abc import Iterable, Mapping
+from dataclasses import replace
+from datetime import datetime
+
+from apis.kind import Parent
+from apis.meta import Key, Manifest, Ref
+from apis.problems import Blocked, Invalid
+from apis.reasons import AUTHOR, Reason
+from apis.record import Record
+from manager.reconcile.context import Result
+from manager.reconcile.status import StatusInput, conditions, listing
+from policy.kube.timestamps import parse_time
+from policy.owner_status import ready_in
+from policy.plan.backoff import backoff
+from policy.plan.failures import counted
+
+NAMESPACE_DELETED = "its namespace is being deleted: create the namespace again afterwards, or remove the target"
+
+
+def with_skipped(records: Mapping[Key, Record], wanted: Mapping[Key, Ref]) -> dict[Key, Record]:
+    """The records, with a failure for each wanted target in a terminating namespace.
+
+    For the controller, such a namespace has left the scope. Here the caller has asked for the target.
+    """
+    result = dict(records)
+    for key, ref in wanted.items():
+        record = records.get(key)
+        if record is None or (record.ok and record.reason == Reason.TERMINATING):
+            base = record or Record(ref, "", cluster_scoped=False, unit="", tenant="")
+            result[key] = replace(base, ok=False, reason=Reason.TERMINATING, message=NAMESPACE_DELETED)
+    return result
+
+
+def ready_condition(facts: StatusInput) -> Manifest:
+    """The Ready condition of a parent, except that nothing is rendered, and that a deleted owner is never Ready."""
+    before = ready_in(facts.parent.status)
+    hold = facts.hold
+    if unnamed := [str(each.problem) for each in facts.problems if each.ref is None]:  # the others have a record
+        hold = Invalid(Reason.INVALID, listing(unnamed))
+    if hold is None and facts.parent.deleting and all(record.ok for record in facts.records.values()):
+        left = [str(key) for key in sorted(facts.records)]
+        waiting = f"waiting for the deletion of {counted(len(left), 'target')}: {listing(left)}"
+        hold = Blocked(Reason.DELETING, waiting if left else "all targets are pruned")
+    status = facts.parent.status | {"observedGeneration": (before or {}).get("observedGeneration")}
+    parent = Parent(facts.parent.kind, facts.parent.object | {"status": status})
+    return conditions(replace(facts, parent=parent, hold=hold, problems=()), [before] if before else [])[0]
+
+
+def attempts(parent: Parent, now: datetime) -> int:
+    """The number of retries that the age of the Ready condition stands for. The back-off then needs no state."""
+    ready = ready_in(parent.status)
+    if ready is None or ready.get("observedGeneration", parent.generation) != parent.generation:
+        return 0
+    try:
+        age = (now - parse_time(str(ready["lastTransitionTime"]))).total_seconds()
+    except ValueError:
+        return 0  # another client has written the condition
+    return max(int(age), 1).bit_length() - 1
+
+
+def requeue_after(result: Result, records: Iterable[Record], attempt: int) -> float | None:
+    """Seconds until the next call. Where the controller would wait for a watch event, the caller must poll."""
+    unsettled = (each.reason == Reason.TERMINATING or (not each.ok and each.reason not in AUTHOR) for each in records)
+    poll = backoff(Blocked(Reason.WAITING, ""), attempt, 0.0) if result.waits or any(unsettled) else None
+    return min([*result.after.values(), *([] if poll is None else [poll])], default=None)

@@ -1,0 +1,75 @@
+"""Replaces the controller's cache, queue, watches and render workers for one call of the library."""
+
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass
+from datetime import datetime
+
+from apis.intent import Group
+from apis.kind import Parent
+from apis.meta import Manifest
+from apis.problems import Invalid, Problem
+from manager.reconcile.executor import Outcome
+from manager.reconcile.plan_context import Dependencies, PlanContext
+from manager.reconcile.planner import Proposal
+from manager.reconcile.sources import Source
+from manager.reconcile.state import ParentState
+from manager.render.pool import Renderer
+from policy.plan import apply_condition
+
+
+class ConditionsOnly(Renderer):
+    """Evaluates conditions in this process, within CEL's cost limit. The library renders nothing, so it starts no worker."""
+
+    async def check(self, groups: Sequence[Group]) -> list[Invalid]:
+        found = []
+        for group in groups:
+            try:
+                if group.policy.condition is not None:
+                    apply_condition.check(group.policy.condition)
+            except Invalid as problem:
+                found.append(problem.reworded(f"{group.place}.policy.condition: {problem}"))
+        return found
+
+    async def conditions(self, items: Sequence[tuple[str, Manifest | None]], now: datetime) -> list[bool | Problem]:
+        return [_verdict(text, live, now) for text, live in items]
+
+
+def _verdict(text: str, live: Manifest | None, now: datetime) -> bool | Problem:
+    try:
+        return apply_condition.holds(text, live, now)
+    except Problem as problem:
+        return problem
+
+
+@dataclass(frozen=True, slots=True)
+class SingleCall:
+    """The `Scheduler` of one call. Nothing is watched, and the caller ensures that only one process writes."""
+
+    context: PlanContext
+
+    def plan_context(self, parent: Parent) -> PlanContext:
+        return self.context
+
+    def dependencies(self, parent: Parent) -> Dependencies:
+        return {}, {}
+
+    def holds(self, uid: str) -> bool:
+        return True
+
+    def grace(self, uid: str) -> float:
+        return 0.0
+
+    def urgent(self, parent: Parent, free: Callable[[str], bool]) -> frozenset[str]:
+        return frozenset()
+
+    def watch(self, proposal: Proposal) -> None:
+        pass
+
+    def unwatched(self, state: ParentState) -> tuple[str, ...]:
+        return ()
+
+    def unwatched_sources(self, sources: Iterable[Source]) -> tuple[str, ...]:
+        return ()
+
+    def settled(self, state: ParentState, outcome: Outcome) -> None:
+        pass
