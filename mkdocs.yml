@@ -61,6 +61,7 @@ nav:
       - reference/template-operator.md
       - reference/labels.md
       - reference/cli.md
+      - reference/python.md
       - reference/files.md
       - reference/embedded-cluster.md
       - reference/performance.md
