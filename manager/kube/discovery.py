@@ -87,6 +87,7 @@ def _resource(group: str, version: str, entry: dict[str, Any], verbs: dict[tuple
         namespaced=entry.get("scope") == "Namespaced",
         verbs=verbs.setdefault(names, frozenset(intern(name) for name in names)),
         short_names=(*(entry.get("shortNames") or ()), *_singular(entry, kind)),
+        has_status=any(each.get("subresource") == "status" for each in entry.get("subresources") or ()),
     )
 
 

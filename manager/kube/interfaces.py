@@ -25,6 +25,7 @@ class Resource:
     namespaced: bool
     verbs: frozenset[str] = frozenset()
     short_names: tuple[str, ...] = field(default=(), compare=False)
+    has_status: bool = field(default=False, compare=False)  # whether discovery lists the subresource `status`
 
     @property
     def api_version(self) -> str:

@@ -4,8 +4,8 @@ from datetime import UTC, datetime
 from textwrap import indent
 
 from apis.intent import CALLER
-from apis.meta import GROUP, Manifest
-from apis.problems import Blocked, Forbidden, Gone, Rejected
+from apis.meta import FINALIZER, GROUP, Manifest
+from apis.problems import Blocked, Forbidden, Rejected
 from apis.reasons import Reason
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Actor, Resource
@@ -37,6 +37,8 @@ class OwnerCluster(ApiCluster):
         """The owner's resource, and the owner as it is stored. Raises InvalidOwner, and the problems of reading."""
         ref = self._given.ref
         try:
+            if not (await self.resource(ref.api_version, ref.kind)).has_status:
+                await self._refresh()
             resource = await self.resource(ref.api_version, ref.kind)
         except Blocked as problem:
             if problem.reason == Reason.KIND_UNKNOWN:
@@ -49,11 +51,18 @@ class OwnerCluster(ApiCluster):
             self._owner = await super().get(*self._where) or {}
         except Forbidden as problem:
             raise self._refusal(problem) from problem
-        status = self._owner.get("status") or {}
-        if not isinstance(status, dict) or not isinstance(status.get("conditions") or [], list):
-            raise self._unfit("status.conditions is not a list")
-        self._generation = self._generation or self._owner.get("metadata", {}).get("generation", 0)
+        metadata = self._owner.get("metadata") or {}
+        if "deletionTimestamp" not in metadata or FINALIZER in metadata.get("finalizers", ()):  # a refused owner can be deleted
+            self._check_status(resource)
+        self._generation = self._generation or metadata.get("generation", 0)
         return resource, self._owner or None
+
+    def _check_status(self, resource: Resource) -> None:
+        if not resource.has_status:
+            remedy = "add `subresources: {status: {}}` to the version in the CRD"
+            raise errors.InvalidOwner(f"{self._given.ref}: its CRD has no status subresource: {remedy}")
+        if not isinstance((self._owner.get("status") or {}).get("conditions") or [], list):
+            raise self._unfit("status.conditions is not a list")
 
     @property
     def parent(self) -> Manifest:
@@ -61,14 +70,18 @@ class OwnerCluster(ApiCluster):
         return as_parent(self._owner, self._generation)
 
     async def resource(self, api_version: str, kind: str) -> Resource:
-        """The served kind. The first miss of a call reads discovery again, because the caller may just have created the CRD."""
+        """The served kind. Raises Blocked (KindUnknown) and Unavailable."""
         try:
             return await super().resource(api_version, kind)
         except Blocked:
-            if not self._refreshed:
-                await self.discovery.refresh()
-                self._refreshed = True
+            await self._refresh()
         return await super().resource(api_version, kind)
+
+    async def _refresh(self) -> None:
+        """Read discovery again, once in a call: the caller may just have created or corrected a CRD."""
+        if not self._refreshed:
+            await self.discovery.refresh()
+            self._refreshed = True
 
     def acting(self, actor: Actor | None) -> str:
         """The impersonation headers. Without `proof` they have no extra, which needs a permission of its own."""
@@ -123,14 +136,7 @@ class OwnerCluster(ApiCluster):
         if self._checked & {True, sharded}:
             return
         sent = owner_patch(self._owner.get("status") or {}, sample(format_time(datetime.now(UTC)), sharded=sharded))
-        try:
-            answer = await self._patch_owner({"status": sent}, "status", dry_run=True)
-        except Gone as problem:
-            assert self._where is not None  # noqa: S101 - `open` has set it
-            if await super().get(*self._where, metadata=True) is None:
-                raise
-            remedy = "add `subresources: {status: {}}` to the version in the CRD"
-            raise errors.InvalidOwner(f"{self._given.ref}: its CRD has no status subresource: {remedy}") from problem
+        answer = await self._patch_owner({"status": sent}, "status", dry_run=True)
         if lost := pruned_fields(sent, answer.get("status") or {}):
             raise self._unfit(f"its CRD would prune {' and '.join(f'status.{name}' for name in lost)}")
         self._checked.add(sharded)
