@@ -1,19 +1,22 @@
 """The main paths of `copyhold run` on the oldest supported Kubernetes, which has no ValidatingAdmissionPolicy."""
 
 from collections.abc import Iterator
+from contextlib import closing
 
 import pytest
 
+import copyhold
 from manager.transport.client import READ_TIMEOUT
 from tests.oldest.assets import find
 from tests.realserver.server import RealServer
 from tests.support.api import eventually, ref
+from tests.support.library import Shop, define, definition
 from tests.support.permit_requests import SERVING, granted, permit_namespace, phases, request_permit
 from tests.support.policies import refused
 from tests.support.process import Place, Replica, lasts
 from tests.support.process import place as places
 from tests.support.required_programs import found
-from tests.support.stage import VERSION, config_map, group
+from tests.support.stage import VERSION, Stage, config_map, group
 
 pytestmark = pytest.mark.soak
 
@@ -49,6 +52,19 @@ def test_targets_are_created_protected_updated_and_deleted(place: Place) -> None
     place.edit(parent, group(config_map("renamed")))
     eventually(lambda: set(place.targets(parent)) == {f"{first}/renamed", f"{second}/renamed"})
     place.remove(parent)
+
+
+@pytest.mark.usefixtures("replica")
+def test_the_library_finds_the_webhook_that_protects_its_targets(place: Place) -> None:
+    """This version has no ValidatingAdmissionPolicy."""
+    define(place.api, definition())
+    access = place.server.access
+    with closing(Shop(Stage(place.api, access), access, place.folder)) as shop:
+        owner = shop.owner()
+        result = shop.settled(owner, copyhold.Group("maps", [config_map("a")]))
+        assert (result.ready, result.warnings) == (True, [])
+        eventually(lambda: refused(shop.api.delete(shop.find("a"), dryRun="All"), "copyhold-protection"))
+        assert shop.reconcile(shop.delete(owner)).finalized
 
 
 @pytest.mark.usefixtures("replica")

@@ -3,9 +3,6 @@
 import os
 import signal
 import subprocess
-import sys
-import sysconfig
-import zipfile
 from pathlib import Path
 
 import pytest
@@ -18,6 +15,7 @@ from manager.examples.example import setup
 from manager.examples.load import load
 from tests.support.tether import tethered
 from tests.support.timeouts import scaled
+from tests.support.wheel import install_wheel
 
 ROOT = Path(__file__).parents[3]
 each = pytest.mark.parametrize("name", catalog.names())
@@ -72,22 +70,15 @@ def test_the_kustomization_lists_the_files_of_the_example(name: str) -> None:
 
 def test_the_wheel_works_in_an_empty_folder(tmp_path: Path) -> None:
     """The new environment has the wheel and the dependencies, and cannot import the checkout."""
-    subprocess.run([sys.executable, "-m", "hatchling", "build", "-t", "wheel", "-d", tmp_path], cwd=ROOT, check=True)
-    subprocess.run([sys.executable, "-m", "venv", "--without-pip", tmp_path / "venv"], check=True)
-    (packages,) = tmp_path.glob("venv/lib/*/site-packages")
-    with zipfile.ZipFile(next(tmp_path.glob("*.whl"))) as wheel:
-        wheel.extractall(packages)
-    # Python does not read the .pth files of a folder that is added in this way, and so it misses the editable install.
-    (packages / "dependencies.pth").write_text(sysconfig.get_path("purelib"))
+    python = install_wheel(tmp_path)
     (work := tmp_path / "work").mkdir()
-    python = str(tmp_path / "venv" / "bin" / "python")
     place = {"cwd": work, "env": {"PATH": os.defpath, "HOME": str(work)}, "text": True}
 
     def run(*words: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run([python, *words], capture_output=True, timeout=scaled(120), **place)
 
     assert str(ROOT) not in run("-c", "import sys; print(*sys.path, sep='\\n')").stdout.splitlines()
-    results = [run("-m", "manager.cli", *words.split()) for words in ("init demo", "plan -f demo", "test demo")]
+    results = [run("-m", "copyhold", *words.split()) for words in ("init demo", "plan -f demo", "test demo")]
     assert [result.returncode for result in results] == [0, 2, 0], results
     with subprocess.Popen(tethered(python, "-m", "manager.cli", "up", "--load", "demo"), stdout=subprocess.PIPE, **place) as up:
         try:

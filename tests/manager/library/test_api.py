@@ -1,0 +1,130 @@
+"""The public names of `copyhold`, their arguments, and their page in the manual. No test here needs a server."""
+
+import dataclasses
+import subprocess
+import sys
+from datetime import UTC, datetime
+from enum import StrEnum
+from pathlib import Path
+from types import MappingProxyType
+
+import pytest
+import yaml
+
+import copyhold
+from apis.copyhold.policy import ResourcePolicy
+from apis.intent import CALLER, Identity
+from manager import api
+from manager.library.arguments import given_owner, identity_of, manifest_of
+from policy.owner_status import SCHEMA
+from tests.docs.pages import DOCS, blocks
+from tests.support.library import EXAMPLE
+
+PAGE = (DOCS / "reference/python.md").read_text()
+OWNER = {"apiVersion": "shop.example.com/v1", "kind": "Database", "metadata": {"name": "orders", "namespace": "shop"}}
+
+
+@pytest.mark.parametrize("name", api.__all__)
+def test_each_public_name_is_exported_and_documented(name: str) -> None:
+    """So is each field of a value."""
+    found = getattr(copyhold, name)
+    assert copyhold.__all__ == api.__all__
+    assert name in dir(copyhold)
+    assert found.__doc__
+    assert f"### {name}\n" in PAGE or f"| `{name}` |" in PAGE
+    section = PAGE.partition(f"### {name}\n")[2].partition("###")[0]
+    fields = dataclasses.fields(found) if dataclasses.is_dataclass(found) else ()
+    assert [field.name for field in fields if f"`{field.name}`" not in section] == []
+
+
+def test_the_manual_the_example_and_the_error_have_the_same_schema() -> None:
+    """A user copies it from any of them."""
+    [page] = [yaml.safe_load(block.text) for block in blocks(PAGE) if block.text.startswith("# crd.yaml")]
+    for version in (page, yaml.safe_load((EXAMPLE / "crd.yaml").read_text())["spec"]["versions"][0]):
+        assert (
+            version["schema"]["openAPIV3Schema"]["properties"]["status"]["properties"].items() >= yaml.safe_load(SCHEMA).items()
+        )
+
+
+def test_the_api_loads_no_cli_web_server_or_embedded_cluster() -> None:
+    """And `import copyhold.testing`, which pytest runs at every start, loads nothing of the product."""
+    code = "import sys, copyhold.testing; print('manager' in sys.modules); from copyhold import *; print(*sys.modules)"
+    early, *modules = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout.split()
+    unwanted = ("click", "aiohttp", "jinja2", "manager.cli", "manager.embedded", "manager.transport.server", "manager.app")
+    assert (early, [name for name in modules if name.startswith(unwanted)]) == ("False", [])
+    assert "manager.api" in modules
+
+
+def test_a_policy_has_the_fields_and_defaults_of_the_crd() -> None:
+    """A new field of the CRD must be added to the library."""
+    assert dataclasses.asdict(copyhold.Policy()) == ResourcePolicy().model_dump()
+
+
+@pytest.mark.parametrize(
+    ("make", "says"),
+    [
+        (lambda: copyhold.Policy(deletion="Keep"), "Policy: deletion: "),
+        (lambda: copyhold.Policy(protect="false"), "Policy: protect: "),
+        (lambda: copyhold.Policy(condition=" "), "the condition is empty"),
+        (lambda: copyhold.Policy(merge_lists=".subjects"), "Policy: merge_lists: "),
+        (lambda: copyhold.Group([{}]), "name is missing"),
+        (lambda: copyhold.Group("a", targets={"kind": "Secret"}), "Group a: targets is not a list"),
+        (lambda: copyhold.Group("a", policy={"force": True}), "Group a: policy is not a Policy"),
+        (lambda: given_owner("orders"), "owner: pass the whole object"),
+        (lambda: given_owner({"metadata": {"name": "a"}}), "owner: apiVersion is missing"),
+        (lambda: given_owner(OWNER | {"metadata": {"name": "a", "generation": "1"}}), "metadata.generation has the wrong type"),
+        (lambda: identity_of("deployer"), "write NAMESPACE/NAME"),
+        (lambda: identity_of("shop/a\r\nImpersonate-Group: b"), "write NAMESPACE/NAME"),
+        (lambda: manifest_of("kind: Secret", ("t", 0), ""), "t[0]: a str is not a manifest"),
+        (lambda: manifest_of({"data": {"key": b"hunter2"}}, ("t", 0), ""), "t[0].data.key: this bytes cannot be sent"),
+        (lambda: manifest_of({"data": {"key": "hunter2\ud800"}}, ("t", 0), ""), "t[0].data.key: this str cannot be sent"),
+        (lambda: manifest_of({"data": {8080: "hunter2"}}, ("t", 0), ""), "t[0].data: a key is not a string"),
+        (lambda: manifest_of({"spec": [float("nan")]}, ("t", 0), ""), "t[0].spec[0]: this float"),
+        (lambda: manifest_of({"spec": 2**64}, ("t", 0), ""), "t[0].spec: this int"),
+        (lambda: manifest_of(yaml.safe_load("&a {spec: *a}"), ("t", 0), ""), "contains itself"),
+    ],
+)
+def test_a_wrong_argument_is_named_without_its_value(make: object, says: str) -> None:
+    """The value may be a Secret's."""
+    with pytest.raises(copyhold.InvalidInput) as raised:
+        make()
+    assert says in str(raised.value)
+    assert "hunter2" not in str(raised.value)
+
+
+@pytest.mark.parametrize(("api_version", "kind"), [("apps/v1", "Deployment"), ("copyhold.dev/v1alpha1", "TenantResource")])
+def test_only_the_custom_resource_of_another_project_is_an_owner(api_version: str, kind: str) -> None:
+    """The controller would fight for the status of its own kinds."""
+    with pytest.raises(copyhold.InvalidOwner, match="use a custom resource"):
+        given_owner(OWNER | {"apiVersion": api_version, "kind": kind})
+
+
+def test_a_target_is_copied_as_plain_json() -> None:
+    """kopf passes read-only mappings, and PyYAML reads timestamps. The repr of a group shows no target."""
+    mode = StrEnum("Mode", {"FAST": "fast"}).FAST
+    given = {"metadata": MappingProxyType({"name": "a"}), "spec": (mode, datetime(2026, 1, 2, tzinfo=UTC), 1.5, None)}
+    expected = {"metadata": {"name": "a", "namespace": "shop"}, "spec": ["fast", "2026-01-02T00:00:00Z", 1.5, None]}
+    assert manifest_of(given, (), "shop") == expected
+    assert manifest_of({"metadata": {"namespace": "other"}}, (), "shop") == {"metadata": {"namespace": "other"}}
+    assert "fast" not in repr(copyhold.Group("a", iter([given])))
+    assert (identity_of(None), identity_of("shop/deployer")) == (CALLER, Identity("shop", "deployer"))
+
+
+async def test_connection_errors_are_the_librarys_own(tmp_path: Path) -> None:
+    """A manager that is used after its block says so."""
+    with pytest.raises(copyhold.ConfigError, match="absent"):
+        async with copyhold.connect(tmp_path / "absent"):
+            pass
+    config = {
+        "clusters": [{"name": "a", "cluster": {"server": "http://127.0.0.1:1"}}],
+        "contexts": [{"name": "a", "context": {"cluster": "a"}}],
+    }
+    (tmp_path / "config").write_text(yaml.safe_dump(config))
+    async with copyhold.connect(tmp_path / "config", context="a") as manager:
+        with pytest.raises(copyhold.InvalidInput, match="groups: pass a list of groups"):
+            await manager.reconcile(OWNER, copyhold.Group("a"))
+        manager._cluster._patience = 0
+        with pytest.raises(copyhold.Unavailable):
+            await manager.reconcile(OWNER, [])
+    with pytest.raises(copyhold.InvalidInput, match="the connection is closed"):
+        await manager.plan(OWNER, [])

@@ -1,0 +1,306 @@
+"""The Python library on a cluster where nothing of Copyhold is installed."""
+
+import asyncio
+from base64 import b64encode
+from dataclasses import replace
+
+import pytest
+
+import copyhold
+from apis.meta import FINALIZER, PROTECTED
+from copyhold import Group, Policy
+from tests.support.api import Manifest, ref
+from tests.support.library import GROUP, OPEN, TARGET_RULES, Request, Shop, define, definition, secret
+from tests.support.stage import config_map
+
+
+def maps(*names: str, value: str = "1", policy: Policy = OPEN) -> Group:
+    """A group of ConfigMaps."""
+    return Group("maps", [config_map(name, {"a": value}) for name in names], policy)
+
+
+def actions(changes: list[copyhold.Change]) -> dict[str, str]:
+    """The action for each name."""
+    return {change.name: change.action for change in changes}
+
+
+def test_targets_are_created_changed_pruned_and_cleaned_up(shop: Shop, capsys: pytest.CaptureFixture[str]) -> None:
+    """The caller has only a Role, and always passes the owner as it was created. Each plan predicts the next call."""
+    shop.log_in(*TARGET_RULES)
+    owner = shop.owner()
+    key = Group("key", [secret("key", "first")], Policy(deletion="Orphan", condition="object == null", protect=False))
+    steps = [
+        (maps("a", "b", value="{{ 1 }}"), {"a": "Create", "b": "Create", "key": "Create"}),
+        (maps("a", "b", value="2"), {"a": "Apply", "b": "Apply"}),
+        (maps("a", value="2"), {"b": "Remove"}),
+    ]
+    for group, expected in steps:
+        assert actions(shop.plan(owner, group, key)) == expected
+        result = shop.settled(owner, group, key)
+        assert (result.ready, result.warnings, result.requeue_after, actions(result.changes)) == (True, [], None, expected)
+        assert shop.find("a")["data"] == group.targets[0]["data"]
+        assert shop.plan(owner, group, key) == []
+    assert not any("Impersonate" in request.headers for request in shop.sent)
+    live = shop.stage.read(owner)
+    assert live["metadata"]["finalizers"] == [FINALIZER]
+    assert sorted(live["status"]) == ["conditions", "processedItems"]
+    assert [item["name"] for item in live["status"]["processedItems"]] == [item.name for item in result.items] == ["a", "key"]
+
+    deleted = shop.delete(owner)
+    assert actions(shop.plan(deleted)) == {"a": "Remove", "key": "Orphan"}
+    result = shop.settled(deleted, Group("broken", [{"data": object}]))
+    assert (result.ready, result.finalized, result.items, result.requeue_after) == (True, True, [], None)
+    assert (shop.api.get(owner).status, shop.names()) == (404, [])
+    assert "labels" not in shop.find("key", "Secret")["metadata"]
+    assert capsys.readouterr().out == ""
+
+
+def test_protection_is_reported_as_missing_and_not_pretended(shop: Shop) -> None:
+    """The default policy works, and neither the target nor the inventory claims to be protected."""
+    owner = shop.owner()
+    result = shop.settled(owner, maps("a", policy=Policy()))
+    [warning] = result.warnings
+    assert result.ready
+    assert warning.startswith("policy.protect has no effect, because the cluster has no admission policy")
+    status = shop.stage.read(owner)["status"]
+    assert status["conditions"][0]["message"] == result.message == f"reconciled 1 target; {warning}"
+    assert status["processedItems"][0]["status"]["policy"]["protect"] is False
+    assert PROTECTED not in shop.find("a")["metadata"]["labels"]
+
+
+def test_the_owners_status_stays_even_if_it_is_written_during_the_call(shop: Shop) -> None:
+    """`size` and `records` are fields of a TenantResource too."""
+    owner = shop.owner()
+    own = {"endpoint": "db:5432", "size": "10Gi", "records": 3}
+    added: list[Manifest] = []
+
+    def interfere(request: Request) -> None:
+        if request.writes and request.path.endswith("/status") and len(added) < 3:
+            added.append({"type": f"Own{len(added)}", "status": "True"})
+            conditions = [*shop.stage.read(owner).get("status", {}).get("conditions", ()), added[-1]]
+            shop.api.merge_patch(owner, {"status": own | {"conditions": conditions}}, subresource="status").expect(200)
+
+    shop.before = interfere
+    assert shop.settled(owner, maps("a")).ready
+    status = shop.stage.read(owner)["status"]
+    assert status.items() >= own.items()
+    assert [each for each in status["conditions"] if each["type"] != "Ready"] == added
+    assert len(added) == 3
+
+
+def test_every_policy_applies(shop: Shop) -> None:
+    """An unmanaged object is adopted, forced and released; a list is merged; an immutable object is created again."""
+    owner = shop.owner()
+    shop.api.create(config_map("theirs", {"a": "0", "own": "x"}, shop.home)).expect(201)
+    refused = shop.settled(owner, maps("theirs", "mine"))
+    assert [(item.name, item.ready, item.reason) for item in refused.items] == [
+        ("mine", True, "Succeeded"),
+        ("theirs", False, "Foreign"),
+    ]
+    assert (refused.ready, refused.requeue_after) == (False, 1.0)
+    merging = maps("theirs", policy=replace(OPEN, creation="Merge"))
+    assert [(each.action, each.fields) for each in shop.plan(owner, merging) if each.name == "theirs"] == [
+        ("Conflict", (".data.a",))
+    ]
+    assert [item.reason for item in shop.reconcile(owner, merging).items] == ["FieldTaken"]
+    assert shop.settled(owner, replace(merging, policy=replace(merging.policy, force=True))).ready
+
+    account = ref("v1", "ServiceAccount", "default", shop.home)
+    shop.api.merge_patch(account, {"imagePullSecrets": [{"name": "theirs"}]}).expect(200)
+    lists = Policy(creation="Merge", merge_lists=[".imagePullSecrets"], protect=False)
+    pull = Group("pull", [account | {"imagePullSecrets": [{"name": "mine"}]}], lists)
+    for value in ("1", "2"):
+        fixed = Group("fixed", [secret("fixed", value) | {"immutable": True}], replace(OPEN, recreate=True))
+        assert shop.settled(owner, pull, fixed).ready
+        assert shop.find("fixed", "Secret")["data"] == {"key": b64encode(value.encode()).decode()}
+    assert shop.stage.read(account)["imagePullSecrets"] == [{"name": "theirs"}, {"name": "mine"}]
+    assert shop.find("theirs")["data"] == {"own": "x"}
+    assert shop.settled(owner).ready
+    assert shop.stage.read(account)["imagePullSecrets"] == [{"name": "theirs"}]
+
+
+def test_a_condition_that_withholds_new_content_is_reported(shop: Shop) -> None:
+    """And the next call repairs a deleted target."""
+    owner, once = shop.owner(), replace(OPEN, condition="object == null")
+    shop.settled(owner, maps("a", policy=once))
+    assert [item.reason for item in shop.settled(owner, maps("a", value="2", policy=once)).items] == ["ConditionNotMet"]
+    shop.api.delete(shop.find("a")).expect(200)
+    shop.settled(owner, maps("a", value="2", policy=once))
+    assert shop.find("a")["data"] == {"a": "2"}
+
+
+@pytest.mark.parametrize(
+    ("group", "says", "retried"),
+    [
+        (
+            Group("x", [{"apiVersion": "v1", "kind": "ConfigMap"}], OPEN),
+            "groups[1].targets[0]: v1/ConfigMap: metadata is missing",
+            False,
+        ),
+        (Group("x", [ref("v1", "Configmap", "x")], OPEN), "did you mean", True),
+        (
+            maps("x", policy=replace(OPEN, condition="object ==")),
+            "groups[1].policy.condition: the CEL expression does not",
+            False,
+        ),
+        (Group("x", [config_map("x", {"a": "1"}), config_map("x", {"a": "2"})], OPEN), "data.a", False),
+    ],
+)
+def test_nothing_is_pruned_while_a_group_is_invalid(shop: Shop, group: Group, says: str, retried: bool) -> None:
+    """Guarantee 3. The message names the place in the arguments."""
+    owner = shop.owner()
+    shop.reconcile(owner, maps("old"))
+    assert any(says in change.message for change in shop.plan(owner, Group("empty"), group) if change.action == "Fail")
+    result = shop.settled(owner, Group("empty"), group)
+    assert (result.ready, result.requeue_after is not None, shop.names()) == (False, retried, ["old"])
+    assert says in result.message
+    assert "render" not in result.message.partition(":")[0]
+
+
+KEPT = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
+NAMED = {"type": "object", "properties": {"kind": {"type": "string"}, "name": {"type": "string"}}}
+LISTED = {"type": "array", "items": KEPT}
+
+
+@pytest.mark.parametrize(
+    ("crd", "says"),
+    [
+        (definition("Pruning", {"type": "object", "properties": {"conditions": LISTED}}), "would prune status.processedItems:"),
+        (
+            definition("Partial", {"type": "object", "properties": {"processedItems": {"type": "array", "items": NAMED}}}),
+            "would prune status.processedItems and status.conditions:",
+        ),
+        (definition("Strict", KEPT | {"required": ["phase"], "properties": {"phase": {"type": "string"}}}), "status.phase"),
+        (definition("Plain", subresources={}), "has no status subresource: add `subresources: {status: {}}`"),
+    ],
+    ids=["pruned", "partly pruned", "required field", "no subresource"],
+)
+def test_an_unfit_crd_is_refused_before_anything_is_written(shop: Shop, crd: Manifest, says: str) -> None:
+    """The message has the schema to add. The refusal does not block the deletion of the owner."""
+    define(shop.api, crd)
+    owner = shop.owner(kind=crd["spec"]["names"]["kind"], finalizers=["example.com/operator"])
+    with pytest.raises(copyhold.InvalidOwner) as raised:
+        shop.reconcile(owner, maps("a"))
+    assert says in str(raised.value)
+    assert "subresource" in says or "  processedItems:\n    type: array\n" in str(raised.value)
+    assert (shop.stage.read(owner), shop.names()) == (owner, [])
+    assert shop.settled(shop.delete(owner), maps("a")).finalized
+
+
+def test_a_cluster_scoped_owner_with_short_conditions_works(shop: Shop) -> None:
+    """Its schema prunes `observedGeneration` and `lastTransitionTime`, which must not cause a write at each call."""
+    short = {"type": "object", "properties": {name: {"type": "string"} for name in ("type", "status", "reason", "message")}}
+    status = {"type": "object", "properties": {"processedItems": LISTED, "conditions": {"type": "array", "items": short}}}
+    define(shop.api, definition("Region", status, scope="Cluster"))
+    owner = shop.stage.create(ref(f"{GROUP}/v1", "Region", shop.home) | {"spec": {}})
+    space = shop.stage.name("region")
+    targets = [config_map("a", namespace=space), ref("v1", "Namespace", space)]
+    assert shop.settled(owner, Group("all", targets, OPEN)).ready
+    assert "metadata.namespace is missing" in shop.settled(owner, Group("all", [*targets, config_map("b")], OPEN)).message
+    shop.api.delete(targets[1]).expect(200, 202)
+
+
+def test_more_than_200_targets_are_refused_and_200_can_be_replaced(shop: Shop, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The limit is lowered to three, which keeps the test quick."""
+    for module in ("manager.library.loading", "manager.library.call", "manager.reconcile.inventory"):
+        monkeypatch.setattr(f"{module}.INLINE", 3)
+    owner = shop.owner()
+    for before, stays in ((maps(), []), (maps("a", "b", "c"), ["a", "b", "c"]), (maps("d", "e", "f"), ["d", "e", "f"])):
+        assert shop.settled(owner, before).ready
+        [planned] = shop.plan(owner, maps("w", "x", "y", "z"))
+        result = shop.settled(owner, maps("w", "x", "y", "z"))
+        assert (result.ready, result.requeue_after is None, shop.names()) == (False, False, stays)
+        assert "more than 200 targets needs TargetRecords: install Copyhold's CRDs" in result.message == planned.message
+        assert shop.stage.read(owner)["status"]["conditions"][0]["message"] == result.message
+
+
+def test_a_service_account_is_impersonated_without_the_extra(shop: Shop) -> None:
+    """The caller may only impersonate. A denial names the ServiceAccount and the remedy."""
+    deployer = shop.stage.service_account("deployer")
+    shop.log_in({"apiGroups": [""], "resources": ["serviceaccounts"], "verbs": ["impersonate"]})
+    owner, account = shop.owner(), f"{shop.home}/deployer"
+    denied = shop.reconcile(owner, maps("a"), service_account=account)
+    assert (denied.ready, denied.requeue_after) == (False, 1.0)
+    assert f"ServiceAccount {account} cannot get resource" in denied.message
+    shop.stage.grant(deployer, TARGET_RULES, shop.home)
+    assert shop.settled(owner, maps("a"), service_account=account).ready
+    assert shop.reconcile(shop.delete(owner)).finalized is False  # the caller itself may not even read the target
+    assert shop.reconcile(owner, service_account=account).finalized
+    assert shop.names() == []
+
+
+def test_a_deleted_owner_waits_for_its_targets_and_outlives_the_cleanup(shop: Shop) -> None:
+    """The target and the owner each have another finalizer."""
+    owner = shop.owner(finalizers=["example.com/operator"])
+    shop.settled(owner, Group("held", [config_map("a", finalizers=["example.com/hold"])], OPEN))
+    waiting = shop.reconcile(shop.delete(owner))
+    assert (waiting.ready, waiting.finalized, waiting.requeue_after) == (False, False, 1.0)
+    assert waiting.message == f"waiting for the deletion of 1 target: ConfigMap {shop.home}/a"
+    shop.api.merge_patch(shop.find("a"), {"metadata": {"finalizers": None}}).expect(200)
+    assert shop.settled(owner, maps("never")).finalized
+    live = shop.stage.read(owner)
+    assert (live["metadata"]["finalizers"], live["status"]["processedItems"], shop.names()) == (["example.com/operator"], [], [])
+
+
+def test_a_target_in_a_terminating_namespace_is_not_ready(shop: Shop) -> None:
+    """The controller would drop such a namespace from the scope, but here the caller has asked for the target."""
+    owner, space = shop.owner(), shop.stage.namespace("ending")
+    hold = shop.api.create(config_map("hold", namespace=space, finalizers=["example.com/hold"])).expect(201).body
+    shop.api.delete(ref("v1", "Namespace", space)).expect(200, 202)
+    result = shop.settled(owner, Group("far", [config_map("a", namespace=space)], OPEN))
+    assert (result.ready, [item.reason for item in result.items]) == (False, ["Terminating"])
+    assert result.requeue_after is not None
+    shop.api.merge_patch(hold, {"metadata": {"finalizers": None}}).expect(200)
+
+
+def test_a_lost_status_is_recovered_with_the_policies_of_the_groups(shop: Shop) -> None:
+    """Without its policy, the Secret would be deleted."""
+    shop.log_in(*TARGET_RULES, {"apiGroups": [""], "resources": ["configmaps"], "verbs": ["list"]})
+    owner, key = shop.owner(), Group("key", [secret("key", "1")], replace(OPEN, deletion="Orphan"))
+    shop.reconcile(owner, maps("a"), key)
+    shop.api.replace(shop.stage.read(owner) | {"status": {"endpoint": "db"}}, subresource="status").expect(200)
+    assert actions(shop.reconcile(shop.delete(owner), key).changes) == {"a": "Remove", "key": "Orphan"}
+
+
+def test_an_outdated_or_deleted_owner_changes_nothing(shop: Shop) -> None:
+    """A namesake of a deleted owner is another owner. It takes over the targets that were left behind."""
+    old = shop.owner()
+    new = shop.api.merge_patch(old, {"spec": {"version": 2}}).expect(200).body
+    shop.reconcile(new, maps("new"))
+    outdated = shop.settled(old, maps("old"))
+    assert (outdated.ready, outdated.reason, shop.names()) == (False, "Stale", ["new"])
+    shop.api.merge_patch(old, {"metadata": {"finalizers": None}}).expect(200)
+    shop.stage.delete(old)
+    unsaved = ref(old["apiVersion"], "Database", "orders", shop.home)
+    assert actions(shop.plan(unsaved, maps("other"))) == {"other": "Create"}
+    with pytest.raises(copyhold.InvalidOwner, match="does not exist: create it first"):
+        shop.reconcile(unsaved, maps("other"))
+    namesake = shop.owner()
+    gone = shop.settled(new, maps("other"))
+    assert (gone.ready, gone.finalized, shop.stage.read(namesake)) == (False, True, namesake)
+    assert [change.reason for change in shop.settled(namesake, maps("new")).changes] == ["Restored"]
+    assert actions(shop.reconcile(shop.delete(namesake)).changes) == {"new": "Remove"}
+
+
+def test_an_owner_that_the_caller_may_not_use_raises(shop: Shop) -> None:
+    """The message names the permissions."""
+    owner = shop.owner()
+    with pytest.raises(copyhold.InvalidOwner, match="the server has no such kind"):
+        shop.reconcile(owner | {"kind": "Databse"})
+    shop.kubeconfig = shop.access.kubeconfig(shop.folder / "alice", as_user="alice")
+    with pytest.raises(copyhold.Forbidden, match="the caller needs get and patch on databases, and patch on databases/status"):
+        shop.reconcile(owner)
+
+
+async def test_concurrent_calls_for_one_owner_wait_for_each_other(shop: Shop) -> None:
+    """kopf runs timers beside handlers, and each may open a connection of its own."""
+
+    async def call(name: str) -> copyhold.Result:
+        async with copyhold.connect(shop.kubeconfig) as manager:
+            return await manager.reconcile(owner, [maps(name)])
+
+    owner = shop.owner()
+    results = await asyncio.gather(*map(call, "abcdef"))
+    assert all(result.ready for result in results)
+    assert shop.names() == [item["name"] for item in shop.stage.read(owner)["status"]["processedItems"]]
+    assert len(shop.names()) == 1
