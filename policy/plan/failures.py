@@ -48,7 +48,8 @@ def line(record: Record) -> str:
 
 
 def _cause(record: Record) -> str:
-    message = record.message.replace(f"{record.ref}: ", "", 1).removeprefix(f"{record.reason}: ")
+    before, _, after = record.message.partition(f"{record.ref}: ")
+    message = (before.removesuffix(f"{record.ref.api_version}/") + after).removeprefix(f"{record.reason}: ")
     return f"{record.reason}: {message}" if message else str(record.reason)
 
 
