@@ -20,6 +20,7 @@ ACCOUNT_PREFIX = f"service-account.{GROUP}/"
 TARGET_PREFIX = f"target.{GROUP}/"
 ORIGIN_PREFIX = f"origin.{GROUP}/"
 LISTS_PREFIX = f"merged-lists.{GROUP}/"
+ORPHAN_PREFIX = f"orphan.{GROUP}/"
 
 FINALIZER = f"{GROUP}/cleanup"
 TENANT_LABEL = f"{GROUP}/tenant"

@@ -4,22 +4,18 @@ import asyncio
 import os
 from collections.abc import AsyncIterator, Iterable, Mapping, Sequence
 from contextlib import asynccontextmanager
-from dataclasses import asdict, dataclass, field
+from dataclasses import dataclass, field, fields
 from typing import Any, Literal, cast
 from weakref import WeakValueDictionary
 
-from pydantic import ValidationError
-
 from apis import intent
-from apis.copyhold.policy import ResourcePolicy
-from apis.invalid import explain
 from apis.meta import Ref
 from apis.problems import Stale
 from apis.record import Record
 from manager.inspect.plan_report import PlannedTarget
 from manager.kube.client import ApiCluster
 from manager.kube.config import load
-from manager.library.arguments import given_owner, identity_of, manifest_of
+from manager.library.arguments import given_owner, identity_of, manifest_of, policy_of
 from manager.library.call import Call, Report
 from manager.library.errors import ConfigError, Error, Forbidden, InvalidInput, InvalidOwner, Unavailable, translated
 from manager.reconcile.executor import Outcome
@@ -74,15 +70,12 @@ class Policy:
     """Deletes a target and creates it again if an immutable field changes."""
 
     def __post_init__(self) -> None:
-        self._lower()
-        if self.merge_lists is not None:
+        if isinstance(self.merge_lists, Iterable) and not isinstance(self.merge_lists, str):
             object.__setattr__(self, "merge_lists", tuple(self.merge_lists))
+        self._lower()
 
     def _lower(self) -> intent.Policy:
-        try:
-            return ResourcePolicy.model_validate(asdict(self)).lower()
-        except ValidationError as error:
-            raise InvalidInput(explain("Policy", error)) from None
+        return policy_of({each.name: getattr(self, each.name) for each in fields(self)})
 
 
 @dataclass(frozen=True, slots=True)
@@ -234,6 +227,8 @@ async def connect(kubeconfig: str | os.PathLike[str] | None = None, *, context: 
 
     Raises ConfigError, and Unavailable if a credential plugin fails.
     """
+    if not isinstance(kubeconfig, str | os.PathLike | None) or not isinstance(context, str | None):
+        raise InvalidInput("connect: pass the path of a file as kubeconfig, and a name as context")
     with translated(ConfigError):
         client = Client(await load(None if kubeconfig is None else os.fspath(kubeconfig), context, allow_as=True))
     manager = Manager(ApiCluster(client))
@@ -266,8 +261,8 @@ def _written(outcome: Outcome) -> Change:
 def _planned(target: PlannedTarget) -> Change:
     preview = target.preview
     action = "Fail" if target.count == "failed" else target.count.capitalize()
-    fields = dict.fromkeys((*(change.path for change in preview.changes), *preview.taken, *preview.falls))
+    paths = dict.fromkeys((*(change.path for change in preview.changes), *preview.taken, *preview.falls))
     owners = ", ".join(sorted(set(preview.taken.values())))
     taken = f"the fields are owned by field manager {owners}: remove them from the target, or set force=True"
     message = (target.message or taken) if action in ("Conflict", "Fail") else ""
-    return Change(*_names(target.decision.ref), cast(Action, action), str(target.reason), message, tuple(fields))
+    return Change(*_names(target.decision.ref), cast(Action, action), str(target.reason), message, tuple(paths))

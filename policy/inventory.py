@@ -224,13 +224,13 @@ class Layout:
         return parts
 
 
-def choose(current: Layout, records: Records, *, inline: bool = True, most: int = INLINE) -> Layout:
+def choose(current: Layout, records: Records, *, inline: bool = True, any_count: bool = False) -> Layout:
     """The layout for these records: shards double as they fill and are joined only when three quarters would be empty.
 
     `inline` False is for kinds whose status has no place for items: they have shards from the first record on.
     """
     count = len(records)
-    if count <= (most if inline else 0):
+    if count == 0 or (inline and (any_count or count <= INLINE)):
         return Layout()
     needed = _power_of_two(-(-count // SHARD))
     kept = needed <= current.shards and 4 * count >= SHARD * current.shards
@@ -439,16 +439,16 @@ def stored_size(value: object) -> int:
 
 
 def plan_write(
-    uid: str, before: StoredInventory, after: Records, *, inline: bool = True, room: int = OBJECT, most: int = INLINE
+    uid: str, before: StoredInventory, after: Records, *, inline: bool = True, room: int = OBJECT, any_count: bool = False
 ) -> WritePlan:
     """The writes that store `after` for parent `uid`. Only changed shards are written.
 
-    The status lists up to `most` items, in at most `room` bytes.
+    Items take at most `room` bytes. With `any_count`, only that limits their number.
     """
-    items = status_items(after.values()) if inline and len(after) <= most else []
+    items = status_items(after.values()) if inline and (any_count or len(after) <= INLINE) else []
     # Records return from shards only with room to spare, so that they do not move with every message.
     fits = stored_size(items) <= (room // 2 if before.layout.shards else room)
-    layout = choose(before.layout, after, inline=inline and fits, most=most)
+    layout = choose(before.layout, after, inline=inline and fits, any_count=any_count)
     drops = () if layout == before.layout else tuple(sorted(before.parts))
     if not layout.shards:
         return WritePlan((), {"size": len(after)} | ({"processedItems": items} if inline else {}), drops, StoredInventory())

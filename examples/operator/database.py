@@ -41,7 +41,7 @@ async def reconcile(body: kopf.Body, patch: kopf.Patch, logger: kopf.Logger, **_
     name = body["metadata"]["name"]
     async with copyhold.connect() as manager:
         result = await manager.reconcile(body, groups(name, body.spec))
-    if result.requeue_after is not None:
+    if not result.ready and result.requeue_after is not None:
         raise kopf.TemporaryError(result.message, delay=result.requeue_after)
     if not result.ready:
         logger.error(result.message)  # a retry does not help until the spec is corrected

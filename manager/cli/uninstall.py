@@ -110,6 +110,8 @@ def uninstall(
 
     async def work() -> int:
         async with connect(kubeconfig, context) as cluster:
+            if crds:
+                await steps.check_crds_unused(cluster)
             if deployment is not None:
                 if not confirm(f"This will scale Deployment {namespace}/{deployment} to zero. Continue?", yes=yes):
                     return 2

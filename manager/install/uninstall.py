@@ -372,17 +372,18 @@ def _nobody(_: str) -> bool:
 # CRDs.
 
 
-async def delete_crds(cluster: ApiCluster) -> tuple[str, ...]:
-    """Delete the definitions of our kinds, and with them whatever objects are left (Tenants); answers their names.
-
-    Raises Blocked while an owner of the Python library has TargetRecords.
-    """
+async def check_crds_unused(cluster: ApiCluster) -> None:
+    """Raise Blocked while an owner of the Python library has TargetRecords."""
     records = await _served(cluster, API_VERSION, KIND)
     for record in (await cluster.list(records)).items if records is not None else ():
         if is_of_library(owner := record["parent"]):
             name = Key(owner["group"], owner["kind"], owner.get("namespace", ""), owner["name"])
             message = f"TargetRecord {record['metadata']['name']} is the inventory of {name}: delete that first, or omit --crds"
             raise Blocked(Reason.WAITING, message)
+
+
+async def delete_crds(cluster: ApiCluster) -> tuple[str, ...]:
+    """Delete the definitions of our kinds, and with them whatever objects are left (Tenants); answers their names."""
     resource = await cluster.resource("apiextensions.k8s.io/v1", "CustomResourceDefinition")
     deleted = []
     for kind in kinds():

@@ -7,7 +7,10 @@ from dataclasses import dataclass
 from datetime import date
 from typing import Any
 
-from apis.intent import CALLER, Identity
+from pydantic import ValidationError
+
+from apis.copyhold.policy import ResourcePolicy
+from apis.intent import CALLER, Identity, Policy
 from apis.invalid import path
 from apis.kind import find
 from apis.meta import GROUP, Manifest, Ref
@@ -17,7 +20,14 @@ MAX_DEPTH = 100
 
 _ACCOUNT = re.compile(r"([a-z0-9][-a-z0-9]{0,62})/([a-z0-9][-.a-z0-9]{0,252})")
 _SURROGATE = re.compile("[\ud800-\udfff]")
-_MODELS = "convert a model of the kubernetes client with ApiClient().sanitize_for_serialization()"
+_MODELS = "for a model of the kubernetes client, use ApiClient().sanitize_for_serialization()"
+_POLICY_VALUES = {
+    "creation": '"Owner" or "Merge"',
+    "protection": '"Object" or "Fields"',
+    "deletion": '"Remove" or "Orphan"',
+    "condition": "None, or a CEL expression of up to 4096 characters",
+    "merge_lists": 'None, or a list of up to 16 paths of up to six field names, such as [".imagePullSecrets"]',
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,6 +60,21 @@ def given_owner(owner: object) -> GivenOwner:
     return GivenOwner(ref, metadata.get("uid") or "", metadata.get("generation") or 0, bool(metadata.get("deletionTimestamp")))
 
 
+def policy_of(values: Mapping[str, object]) -> Policy:
+    """The policy with these fields, if the CRD would accept them. Raises InvalidInput."""
+    for name, value in values.items():
+        if not _is_accepted(name, value):
+            raise InvalidInput(f"Policy: {name} must be {_POLICY_VALUES.get(name, 'True or False')}")
+    return ResourcePolicy.model_validate(values).lower()
+
+
+def _is_accepted(name: str, value: object) -> bool:
+    try:
+        return (getattr(ResourcePolicy.model_validate({name: value}), name) is None) == (value is None)
+    except ValidationError:
+        return False
+
+
 def identity_of(service_account: object) -> Identity:
     """The ServiceAccount to impersonate, or CALLER for None. Raises InvalidInput."""
     if service_account is None:
@@ -63,7 +88,7 @@ def identity_of(service_account: object) -> Identity:
 def manifest_of(target: object, place: tuple[int | str, ...], namespace: str) -> Manifest:
     """A copy of a target as plain JSON, in `namespace` if it names none. Raises InvalidInput."""
     if not isinstance(target, Mapping):
-        raise InvalidInput(f"{path(place)}: a {type(target).__name__} is not a manifest: pass a mapping; {_MODELS}")
+        raise InvalidInput(f"{path(place)}: the target has the type {type(target).__name__}: pass a mapping; {_MODELS}")
     manifest: Manifest = _plain(target, place)
     if namespace and isinstance(metadata := manifest.get("metadata"), dict) and metadata.get("namespace") in (None, ""):
         metadata["namespace"] = namespace  # the planner removes it from a cluster-scoped object
@@ -90,4 +115,4 @@ def _plain(value: Any, place: tuple[int | str, ...]) -> Any:
     if isinstance(value, float) and math.isfinite(value):
         return float(value)
     remedy = "use UTF-8 text, a 64-bit number, a boolean, a list or a mapping, and encode bytes as base64"
-    raise InvalidInput(f"{path(place)}: this {type(value).__name__} cannot be sent as JSON: {remedy}")
+    raise InvalidInput(f"{path(place)}: this value of type {type(value).__name__} cannot be sent as JSON: {remedy}")

@@ -9,7 +9,7 @@ from datetime import UTC, datetime
 from apis.intent import Group, Identity, Intent, Scope, ScopeKind
 from apis.kind import Kind, Parent
 from apis.meta import GROUP, Key, Manifest, Model, Ref
-from apis.problems import Blocked, Forbidden, Invalid, Problem
+from apis.problems import Blocked, Forbidden, Invalid, Problem, Stale
 from apis.reasons import Reason
 from apis.record import Record
 from manager.dryrun.preview import Preview, preview_of
@@ -20,7 +20,7 @@ from manager.kube.interfaces import Resource
 from manager.library import errors, report
 from manager.library.arguments import GivenOwner
 from manager.library.cluster import OwnerCluster
-from manager.library.loading import is_lost, load, stated_keys
+from manager.library.loading import is_large, is_lost, load
 from manager.library.protection import find_protection, is_installed
 from manager.library.scheduler import SingleCall
 from manager.reconcile.apply import set_finalizer
@@ -46,6 +46,7 @@ from policy.ssa.ownership import library_prefix
 LARGE = f"nothing is applied, because an inventory of more than {INLINE} targets needs TargetRecords"
 NOT_INSTALLED = f"{LARGE}: install Copyhold's CRDs, or divide the targets between several owners"
 NOT_PERMITTED = f"{LARGE}: grant the caller all verbs on targetrecords.{GROUP}, and update on records.{GROUP}"
+OUTDATED = "a newer generation has been reconciled: read the owner again, and rebuild the groups"
 
 
 def _now() -> datetime:
@@ -91,6 +92,8 @@ class Call:
         resource, live = await cluster.open()
         if self._is_deleted(live):
             return [], []
+        if live is not None and self._is_outdated(live):
+            return [], [(self.given.ref, Stale(f"{self.given.ref}: {OUTDATED}"))]
         new = {"name": self.given.ref.name, "namespace": self.given.ref.namespace, "uid": "new"}
         parent, _ = await self._parent(cluster, resource, cluster.parent if live else {"metadata": new})
         try:
@@ -102,7 +105,7 @@ class Call:
                 proposal = await propose(plan_ctx, parent, state.records, PlanRequest(_now()))
         except (Blocked, Invalid) as problem:
             return [], [(parent.ref, problem)]
-        if not parent.deleting and len(stated_keys(parent.intent())) > INLINE and not await is_installed(cluster):
+        if not parent.deleting and is_large(parent.intent()) and not await is_installed(cluster):
             return [], [(parent.ref, Blocked(Reason.KIND_UNKNOWN, NOT_INSTALLED))]
         plan = keeping_targets(proposal.plan, parent)
         targets = await asyncio.gather(*(_preview(cluster, each, plan.owner) for each in plan.decisions))
@@ -118,7 +121,7 @@ class Call:
             raise errors.InvalidOwner(f"{ref} does not exist: create it first, and pass the object that the API server returns")
         elif self._is_outdated(live):
             done.reason, done.requeue_after = str(Reason.STALE), 1.0
-            done.message = f"{ref}: a newer generation has been reconciled: read the owner again, and rebuild the groups"
+            done.message = f"{ref}: {OUTDATED}"
         else:
             parent, done.warnings = await self._parent(cluster, resource, cluster.parent)
             attempt = report.attempts(parent, _now())
@@ -131,7 +134,9 @@ class Call:
             if result.finished:
                 done.finish("all targets are pruned", ready=True)
             else:
-                done.requeue_after = report.requeue_after(result, done.records, attempt)
+                done.requeue_after = report.requeue_after(
+                    result, done.records, report.attempts(parent, _now(), is_ready=done.ready)
+                )
 
     def _is_deleted(self, live: Manifest | None) -> bool:
         """Whether the given owner was stored once, and is absent or replaced now."""
@@ -154,7 +159,7 @@ class Call:
                 raise
             groups = ()  # finalizing needs only the inventory
         found = await find_protection(self.shared, self.identity, metadata["uid"], object_path(resource, namespace, ref.name))
-        cluster.proof = found.proof
+        cluster.protection = found
         warns = found.warning and not deleting and any(group.policy.protect for group in groups)
         if not found.protects:
             groups = tuple(replace(group, policy=replace(group.policy, protect=False)) for group in groups)
@@ -171,6 +176,8 @@ class Call:
 
     async def _reconcile(self, cluster: OwnerCluster, parent: Parent, done: Report, attempt: int) -> Result:
         plan_ctx, state = await load(cluster, self.schemas, parent)
+        if cluster.protection.locked and any(record.policy.protect for record in state.records.values()):
+            done.warnings = [cluster.protection.locked]
         wanted: dict[Key, Ref] = {}
 
         def settled(_state: ParentState, outcome: Outcome) -> None:

@@ -2,15 +2,17 @@
 
 from datetime import UTC, datetime
 from textwrap import indent
+from typing import Any
 
 from apis.intent import CALLER
 from apis.meta import FINALIZER, GROUP, Manifest
-from apis.problems import Blocked, Forbidden, Rejected
+from apis.problems import Blocked, Forbidden, Gone, Rejected
 from apis.reasons import Reason
 from manager.kube.client import ApiCluster
-from manager.kube.interfaces import Actor, Resource
+from manager.kube.interfaces import Actor, Applied, Resource
 from manager.library import errors
 from manager.library.arguments import GivenOwner
+from manager.library.protection import Protection
 from policy.kube.timestamps import format_time
 from policy.owner_status import SCHEMA, as_parent, owner_patch, pruned_fields, sample
 
@@ -25,7 +27,7 @@ class OwnerCluster(ApiCluster):
     def __init__(self, shared: ApiCluster, given: GivenOwner) -> None:
         super().__init__(shared.client)
         self.discovery = shared.discovery
-        self.proof = ""  # the headers that identify this owner's requests to Copyhold's admission policies, if it can send them
+        self.protection = Protection(protects=False, origins=False)  # until the call has found out
         self._given = given
         self._where: tuple[Resource, str, str] | None = None
         self._owner: Manifest = {}  # as it was last read or written
@@ -54,7 +56,8 @@ class OwnerCluster(ApiCluster):
         metadata = self._owner.get("metadata") or {}
         if "deletionTimestamp" not in metadata or FINALIZER in metadata.get("finalizers", ()):  # a refused owner can be deleted
             self._check_status(resource)
-        self._generation = self._generation or metadata.get("generation", 0)
+        stored = metadata.get("generation", 0)
+        self._generation = min(self._generation or stored, stored)
         return resource, self._owner or None
 
     def _check_status(self, resource: Resource) -> None:
@@ -87,7 +90,7 @@ class OwnerCluster(ApiCluster):
         """The impersonation headers. Without `proof` they have no extra, which needs a permission of its own."""
         if actor is None:
             return ""
-        return self.proof or ("" if actor.identity == CALLER else f"Impersonate-User: {actor.identity.user}\r\n")
+        return self.protection.proof or ("" if actor.identity == CALLER else f"Impersonate-User: {actor.identity.user}\r\n")
 
     async def get(
         self, resource: Resource, namespace: str, name: str, *, actor: Actor | None = None, metadata: bool = False
@@ -124,6 +127,16 @@ class OwnerCluster(ApiCluster):
             await self._check_schema(sharded=False)
         self._owner = await self._patch_owner(patch, subresource)
         return self.parent
+
+    async def apply(self, resource: Resource, namespace: str, name: str, body: bytes, **options: Any) -> Applied:
+        """Server-side apply. A missing namespace blocks the target: it is no race with a watch, as it is for the controller."""
+        try:
+            return await super().apply(resource, namespace, name, body, **options)
+        except Gone as problem:
+            if problem.what != "namespace":
+                raise
+            message = f"namespace {namespace} does not exist: create it, or add it to the targets"
+            raise Blocked(Reason.ABSENT, message) from problem
 
     async def create(self, resource: Resource, namespace: str, manifest: Manifest, *, dry_run: bool = False) -> Manifest:
         """Create a TargetRecord, if the owner's status can refer to it."""

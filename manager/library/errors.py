@@ -30,6 +30,10 @@ class Unavailable(Error):
     """The API server did not respond, or the owner changed too often. Nothing is lost: call again later."""
 
 
+for _class in (Error, *Error.__subclasses__()):
+    _class.__module__ = "copyhold"  # a traceback shows the public name
+
+
 @contextmanager
 def translated(invalid: type[Error]) -> Iterator[None]:
     """Raise each Problem as one of the library's exceptions. `invalid` is the class for a problem with the input."""

@@ -5,7 +5,9 @@ from collections.abc import Iterable
 from contextlib import suppress
 from dataclasses import replace
 from datetime import UTC, datetime
+from functools import partial
 
+import policy.inventory
 from apis.intent import Intent
 from apis.kind import Parent
 from apis.meta import Key, Manifest
@@ -13,6 +15,7 @@ from apis.problems import Forbidden, Invalid
 from apis.record import Record
 from manager.kube.interfaces import Cluster
 from manager.kube.resources import NAMESPACES
+from manager.library.refusals import skip_refused
 from manager.library.scheduler import ConditionsOnly
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.inventory import Inventory
@@ -22,7 +25,6 @@ from manager.reconcile.recover import recover
 from manager.reconcile.state import ParentState
 from manager.render.coercion import Schemas
 from policy.account import Accounts
-from policy.inventory import INLINE
 from policy.owner_status import ITEMS
 from policy.plan.placement import check_document
 from policy.plan.records import first_record
@@ -32,25 +34,32 @@ from policy.tenancy import Tenancy
 async def load(cluster: Cluster, schemas: Schemas, parent: Parent) -> tuple[PlanContext, ParentState]:
     """Only reads. Raises Blocked if the inventory cannot be read, Stale and Unavailable."""
     inventory, intent = await Inventory.load(cluster, parent), parent.intent()
-    wanted = stated_keys(intent)
-    if len(wanted) <= INLINE:
-        inventory.most_inline = 2 * INLINE  # the new targets are recorded before the old ones are pruned
+    # New targets are recorded before the old ones are pruned, and a few targets must not need TargetRecords for that.
+    inventory.any_count = not is_large(intent) and "records" not in parent.status
     plan_ctx = PlanContext(
         reader=cluster,
         renderer=ConditionsOnly(),
         schemas=schemas,
-        tenancy=Tenancy({}, await _namespaces(cluster, {key.namespace for key in (*inventory.records, *wanted)} - {""})),
+        tenancy=Tenancy(
+            {}, await _namespaces(cluster, {key.namespace for key in (*inventory.records, *_stated_keys(intent))} - {""})
+        ),
         accounts=Accounts(allowed=frozenset(filter(None, [intent.identity]))),  # RBAC decides whom the caller may impersonate
         index=TargetIndex(),
         exists=lambda _uid: True,
         created_by=_never,
         optimistic=False,
+        recheck=partial(skip_refused, cluster),
     )
     records = await _recovered(cluster, plan_ctx, parent) if is_lost(parent) else dict(inventory.records)
     return plan_ctx, ParentState(parent, inventory, records)
 
 
-def stated_keys(intent: Intent) -> set[Key]:
+def is_large(intent: Intent) -> bool:
+    """Whether the targets need TargetRecords."""
+    return len(_stated_keys(intent)) > policy.inventory.INLINE
+
+
+def _stated_keys(intent: Intent) -> set[Key]:
     """The identities that the targets state."""
     keys: set[Key] = set()
     for manifest in (each for group in intent.groups for each in group.rendered):
@@ -81,7 +90,7 @@ async def _namespaces(cluster: Cluster, names: Iterable[str]) -> dict[str, Manif
 
 
 async def _recovered(cluster: Cluster, plan_ctx: PlanContext, parent: Parent) -> dict[Key, Record]:
-    """Find the owner's targets by their labels and managedFields. Those among the given groups get their policy back."""
+    """Find the owner's targets by their labels and managedFields. The given targets are found even without the verb list."""
     found = await recover(cluster, parent)
     if parent.namespace:  # the caller may have only a Role
         found |= await recover(cluster, parent, [one for one in await cluster.served() if one.namespaced], parent.namespace)

@@ -17,7 +17,9 @@ from manager.transport.endpoint import As
 
 _IGNORED = "policy.protect has no effect, because {}, or set protect=False"
 NOT_INSTALLED = _IGNORED.format(f"the cluster has no admission policy {NAME}: install Copyhold")
-NOT_PERMITTED = _IGNORED.format(f"the caller may not impersonate {{}} with userextras/{PARENT_EXTRA}: grant it both")
+_GRANT = f"grant the caller impersonate on {{}} and on userextras/{PARENT_EXTRA}"
+NOT_PERMITTED = _IGNORED.format(f"admission would not recognise the requests: {_GRANT}")
+LOCKED = f"the targets are protected, and the caller can no longer change them: {_GRANT.format('itself')}"
 IMPERSONATING = _IGNORED.format("the kubeconfig impersonates a user: remove `as` from it")
 UNVERIFIED = f"policy.protect may have no effect, because the caller cannot read the admission policy {NAME}: grant it get"
 
@@ -30,6 +32,7 @@ class Protection:
     origins: bool  # whether admission accepts the origin annotation from this caller
     proof: str = ""  # impersonation headers with the extra
     warning: str = ""
+    locked: str = ""  # the warning if an earlier call has protected targets
 
 
 async def find_protection(cluster: ApiCluster, identity: Identity, uid: str, owner_path: str) -> Protection:
@@ -46,7 +49,8 @@ async def find_protection(cluster: ApiCluster, identity: Identity, uid: str, own
         warning = IMPERSONATING if impersonating else NOT_PERMITTED.format(who)
     else:
         warning = "" if enforced else UNVERIFIED
-    return Protection(bool(proof) and enforced is not False, bool(proof), proof, warning)
+    locked = LOCKED if not proof and enforced is not False and identity == CALLER else ""
+    return Protection(bool(proof) and enforced is not False, bool(proof), proof, warning, locked)
 
 
 async def is_installed(cluster: ApiCluster) -> bool:

@@ -48,10 +48,12 @@ def ready_condition(facts: StatusInput) -> Manifest:
     return conditions(replace(facts, parent=parent, hold=hold, problems=()), [before] if before else [])[0]
 
 
-def attempts(parent: Parent, now: datetime) -> int:
-    """The number of retries that the age of the Ready condition stands for. The back-off then needs no state."""
+def attempts(parent: Parent, now: datetime, *, is_ready: bool = False) -> int:
+    """The number of retries that the age of an unchanged Ready condition stands for. The back-off then needs no state."""
     ready = ready_in(parent.status)
-    if ready is None or ready.get("observedGeneration", parent.generation) != parent.generation:
+    if ready is None or (ready.get("status") == "True") != is_ready:
+        return 0
+    if ready.get("observedGeneration", parent.generation) != parent.generation:
         return 0
     try:
         age = (now - parse_time(str(ready["lastTransitionTime"]))).total_seconds()
@@ -63,5 +65,5 @@ def attempts(parent: Parent, now: datetime) -> int:
 def requeue_after(result: Result, records: Iterable[Record], attempt: int) -> float | None:
     """Seconds until the next call. Where the controller would wait for a watch event, the caller must poll."""
     unsettled = (each.reason == Reason.TERMINATING or (not each.ok and each.reason not in AUTHOR) for each in records)
-    poll = backoff(Blocked(Reason.WAITING, ""), attempt, 0.0) if result.waits or any(unsettled) else None
+    poll = backoff(Blocked(Reason.WAITING, ""), attempt, 0.0) if any(unsettled) else None
     return min([*result.after.values(), *([] if poll is None else [poll])], default=None)

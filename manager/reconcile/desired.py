@@ -82,6 +82,7 @@ async def render(
                 elsewhere=group.instance is not None and group.instance.elsewhere,
                 write_options=replace(document.write_options, secret=True) if group.reads_secrets else document.write_options,
                 immutable=bool(group.rendered) and not inputs.parent.kind.library,
+                library=inputs.parent.kind.library,
             )
             documents.append((document, where))
     targets = await _placed(plan_ctx, documents, result, records)

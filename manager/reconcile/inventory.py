@@ -20,7 +20,6 @@ from apis.reasons import Reason
 from apis.record import Record
 from manager.kube.interfaces import Cluster, Resource
 from policy.inventory import (
-    INLINE,
     OBJECT,
     Shard,
     StoredInventory,
@@ -50,7 +49,7 @@ class Inventory:
     """
 
     def __init__(self, cluster: Cluster, parent: Parent, record: Resource | None, resource: Resource, *, inline: bool) -> None:
-        self.most_inline = INLINE  # records that the status may list
+        self.any_count = False  # whether only the size of the parent limits the records in its status
         self.records: dict[Key, Record] = {}
         self.failure: Problem | None = None  # why the last write failed
         self._limit = OBJECT  # bytes up to which items may fill the parent
@@ -125,7 +124,7 @@ class Inventory:
 
     async def _write(self, records: dict[Key, Record], status: Manifest) -> bool:
         room = self._limit - stored_size(self._object | {"status": status})
-        plan = plan_write(self._parent.uid, self._stored, records, inline=self._inline, room=room, most=self.most_inline)
+        plan = plan_write(self._parent.uid, self._stored, records, inline=self._inline, room=room, any_count=self.any_count)
         for shard in plan.puts:
             await self._put(shard, plan)
         try:

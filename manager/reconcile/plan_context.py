@@ -1,6 +1,6 @@
 """The inputs of the planner: the cluster as the controller sees it, and the part of a parent to plan."""
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Protocol
@@ -17,6 +17,7 @@ from manager.reconcile.sources import Inputs
 from manager.render.coercion import Schemas
 from manager.render.pool import Renderer
 from policy.account import Accounts
+from policy.plan.order import Plan
 from policy.plan.prune_budget import Pruned
 from policy.tenancy import Tenancy, Unit
 
@@ -61,6 +62,7 @@ class PlanContext:
     note: Callable[[str], None] = lambda _text: None
     instances: InstanceSource | None = None
     parent_of: Callable[[str], Parent | None] = lambda _uid: None  # the newest known version of a parent
+    recheck: Callable[[Plan], Awaitable[Plan]] | None = None  # may skip writes of a plan that is about to be executed
 
     @property
     def reserved(self) -> frozenset[str]:

@@ -48,7 +48,7 @@ def _recovered(manifest: Manifest, resource: Resource, parent: Parent) -> Record
         cluster_scoped=not resource.namespaced,
         unit=ref.namespace,
         tenant="",
-        policy=Policy(protect=protected, deletion=Deletion.REMOVE),
+        policy=Policy(protect=protected, deletion=Deletion.ORPHAN if mine and mine.orphans else Deletion.REMOVE),
         uid=live.uid,
         created=mine is None or mine.mark == "created",
         fields=mine.fields if mine else "",

@@ -38,7 +38,7 @@ from apis.stakater.marks import DELETION_POLICY
 from policy.kube.cluster_objects import belongs_to_cluster
 from policy.ssa.dropped import has_dropped_keys
 from policy.ssa.origin import Origin
-from policy.ssa.ownership import Holding, Live, field_manager
+from policy.ssa.ownership import Holding, Live, field_manager, is_library
 from policy.ssa.payload import Desired, payload
 from policy.ssa.retention import Retention
 
@@ -215,9 +215,11 @@ def _hold(item: Item, desired: Desired, owner: Owner) -> Decision:
 def _origin_differs(mine: Holding, desired: Desired, owner: Owner) -> bool:
     """Whether the origin annotation is missing, as on targets of release 0.1.0, or states another `policy.protection`.
 
-    A permit's policy never changes, and an upgrade does not rewrite the targets of an Active permit.
+    A permit's policy never changes, and an upgrade does not rewrite the targets of an Active permit. The orphan annotation of a
+    library's owner counts as part of the origin.
     """
-    return bool(owner.title) and not owner.temporary and mine.protection != desired.policy.protection
+    stated = not owner.title or owner.temporary or mine.protection == desired.policy.protection
+    return not stated or mine.orphans != desired.states_orphan
 
 
 def _retains_keys(mine: Holding, desired: Desired) -> bool:
@@ -268,7 +270,8 @@ def _prune(item: Item, live: Live, owner: Owner) -> Decision:
         return Decision(item, Verb.ORPHAN, Reason.INVALID_DELETION_POLICY, UNKNOWN_POLICY, created=created)
     if retention is Retention.KEEP or (record is not None and record.policy.deletion == Deletion.ORPHAN):
         return Decision(item, Verb.ORPHAN, Reason.NOT_WANTED, created=created)
-    if created and item.held and (item.successor or not owner.temporary):
+    predecessor = origin.parent if (origin := _restored(item, owner)) is not None else ""
+    if created and any(hold.parent != predecessor for hold in item.held) and (item.successor or not owner.temporary):
         return Decision(item, Verb.RELEASE, Reason.HELD_BY_ANOTHER, created=created)
     if created and belongs_to_cluster(item.key, owner.controller_namespace):
         return Decision(item, Verb.RELEASE, Reason.CLUSTER_OBJECT, created=True)
@@ -310,7 +313,8 @@ def _restored(item: Item, owner: Owner) -> Origin | None:
     live, record = item.live, item.record
     if live is None or not live.origins or not owner.title or owner.temporary or live.held_by(owner.manager) is not None:
         return None
-    if record is not None and record.uid == live.uid:
+    # The controller's sweep removes the metadata of a predecessor whose status was restored, but not that of a library's owner.
+    if record is not None and record.uid == live.uid and not is_library(owner.manager):
         return None
     house, user = owner.manager.rpartition("/")[0], f"system:serviceaccount:{owner.account.replace('/', ':')}"
     others = {hold.parent for hold in live.holdings if hold in item.held or hold.house != house}

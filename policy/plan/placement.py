@@ -4,7 +4,7 @@ import re
 from collections.abc import Collection
 from dataclasses import dataclass, replace
 
-from apis.intent import Policy, ScopeKind, WriteOptions
+from apis.intent import Deletion, Policy, ScopeKind, WriteOptions
 from apis.meta import Manifest, Ref
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
@@ -41,6 +41,7 @@ class Place:
     elsewhere: bool = False  # a document may name a namespace other than the unit's
     write_options: WriteOptions = PLAIN
     immutable: bool = False  # the document is part of a permit's snapshot, and never changes
+    library: bool = False  # the parent is an owner of the Python library
 
 
 def check_document(manifest: Manifest, source: str) -> Ref:
@@ -132,6 +133,7 @@ def place(
         write_options=where.write_options,
         nulls=gone,
         own_unit=(ref.group, ref.kind, ref.name) == ("", "Namespace", where.unit.namespace),
+        states_orphan=where.library and where.policy.deletion == Deletion.ORPHAN,
     )
 
 
@@ -185,7 +187,6 @@ def _namespace(ref: Ref, served: KindInfo, where: Place, what: str) -> str:
             raise Invalid(Reason.FOREIGN_NAMESPACE, message)
         return where.unit.namespace
     if not ref.namespace:
-        raise Invalid(
-            Reason.INVALID, f"{what}: metadata.namespace is missing: set it, because scope {where.scope} has no default namespace"
-        )
+        why = "the owner is cluster-scoped" if where.library else f"scope {where.scope} has no default namespace"
+        raise Invalid(Reason.INVALID, f"{what}: metadata.namespace is missing: set it, because {why}")
     return ref.namespace

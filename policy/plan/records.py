@@ -13,6 +13,8 @@ from policy.ssa.payload import Desired
 MESSAGE_LIMIT = 1024
 """The maximum length of a target's message."""
 
+DELETED_NAMESPACE = "if the namespace has been deleted, the caller needs get on namespaces to see that"
+
 
 def first_record(desired: Desired) -> Record:
     """Return the initial record of a target."""
@@ -49,7 +51,7 @@ def settle(decision: Decision, owner: Owner, problem: Problem | None = None) -> 
     if problem is not None:
         return _after_failure(decision, owner, problem)
     if decision.item.desired is None:
-        return _let_go(decision)
+        return _let_go(decision, owner)
     return _kept(decision, decision.item.desired, owner)
 
 
@@ -63,12 +65,17 @@ def joined_record(decision: Decision, owner: Owner, problem: Conflict, live: Liv
     return replace(record, account=owner.account, uid=live.uid, created=decision.created, pending=False, fields=fields)
 
 
-def _let_go(decision: Decision) -> Record | None:
+def _let_go(decision: Decision, owner: Owner) -> Record | None:
     record = decision.item.record
     if decision.reason in (Reason.ABSENT, Reason.REPLACED) or record is None:
         return None
     if decision.reason == Reason.UNRESOLVED:
-        return None if _never_created(record, decision.item.condition) else record
+        if _never_created(record, reading := decision.item.condition):
+            return None
+        if isinstance(reading, Problem) and is_library(owner.manager):  # no other signal shows that the pruning waits
+            hint = f"; {DELETED_NAMESPACE}" if isinstance(reading, Forbidden) and record.ref.namespace else ""
+            return replace(record, ok=False, reason=reading.reason, message=_cut(f"{reading}{hint}"))
+        return record
     waits = decision.reason in (Reason.TERMINATING, Reason.DELETING)
     return replace(record, ok=waits, reason=decision.reason, message=_cut(decision.message))
 

@@ -16,6 +16,7 @@ from apis.meta import (
     LISTS_PREFIX,
     MANAGED,
     ORIGIN_PREFIX,
+    ORPHAN_PREFIX,
     PARENT_PREFIX,
     PROTECTED,
     TARGET_PREFIX,
@@ -82,6 +83,7 @@ class Holding:
     protection: str = ""  # `policy.protection` according to its origin annotation; "" if it has none
     lists: bool = False  # it has merged entries into lists (`policy.mergeLists`)
     data_keys: int = field(default=0, compare=False)  # how many keys it owns in DATA_FIELDS
+    orphans: bool = field(default=False, compare=False)  # see `Desired.states_orphan`; the index omits it
 
     @property
     def parent(self) -> str:
@@ -159,8 +161,9 @@ def _holdings(metadata: Manifest) -> Iterator[Holding]:
                     f"{LISTS_PREFIX}{uid}" in annotations,
                 )
                 keys = sum(key != "." for name in DATA_FIELDS for key in fields.get(f"f:{name}", ()))
+                orphans = f"{ORPHAN_PREFIX}{uid}" in annotations and is_library(holder)
                 # The time: an apply of ours that we do not know of (sent before a crash, landing late) may change values alone.
-                yield Holding(holder, labels[label], digest_of([fields, entry.get("time")]), protection, lists, keys)
+                yield Holding(holder, labels[label], digest_of([fields, entry.get("time")]), protection, lists, keys, orphans)
 
 
 def _holders(manager: str, labels: Manifest) -> Iterator[str]:

@@ -18,6 +18,7 @@ from apis.meta import (
     LISTS_PREFIX,
     MANAGED,
     ORIGIN_PREFIX,
+    ORPHAN_PREFIX,
     PARENT_PREFIX,
     PROTECTED,
     TARGET_PREFIX,
@@ -45,7 +46,7 @@ LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 
 LABEL_MARKS = (MANAGED, PROTECTED)
 LABEL_PREFIXES = (PARENT_PREFIX,)
-ANNOTATION_PREFIXES = (ACTIVE_UNTIL_PREFIX, ACCOUNT_PREFIX, TARGET_PREFIX, ORIGIN_PREFIX, LISTS_PREFIX)
+ANNOTATION_PREFIXES = (ACTIVE_UNTIL_PREFIX, ACCOUNT_PREFIX, TARGET_PREFIX, ORIGIN_PREFIX, LISTS_PREFIX, ORPHAN_PREFIX)
 
 
 PLAIN = WriteOptions()
@@ -69,6 +70,7 @@ class Desired:
     write_options: WriteOptions = PLAIN  # how it is written where that is not plain server-side apply
     nulls: tuple[tuple[str, ...], ...] = ()  # where the manifest says null, and its manner is to remove what is there
     own_unit: bool = False  # the target is the Namespace that it was rendered for
+    states_orphan: bool = False  # it has `deletion: Orphan` in an annotation, because nothing guards its parent's inventory
 
     @property
     def key(self) -> Key:
@@ -166,6 +168,8 @@ def marks(
     if title:
         protection, orphan = desired.policy.protection, desired.policy.deletion == Deletion.ORPHAN
         annotations[f"{ORIGIN_PREFIX}{parent}"] = origin_value(desired.key, title, protection, created=created, orphan=orphan)
+    if desired.states_orphan:
+        annotations[f"{ORPHAN_PREFIX}{parent}"] = "true"
     if desired.until:
         annotations[f"{ACTIVE_UNTIL_PREFIX}{parent}"] = desired.until
     if desired.policy.protect:

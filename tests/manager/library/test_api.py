@@ -63,10 +63,11 @@ def test_a_policy_has_the_fields_and_defaults_of_the_crd() -> None:
 @pytest.mark.parametrize(
     ("make", "says"),
     [
-        (lambda: copyhold.Policy(deletion="Keep"), "Policy: deletion: "),
-        (lambda: copyhold.Policy(protect="false"), "Policy: protect: "),
-        (lambda: copyhold.Policy(condition=" "), "the condition is empty"),
-        (lambda: copyhold.Policy(merge_lists=".subjects"), "Policy: merge_lists: "),
+        (lambda: copyhold.Policy(deletion="Keep"), 'Policy: deletion must be "Remove" or "Orphan"'),
+        (lambda: copyhold.Policy(protect="false"), "Policy: protect must be True or False"),
+        (lambda: copyhold.Policy(protect=None), "Policy: protect must be True or False"),
+        (lambda: copyhold.Policy(condition=" "), "Policy: condition must be None, or a CEL expression"),
+        (lambda: copyhold.Policy(merge_lists=".subjects"), "Policy: merge_lists must be None, or a list"),
         (lambda: copyhold.Group([{}]), "name is missing"),
         (lambda: copyhold.Group("a", targets={"kind": "Secret"}), "Group a: targets is not a list"),
         (lambda: copyhold.Group("a", policy={"force": True}), "Group a: policy is not a Policy"),
@@ -75,12 +76,18 @@ def test_a_policy_has_the_fields_and_defaults_of_the_crd() -> None:
         (lambda: given_owner(OWNER | {"metadata": {"name": "a", "generation": "1"}}), "metadata.generation has the wrong type"),
         (lambda: identity_of("deployer"), "write NAMESPACE/NAME"),
         (lambda: identity_of("shop/a\r\nImpersonate-Group: b"), "write NAMESPACE/NAME"),
-        (lambda: manifest_of("kind: Secret", ("t", 0), ""), "t[0]: a str is not a manifest"),
-        (lambda: manifest_of({"data": {"key": b"hunter2"}}, ("t", 0), ""), "t[0].data.key: this bytes cannot be sent"),
-        (lambda: manifest_of({"data": {"key": "hunter2\ud800"}}, ("t", 0), ""), "t[0].data.key: this str cannot be sent"),
+        (lambda: manifest_of("kind: Secret", ("t", 0), ""), "t[0]: the target has the type str"),
+        (
+            lambda: manifest_of({"data": {"key": b"hunter2"}}, ("t", 0), ""),
+            "t[0].data.key: this value of type bytes cannot be sent",
+        ),
+        (
+            lambda: manifest_of({"data": {"key": "hunter2\ud800"}}, ("t", 0), ""),
+            "t[0].data.key: this value of type str cannot be sent",
+        ),
         (lambda: manifest_of({"data": {8080: "hunter2"}}, ("t", 0), ""), "t[0].data: a key is not a string"),
-        (lambda: manifest_of({"spec": [float("nan")]}, ("t", 0), ""), "t[0].spec[0]: this float"),
-        (lambda: manifest_of({"spec": 2**64}, ("t", 0), ""), "t[0].spec: this int"),
+        (lambda: manifest_of({"spec": [float("nan")]}, ("t", 0), ""), "t[0].spec[0]: this value of type float"),
+        (lambda: manifest_of({"spec": 2**64}, ("t", 0), ""), "t[0].spec: this value of type int"),
         (lambda: manifest_of(yaml.safe_load("&a {spec: *a}"), ("t", 0), ""), "contains itself"),
     ],
 )
@@ -114,6 +121,9 @@ async def test_connection_errors_are_the_librarys_own(tmp_path: Path) -> None:
     """A manager that is used after its block says so."""
     with pytest.raises(copyhold.ConfigError, match="absent"):
         async with copyhold.connect(tmp_path / "absent"):
+            pass
+    with pytest.raises(copyhold.InvalidInput, match="pass the path of a file"):
+        async with copyhold.connect({"clusters": []}):
             pass
     config = {
         "clusters": [{"name": "a", "cluster": {"server": "http://127.0.0.1:1"}}],

@@ -127,6 +127,8 @@ def test_a_condition_that_withholds_new_content_is_reported(shop: Shop) -> None:
     shop.api.delete(shop.find("a")).expect(200)
     shop.settled(owner, maps("a", value="2", policy=once))
     assert shop.find("a")["data"] == {"a": "2"}
+    never = shop.settled(owner, maps("b", policy=replace(OPEN, condition="false")))
+    assert (never.ready, never.requeue_after, shop.names()) == (True, None, [])
 
 
 @pytest.mark.parametrize(
@@ -196,14 +198,14 @@ def test_a_cluster_scoped_owner_with_short_conditions_works(shop: Shop) -> None:
     space = shop.stage.name("region")
     targets = [config_map("a", namespace=space), ref("v1", "Namespace", space)]
     assert shop.settled(owner, Group("all", targets, OPEN)).ready
-    assert "metadata.namespace is missing" in shop.settled(owner, Group("all", [*targets, config_map("b")], OPEN)).message
+    said = shop.settled(owner, Group("all", [*targets, config_map("b")], OPEN)).message
+    assert said.endswith("groups[0].targets[2]: metadata.namespace is missing: set it, because the owner is cluster-scoped")
     shop.api.delete(targets[1]).expect(200, 202)
 
 
 def test_more_than_200_targets_are_refused_and_200_can_be_replaced(shop: Shop, monkeypatch: pytest.MonkeyPatch) -> None:
     """The limit is lowered to three, which keeps the test quick."""
-    for module in ("manager.library.loading", "manager.library.call", "manager.reconcile.inventory"):
-        monkeypatch.setattr(f"{module}.INLINE", 3)
+    monkeypatch.setattr("policy.inventory.INLINE", 3)
     owner = shop.owner()
     for before, stays in ((maps(), []), (maps("a", "b", "c"), ["a", "b", "c"]), (maps("d", "e", "f"), ["d", "e", "f"])):
         assert shop.settled(owner, before).ready
@@ -253,13 +255,56 @@ def test_a_target_in_a_terminating_namespace_is_not_ready(shop: Shop) -> None:
     shop.api.merge_patch(hold, {"metadata": {"finalizers": None}}).expect(200)
 
 
-def test_a_lost_status_is_recovered_with_the_policies_of_the_groups(shop: Shop) -> None:
-    """Without its policy, the Secret would be deleted."""
+@pytest.mark.parametrize("condition", [None, "object == null"])
+def test_a_lost_status_is_recovered_with_the_deletion_policy(shop: Shop, condition: str | None) -> None:
+    """The policy is also stored on the target. The caller may not list Secrets, but passes its Secret."""
     shop.log_in(*TARGET_RULES, {"apiGroups": [""], "resources": ["configmaps"], "verbs": ["list"]})
-    owner, key = shop.owner(), Group("key", [secret("key", "1")], replace(OPEN, deletion="Orphan"))
-    shop.reconcile(owner, maps("a"), key)
+    owner, key = shop.owner(), Group("key", [secret("key", "1")], OPEN)
+    remove, orphan = replace(OPEN, condition=condition), replace(OPEN, condition=condition, deletion="Orphan")
+    shop.settled(owner, maps("a", policy=orphan), maps("b", policy=remove), key)
+    shop.settled(owner, maps("a", policy=remove), maps("b", policy=orphan), key)
     shop.api.replace(shop.stage.read(owner) | {"status": {"endpoint": "db"}}, subresource="status").expect(200)
-    assert actions(shop.reconcile(shop.delete(owner), key).changes) == {"a": "Remove", "key": "Orphan"}
+    assert actions(shop.reconcile(shop.delete(owner), key).changes) == {"a": "Remove", "b": "Orphan", "key": "Remove"}
+    assert "annotations" not in shop.find("b")["metadata"]
+
+
+@pytest.mark.parametrize(
+    ("target", "says", "delay"),
+    [
+        (config_map("a", namespace="nowhere"), "Absent: namespace nowhere does not exist: create it", 1.0),
+        (config_map("Not_A_Name"), "metadata.name: Invalid value", None),
+    ],
+)
+def test_a_refused_target_does_not_rewrite_the_status(shop: Shop, target: Manifest, says: str, delay: float | None) -> None:
+    """An operator that reacts to status changes would run in a loop. The corrected target is created."""
+    owner = shop.owner()
+    first = shop.reconcile(owner, Group("refused", [target], OPEN))
+    assert (first.ready, says in first.message, first.requeue_after) == (False, True, delay)
+    stored = shop.stage.read(owner)
+    second = shop.reconcile(owner, Group("refused", [target], OPEN))
+    assert (second.items, second.requeue_after is None, shop.stage.read(owner)) == (first.items, delay is None, stored)
+    assert shop.settled(owner, maps("a")).ready
+
+
+def test_a_target_that_cannot_be_read_for_pruning_is_a_failure(shop: Shop) -> None:
+    """The owner must not be Ready while the target stays."""
+    owner = shop.owner()
+    shop.reconcile(owner, maps("a"))
+    shop.log_in()
+    result = shop.settled(owner)
+    assert (result.ready, result.requeue_after, shop.names()) == (False, 1.0, ["a"])
+    assert result.message.startswith(f"failed to prune 1 target: ConfigMap {shop.home}/a: Forbidden: ")
+
+
+def test_an_owner_that_is_created_again_with_its_status_deletes_its_targets(shop: Shop) -> None:
+    """The metadata of its predecessor must not count as that of a second owner."""
+    old = shop.owner()
+    shop.reconcile(old, maps("a", "b"))
+    status = shop.api.merge_patch(old, {"metadata": {"finalizers": None}}).expect(200).body["status"]
+    shop.stage.delete(old)
+    new = shop.api.merge_patch(shop.owner(), {"status": status}, subresource="status").expect(200).body
+    assert actions(shop.settled(new, maps("a")).changes) == {"a": "Apply", "b": "Remove"}
+    assert actions(shop.reconcile(shop.delete(new)).changes) == {"a": "Remove"}
 
 
 def test_an_outdated_or_deleted_owner_changes_nothing(shop: Shop) -> None:
@@ -267,6 +312,7 @@ def test_an_outdated_or_deleted_owner_changes_nothing(shop: Shop) -> None:
     old = shop.owner()
     new = shop.api.merge_patch(old, {"spec": {"version": 2}}).expect(200).body
     shop.reconcile(new, maps("new"))
+    assert [(change.action, change.reason) for change in shop.plan(old, maps("old"))] == [("Fail", "Stale")]
     outdated = shop.settled(old, maps("old"))
     assert (outdated.ready, outdated.reason, shop.names()) == (False, "Stale", ["new"])
     shop.api.merge_patch(old, {"metadata": {"finalizers": None}}).expect(200)

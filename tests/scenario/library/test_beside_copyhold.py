@@ -50,8 +50,7 @@ def shards(shop: Shop, owner: Manifest) -> list[Manifest]:
 @pytest.fixture
 def many(monkeypatch: pytest.MonkeyPatch) -> Group:
     """Four targets, which count as a large inventory."""
-    for module in ("manager.library.loading", "manager.reconcile.inventory"):
-        monkeypatch.setattr(f"{module}.INLINE", 3)
+    monkeypatch.setattr("policy.inventory.INLINE", 3)
     return Group("many", [config_map(name) for name in "wxyz"])
 
 
@@ -81,12 +80,22 @@ def test_a_caller_without_the_extra_is_told_and_still_applies(installed: Shop, m
     owner = installed.owner()
     result = installed.settled(owner, PROTECTING)
     assert result.ready
-    assert "may not impersonate itself with userextras/copyhold.dev/parent" in result.warnings[0]
+    assert "grant the caller impersonate on itself and on userextras/copyhold.dev/parent" in result.warnings[0]
     assert PROTECTED not in installed.find("a")["metadata"]["labels"]
     result = installed.reconcile(owner, many)
     assert (result.ready, installed.names()) == (False, ["a"])
     assert "grant the caller all verbs on targetrecords.copyhold.dev" in result.message
     assert installed.reconcile(installed.delete(owner)).finalized
+
+
+def test_a_caller_that_has_lost_the_extra_is_told_why_it_is_refused(installed: Shop) -> None:
+    """Setting `protect=False` would not help any more."""
+    owner = installed.owner()
+    installed.reconcile(owner, PROTECTING)
+    installed.log_in(*TARGET_RULES)
+    result = installed.reconcile(owner, PROTECTING)
+    assert (result.ready, [item.reason for item in result.items]) == (False, ["Refused"])
+    assert result.warnings[0].startswith("the targets are protected, and the caller can no longer change them: grant")
 
 
 def test_the_controller_leaves_the_targets_and_the_inventory_of_an_owner(installed: Shop, many: Group) -> None:
@@ -141,6 +150,8 @@ def test_uninstalling_copyhold_keeps_what_the_library_manages(tmp_path: Path, ma
             assert shop.reconcile(owner, many).warnings == []
             said = command(shop, "uninstall", "--keep", "--crds", "--yes", code=1)
             assert f"is the inventory of Database.library.example.com {shop.home}/orders" in said
+            assert shop.settled(owner, many).warnings == []
+            command(shop, "uninstall", "--keep", "--yes")
             assert shop.names() == ["w", "x", "y", "z"]
             result = shop.settled(owner, many)
             assert (result.ready, len(result.warnings)) == (True, 1)

@@ -177,8 +177,7 @@ async def test_a_fault_at_any_write_of_a_large_protected_inventory_leaks_nothing
     installed: Shop, fault: str, hasty: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """With a limit of three, the inventory moves into TargetRecords, and back when it shrinks."""
-    for module in ("manager.library.loading", "manager.reconcile.inventory"):
-        monkeypatch.setattr(f"{module}.INLINE", 3)
+    monkeypatch.setattr("policy.inventory.INLINE", 3)
     assert await sweep(installed, fault, count(1), hasty=hasty) > 22
 
 
