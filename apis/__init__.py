@@ -1,3 +1,6 @@
-"""The Kubernetes API types of Copyhold: models, kinds, CRDs, reasons and errors. Imports no other Copyhold package."""
+"""The Kubernetes API types of Copyhold: models, kinds, CRDs, reasons and errors. Imports no other Copyhold package.
+
+This package is internal. The public API is `copyhold`.
+"""
 
 from apis import deprecated  # noqa: F401 - installs the import hook

@@ -1,3 +1,6 @@
-"""The controller and the CLI. This is the only package that uses the clock, files and the cluster."""
+"""The controller and the CLI. This is the only package that uses the clock, files and the cluster.
+
+This package is internal. The public API is `copyhold`.
+"""
 
 import apis  # noqa: F401 - installs the import hook for deprecated names

@@ -1,3 +1,6 @@
-"""Decisions as pure, synchronous functions. This package uses no clock, network or files."""
+"""Decisions as pure, synchronous functions. This package uses no clock, network or files.
+
+This package is internal. The public API is `copyhold`.
+"""
 
 import apis  # noqa: F401 - installs the import hook for deprecated names
