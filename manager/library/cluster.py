@@ -87,10 +87,12 @@ class OwnerCluster(ApiCluster):
             self._refreshed = True
 
     def acting(self, actor: Actor | None) -> str:
-        """The impersonation headers. Without `proof` they have no extra, which needs a permission of its own."""
+        """The impersonation headers. They have the extra only if the caller has the permission for it."""
         if actor is None:
             return ""
-        return self.protection.proof or ("" if actor.identity == CALLER else f"Impersonate-User: {actor.identity.user}\r\n")
+        if actor.identity == CALLER:
+            return self.protection.proof
+        return super().acting(actor) if self.protection.proof else f"Impersonate-User: {actor.identity.user}\r\n"
 
     async def get(
         self, resource: Resource, namespace: str, name: str, *, actor: Actor | None = None, metadata: bool = False

@@ -98,6 +98,15 @@ def test_a_caller_that_has_lost_the_extra_is_told_why_it_is_refused(installed: S
     assert result.warnings[0].startswith("the targets are protected, and the caller can no longer change them: grant")
 
 
+def test_a_target_is_pruned_as_the_service_account_that_applied_it(installed: Shop) -> None:
+    """The new ServiceAccount has no permissions."""
+    shop, owner = installed, installed.owner()
+    shop.stage.service_account("new")
+    shop.reconcile(owner, PROTECTING, service_account=f"{shop.home}/{shop.stage.account.name}")
+    assert shop.reconcile(owner, service_account=f"{shop.home}/new").ready
+    assert shop.names() == []
+
+
 def test_the_controller_leaves_the_targets_and_the_inventory_of_an_owner(installed: Shop, many: Group) -> None:
     """Neither its sweep nor a parent that stops sharing a target unlocks or deletes anything."""
     shop, controller = installed, installed.stage.manager()
