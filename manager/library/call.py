@@ -132,7 +132,7 @@ class Call:
                 done.records, done.requeue_after = (), backoff(Blocked(problem.reason, ""), attempt, 0.0)
                 return
             if result.finished:
-                done.finish("all targets are pruned", ready=True)
+                done.finish("; ".join(done.warnings) or "all targets are pruned", ready=True)
             else:
                 done.requeue_after = report.requeue_after(
                     result, done.records, report.attempts(parent, _now(), is_ready=done.ready)

@@ -42,7 +42,7 @@ def ready_condition(facts: StatusInput) -> Manifest:
     if hold is None and facts.parent.deleting and all(record.ok for record in facts.records.values()):
         left = [str(key) for key in sorted(facts.records)]
         waiting = f"waiting for the deletion of {counted(len(left), 'target')}: {listing(left)}"
-        hold = Blocked(Reason.DELETING, waiting if left else "all targets are pruned")
+        hold = Blocked(Reason.DELETING, waiting if left else "; ".join(facts.hints) or "all targets are pruned")
     status = facts.parent.status | {"observedGeneration": (before or {}).get("observedGeneration")}
     parent = Parent(facts.parent.kind, facts.parent.object | {"status": status})
     return conditions(replace(facts, parent=parent, hold=hold, problems=()), [before] if before else [])[0]

@@ -3,14 +3,16 @@
 import asyncio
 from base64 import b64encode
 from dataclasses import replace
+from datetime import datetime, timedelta
 
 import pytest
 
 import copyhold
 from apis.meta import FINALIZER, PROTECTED
 from copyhold import Group, Policy
-from tests.support.api import Manifest, ref
+from tests.support.api import Manifest, eventually, ref
 from tests.support.library import GROUP, OPEN, TARGET_RULES, Request, Shop, define, definition, secret
+from tests.support.rbac import allowed
 from tests.support.stage import config_map
 
 
@@ -229,6 +231,27 @@ def test_a_service_account_is_impersonated_without_the_extra(shop: Shop) -> None
     assert shop.reconcile(shop.delete(owner)).finalized is False  # the caller itself may not even read the target
     assert shop.reconcile(owner, service_account=account).finalized
     assert shop.names() == []
+
+
+def test_a_deleted_owner_gives_up_after_its_service_account_is_deleted(shop: Shop, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The grace period counts from the deletion of the owner, because a call keeps no state."""
+    space = shop.stage.namespace("deployer")
+    shop.stage.grant(shop.stage.service_account("deployer", space), TARGET_RULES, shop.home)
+    binding, owner, account = shop.stage.made[-1], shop.owner(), f"{space}/deployer"
+    shop.reconcile(owner, maps("a"), service_account=account)
+    for each in (binding, ref("v1", "ServiceAccount", "deployer", space)):
+        shop.stage.delete(each)
+    user = f"system:serviceaccount:{space}:deployer"
+    eventually(lambda: not allowed(shop.api, user, verb="delete", resource="configmaps", namespace=shop.home))
+    deleted = shop.delete(owner)
+    start = datetime.fromisoformat(deleted["metadata"]["deletionTimestamp"])
+    monkeypatch.setattr("manager.library.call._now", lambda: start + timedelta(seconds=59))
+    assert [item.reason for item in shop.reconcile(deleted, service_account=account).items] == ["AccountMissing"]
+    monkeypatch.setattr("manager.library.call._now", lambda: start + timedelta(seconds=60))
+    result = shop.reconcile(deleted, service_account=account)
+    assert (result.finalized, shop.api.get(owner).status, shop.names()) == (True, 404, ["a"])
+    assert f"copyhold release ConfigMap a --namespace {shop.home}" in result.warnings[0]
+    assert result.message == result.warnings[0]
 
 
 def test_a_deleted_owner_waits_for_its_targets_and_outlives_the_cleanup(shop: Shop) -> None:
