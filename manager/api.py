@@ -255,7 +255,7 @@ def _item(record: Record) -> Item:
 def _written(outcome: Outcome) -> Change:
     decision = outcome.decision
     action = Verb.APPLY if decision.verb == Verb.SKIP else decision.verb  # only Copyhold's labels and annotations changed
-    return Change(*_names(decision.ref), cast(Action, str(action)), str(decision.reason))
+    return Change(*_names(decision.source.ref), cast(Action, str(action)), str(decision.reason))
 
 
 def _planned(target: PlannedTarget) -> Change:
@@ -265,4 +265,4 @@ def _planned(target: PlannedTarget) -> Change:
     owners = ", ".join(sorted(set(preview.taken.values())))
     taken = f"the fields are owned by field manager {owners}: remove them from the target, or set force=True"
     message = (target.message or taken) if action in ("Conflict", "Fail") else ""
-    return Change(*_names(target.decision.ref), cast(Action, action), str(target.reason), message, tuple(paths))
+    return Change(*_names(target.decision.source.ref), cast(Action, action), str(target.reason), message, tuple(paths))

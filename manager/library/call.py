@@ -182,7 +182,7 @@ class Call:
 
         def settled(_state: ParentState, outcome: Outcome) -> None:
             if outcome.decision.item.desired is not None:
-                wanted[outcome.decision.key] = outcome.decision.ref
+                wanted[outcome.decision.key] = outcome.decision.source.ref
             if outcome.wrote:
                 done.writes.append(outcome)
 

@@ -46,9 +46,7 @@ def proof_for(owner: Owner) -> str:
 
 def resource_for(decision: Decision) -> Resource:
     """The resource of a target, from its manifest or else from its record."""
-    source = decision.item.desired or decision.item.record
-    assert source is not None  # noqa: S101 - an item is desired, recorded or both
-    return resource_of(source)
+    return resource_of(decision.source)
 
 
 async def write(cluster: Cluster, owner: Owner, decision: Decision) -> tuple[Decision, Applied]:

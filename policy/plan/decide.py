@@ -30,7 +30,7 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from apis.intent import Creation, Deletion
-from apis.meta import Key, Manifest, Ref
+from apis.meta import Key, Manifest
 from apis.problems import Problem
 from apis.reasons import Reason
 from apis.record import Record
@@ -129,11 +129,11 @@ class Decision:
         return self.item.key
 
     @property
-    def ref(self) -> Ref:
-        """The reference to the target, from its manifest or else from its record."""
+    def source(self) -> Desired | Record:
+        """What describes the target: its manifest, or else its record."""
         source = self.item.desired or self.item.record
         assert source is not None  # noqa: S101 - an item is desired, recorded or both
-        return source.ref
+        return source
 
     @property
     def joins(self) -> bool:

@@ -66,9 +66,8 @@ def _has_unowned_keys(decision: Decision) -> bool:
 
 def reclaimed_entries(decision: Decision, owner: Owner, found: Manifest) -> Entries:
     """The managedFields of a restored or wiped target, with the parent's entry rebuilt."""
-    desired, source = decision.item.desired, decision.item.desired or decision.item.record
-    assert source is not None  # noqa: S101 - an item is desired, recorded or both
-    manifest = {"apiVersion": source.ref.api_version} if desired is None else desired.manifest
+    desired = decision.item.desired
+    manifest = {"apiVersion": decision.source.ref.api_version} if desired is None else desired.manifest
     return reclaimed(found, owner.manager, decision.former or owner.parent, manifest, created=decision.created)
 
 
