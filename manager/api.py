@@ -9,13 +9,14 @@ from typing import Any, Literal, cast
 from weakref import WeakValueDictionary
 
 from apis import intent
+from apis.copyhold.policy import ResourcePolicy
 from apis.meta import Ref
 from apis.problems import Stale
 from apis.record import Record
 from manager.inspect.plan_report import PlannedTarget
 from manager.kube.client import ApiCluster
 from manager.kube.config import load
-from manager.library.arguments import given_owner, identity_of, manifest_of, policy_of
+from manager.library.arguments import check_policy, given_owner, identity_of, manifest_of
 from manager.library.call import Call, Report
 from manager.library.errors import ConfigError, Error, Forbidden, InvalidInput, InvalidOwner, Unavailable, translated
 from manager.reconcile.executor import Outcome
@@ -72,10 +73,10 @@ class Policy:
     def __post_init__(self) -> None:
         if isinstance(self.merge_lists, Iterable) and not isinstance(self.merge_lists, str):
             object.__setattr__(self, "merge_lists", tuple(self.merge_lists))
-        self._lower()
+        check_policy(self._values())
 
-    def _lower(self) -> intent.Policy:
-        return policy_of({each.name: getattr(self, each.name) for each in fields(self)})
+    def _values(self) -> dict[str, object]:
+        return {each.name: getattr(self, each.name) for each in fields(self)}
 
 
 @dataclass(frozen=True, slots=True)
@@ -241,7 +242,8 @@ async def connect(kubeconfig: str | os.PathLike[str] | None = None, *, context: 
 
 def _lower(group: Group, index: int, namespace: str) -> intent.Group:
     targets = tuple(manifest_of(each, ("groups", index, "targets", at), namespace) for at, each in enumerate(group.targets))
-    return intent.Group(group.name, group.policy._lower(), rendered=targets, place=f"groups[{index}]")
+    policy = ResourcePolicy.model_validate(group.policy._values()).lower()
+    return intent.Group(group.name, policy, rendered=targets, place=f"groups[{index}]")
 
 
 def _names(ref: Ref) -> tuple[str, str, str, str]:

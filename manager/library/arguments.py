@@ -10,7 +10,7 @@ from typing import Any
 from pydantic import ValidationError
 
 from apis.copyhold.policy import ResourcePolicy
-from apis.intent import CALLER, Identity, Policy
+from apis.intent import CALLER, Identity
 from apis.invalid import path
 from apis.kind import find
 from apis.meta import GROUP, Manifest, Ref
@@ -60,12 +60,11 @@ def given_owner(owner: object) -> GivenOwner:
     return GivenOwner(ref, metadata.get("uid") or "", metadata.get("generation") or 0, bool(metadata.get("deletionTimestamp")))
 
 
-def policy_of(values: Mapping[str, object]) -> Policy:
-    """The policy with these fields, if the CRD would accept them. Raises InvalidInput."""
+def check_policy(values: Mapping[str, object]) -> None:
+    """Raise InvalidInput unless the CRD would accept these fields of a policy."""
     for name, value in values.items():
         if not _is_accepted(name, value):
             raise InvalidInput(f"Policy: {name} must be {_POLICY_VALUES.get(name, 'True or False')}")
-    return ResourcePolicy.model_validate(values).lower()
 
 
 def _is_accepted(name: str, value: object) -> bool:

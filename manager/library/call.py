@@ -20,7 +20,7 @@ from manager.kube.interfaces import Resource
 from manager.library import errors, report
 from manager.library.arguments import GivenOwner
 from manager.library.cluster import OwnerCluster
-from manager.library.loading import is_large, is_lost, load
+from manager.library.loading import is_large, is_lost, load, stated_keys
 from manager.library.protection import find_protection, is_installed
 from manager.library.scheduler import SingleCall
 from manager.reconcile.apply import set_finalizer
@@ -38,7 +38,6 @@ from manager.render.coercion import Schemas
 from policy.inventory import INLINE
 from policy.kube.timestamps import format_time, parse_time
 from policy.owner_status import ITEMS, ready_in
-from policy.plan.backoff import backoff
 from policy.plan.decide import Decision, Owner, Verb
 from policy.plan.deletion import keeping_targets
 from policy.ssa.ownership import library_prefix
@@ -105,7 +104,7 @@ class Call:
                 proposal = await propose(plan_ctx, parent, state.records, PlanRequest(_now()))
         except (Blocked, Invalid) as problem:
             return [], [(parent.ref, problem)]
-        if not parent.deleting and is_large(parent.intent()) and not await is_installed(cluster):
+        if not parent.deleting and is_large(stated_keys(parent.intent())) and not await is_installed(cluster):
             return [], [(parent.ref, Blocked(Reason.KIND_UNKNOWN, NOT_INSTALLED))]
         plan = keeping_targets(proposal.plan, parent)
         targets = await asyncio.gather(*(_preview(cluster, each, plan.owner) for each in plan.decisions))
@@ -129,10 +128,10 @@ class Call:
                 result = await self._reconcile(cluster, parent, done, attempt)
             except (Blocked, Invalid) as problem:
                 done.show(await _halt(cluster, parent, problem))
-                done.records, done.requeue_after = (), backoff(Blocked(problem.reason, ""), attempt, 0.0)
+                done.records, done.requeue_after = (), report.poll_delay(attempt)
                 return
             if result.finished:
-                done.finish("; ".join(done.warnings) or "all targets are pruned", ready=True)
+                done.finish(report.finalized_message(done.warnings), ready=True)
             else:
                 done.requeue_after = report.requeue_after(
                     result, done.records, report.attempts(parent, _now(), is_ready=done.ready)

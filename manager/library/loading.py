@@ -34,15 +34,14 @@ from policy.tenancy import Tenancy
 async def load(cluster: Cluster, schemas: Schemas, parent: Parent) -> tuple[PlanContext, ParentState]:
     """Only reads. Raises Blocked if the inventory cannot be read, Stale and Unavailable."""
     inventory, intent = await Inventory.load(cluster, parent), parent.intent()
+    wanted = stated_keys(intent)
     # New targets are recorded before the old ones are pruned, and a few targets must not need TargetRecords for that.
-    inventory.any_count = not is_large(intent) and "records" not in parent.status
+    inventory.any_count = not is_large(wanted) and "records" not in parent.status
     plan_ctx = PlanContext(
         reader=cluster,
         renderer=ConditionsOnly(),
         schemas=schemas,
-        tenancy=Tenancy(
-            {}, await _namespaces(cluster, {key.namespace for key in (*inventory.records, *_stated_keys(intent))} - {""})
-        ),
+        tenancy=Tenancy({}, await _namespaces(cluster, {key.namespace for key in (*inventory.records, *wanted)} - {""})),
         accounts=Accounts(allowed=frozenset(filter(None, [intent.identity]))),  # RBAC decides whom the caller may impersonate
         index=TargetIndex(),
         exists=lambda _uid: True,
@@ -54,12 +53,12 @@ async def load(cluster: Cluster, schemas: Schemas, parent: Parent) -> tuple[Plan
     return plan_ctx, ParentState(parent, inventory, records)
 
 
-def is_large(intent: Intent) -> bool:
-    """Whether the targets need TargetRecords."""
-    return len(_stated_keys(intent)) > policy.inventory.INLINE
+def is_large(wanted: set[Key]) -> bool:
+    """Whether these targets need TargetRecords."""
+    return len(wanted) > policy.inventory.INLINE
 
 
-def _stated_keys(intent: Intent) -> set[Key]:
+def stated_keys(intent: Intent) -> set[Key]:
     """The identities that the targets state."""
     keys: set[Key] = set()
     for manifest in (each for group in intent.groups for each in group.rendered):

@@ -42,10 +42,15 @@ def ready_condition(facts: StatusInput) -> Manifest:
     if hold is None and facts.parent.deleting and all(record.ok for record in facts.records.values()):
         left = [str(key) for key in sorted(facts.records)]
         waiting = f"waiting for the deletion of {counted(len(left), 'target')}: {listing(left)}"
-        hold = Blocked(Reason.DELETING, waiting if left else "; ".join(facts.hints) or "all targets are pruned")
+        hold = Blocked(Reason.DELETING, waiting if left else finalized_message(facts.hints))
     status = facts.parent.status | {"observedGeneration": (before or {}).get("observedGeneration")}
     parent = Parent(facts.parent.kind, facts.parent.object | {"status": status})
     return conditions(replace(facts, parent=parent, hold=hold, problems=()), [before] if before else [])[0]
+
+
+def finalized_message(warnings: Iterable[str]) -> str:
+    """The message of a deleted owner without records. A warning names the targets that are left behind."""
+    return "; ".join(warnings) or "all targets are pruned"
 
 
 def attempts(parent: Parent, now: datetime, *, is_ready: bool = False) -> int:
@@ -62,8 +67,13 @@ def attempts(parent: Parent, now: datetime, *, is_ready: bool = False) -> int:
     return max(int(age), 1).bit_length() - 1
 
 
+def poll_delay(attempt: int) -> float | None:
+    """Seconds until the next call while another user must act."""
+    return backoff(Blocked(Reason.WAITING, ""), attempt, 0.0)
+
+
 def requeue_after(result: Result, records: Iterable[Record], attempt: int) -> float | None:
     """Seconds until the next call. Where the controller would wait for a watch event, the caller must poll."""
     unsettled = (each.reason == Reason.TERMINATING or (not each.ok and each.reason not in AUTHOR) for each in records)
-    poll = backoff(Blocked(Reason.WAITING, ""), attempt, 0.0) if any(unsettled) else None
+    poll = poll_delay(attempt) if any(unsettled) else None
     return min([*result.after.values(), *([] if poll is None else [poll])], default=None)
