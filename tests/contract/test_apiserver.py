@@ -1096,7 +1096,7 @@ def test_a_watch_may_send_the_initial_state(api: Api, namespace: str) -> None:
     with api.watch("v1", "ConfigMap", namespace, **query) as events:
         first, mark = next(events), next(events)
         api.merge_patch(made, {"data": {"a": "2"}}).expect(200)
-        change = next(events)
+        change = next(each for each in events if each.type != "BOOKMARK")  # the server may send a bookmark at any time
     assert (first.type, first.object) == ("ADDED", made)
     assert (mark.type, mark.object["kind"]) == ("BOOKMARK", "ConfigMap")
     assert mark.object["metadata"]["annotations"] == {"k8s.io/initial-events-end": "true"}
