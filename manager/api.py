@@ -177,7 +177,8 @@ class Manager:
         with translated(InvalidInput):
             targets, problems = await self._call(owner, groups, service_account).plan()
         failed = [Change(*_names(ref), "Fail", str(problem.reason), str(problem)) for ref, problem in problems]
-        return failed + [_planned(target) for target in targets if target.count not in ("unchanged", "skipped")]
+        planned = [_planned(target) for target in targets if target.count not in ("unchanged", "skipped")]
+        return [*dict.fromkeys(failed), *planned]  # each manifest of a duplicate target has the same problem
 
     async def reconcile(self, owner: Mapping[str, Any], groups: Iterable[Group], *, service_account: str | None = None) -> Result:
         """Apply the groups, prune the owner's other targets, and write its inventory and Ready condition.

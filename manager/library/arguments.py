@@ -89,6 +89,8 @@ def manifest_of(target: object, place: tuple[int | str, ...], namespace: str) ->
     if not isinstance(target, Mapping):
         raise InvalidInput(f"{path(place)}: the target has the type {type(target).__name__}: pass a mapping; {_MODELS}")
     manifest: Manifest = _plain(target, place)
+    if str(manifest.get("kind")).endswith("List") and isinstance(manifest.get("items"), list):
+        raise InvalidInput(f"{path(place)}: the target is a list of objects: pass its items as the targets")
     if namespace and isinstance(metadata := manifest.get("metadata"), dict) and metadata.get("namespace") in (None, ""):
         metadata["namespace"] = namespace  # the planner removes it from a cluster-scoped object
     return manifest

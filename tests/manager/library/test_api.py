@@ -77,6 +77,8 @@ def test_a_policy_has_the_fields_and_defaults_of_the_crd() -> None:
         (lambda: identity_of("deployer"), "write NAMESPACE/NAME"),
         (lambda: identity_of("shop/a\r\nImpersonate-Group: b"), "write NAMESPACE/NAME"),
         (lambda: manifest_of("kind: Secret", ("t", 0), ""), "t[0]: the target has the type str"),
+        (lambda: manifest_of({"kind": "List", "items": []}, ("t", 0), ""), "t[0]: the target is a list of objects"),
+        (lambda: manifest_of({"kind": "SecretList", "metadata": {}, "items": [{}]}, ("t", 0), ""), "pass its items"),
         (
             lambda: manifest_of({"data": {"key": b"hunter2"}}, ("t", 0), ""),
             "t[0].data.key: this value of type bytes cannot be sent",

@@ -154,7 +154,7 @@ def test_nothing_is_pruned_while_a_group_is_invalid(shop: Shop, group: Group, sa
     """Guarantee 3. The message names the place in the arguments."""
     owner = shop.owner()
     shop.reconcile(owner, maps("old"))
-    assert any(says in change.message for change in shop.plan(owner, Group("empty"), group) if change.action == "Fail")
+    assert [change.action for change in shop.plan(owner, Group("empty"), group) if says in change.message] == ["Fail"]
     result = shop.settled(owner, Group("empty"), group)
     assert (result.ready, result.requeue_after is not None, shop.names()) == (False, retried, ["old"])
     assert says in result.message
