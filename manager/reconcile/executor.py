@@ -32,7 +32,7 @@ from policy.plan.records import joined_record, settle
 from policy.plan.write_options import has_merged, marks_update, member
 from policy.ssa.entries import pinned
 from policy.ssa.merge_lists import leave
-from policy.ssa.ownership import Live, field_manager, observe, orphan_patch
+from policy.ssa.ownership import Live, field_manager, is_library, observe, orphan_patch, without_owner
 from policy.ssa.payload import identity_only, marks_only
 
 MAX_CONCURRENT_WRITES = 24
@@ -341,6 +341,8 @@ async def _orphan(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
     if live is not None and owner.finalizer and observe(found).retention != live.retention:
         raise Stale(f"the deletion policy of {key} changed after it was planned")
     operations = orphan_patch(found, owner.manager, exists=options.exists)
+    if decision.verb == Verb.ORPHAN and is_library(owner.manager):
+        operations += without_owner(found, owner.parent)  # otherwise the garbage collector deletes the target with the owner
     if len(operations) > 1:
         found = await options.cluster.json_patch(
             resource, key.namespace, key.name, operations, actor=actor_for(owner), proof=proof_for(owner)

@@ -20,6 +20,7 @@ from manager.reconcile.sources import Inputs, Source
 from policy.account import Accounts, account
 from policy.plan.apply_condition import uses_now
 from policy.plan.decide import Item, Owner, decide
+from policy.plan.deletion import blocked_by
 from policy.plan.former_hooks import sparing_hooks
 from policy.plan.gate import Open, gate
 from policy.plan.hints import Finding, ScopeHints, scope_hints
@@ -124,6 +125,7 @@ def owner_of(parent: Parent, identity: Identity | None, accounts: Accounts | Non
         finalizer=parent.kind.target_finalizer,
         title=origin_title(parent),
         controller_namespace=accounts.manager_namespace if accounts else "",
+        blocks=blocked_by(parent) if parent.deleting else frozenset(),
     )
 
 

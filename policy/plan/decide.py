@@ -93,6 +93,7 @@ class Owner:
     final: bool = False
     title: str = ""
     controller_namespace: str = ""
+    blocks: frozenset[Key] = frozenset()  # the objects whose deletion waits for that of the parent
 
 
 @dataclass(frozen=True, slots=True)

@@ -3,6 +3,7 @@
 from dataclasses import replace
 
 from apis.kind import Parent
+from apis.meta import Key
 from policy.plan.decide import PRUNES, Verb
 from policy.plan.order import Plan
 
@@ -13,6 +14,13 @@ ORPHANING = "orphan"
 def lacks_finalizer(parent: Parent) -> bool:
     """Whether a parent has an inventory but no finalizer, as after `kubectl replace`, and can still get one."""
     return bool(parent.status.get("size")) and not parent.deleting and parent.kind.finalizer not in parent.finalizers
+
+
+def blocked_by(parent: Parent) -> frozenset[Key]:
+    """The objects that Kubernetes cannot remove while the parent has its finalizer: the parent, its CRD and its Namespace."""
+    crd = Key("apiextensions.k8s.io", "CustomResourceDefinition", "", f"{parent.kind.plural}.{parent.kind.group}")
+    namespaces = [Key("", "Namespace", "", parent.namespace)] if parent.namespace else []
+    return frozenset({parent.ref.key, crd, *namespaces})
 
 
 def keeping_targets(plan: Plan, parent: Parent) -> Plan:

@@ -77,6 +77,8 @@ def _let_go(decision: Decision, owner: Owner) -> Record | None:
             return replace(record, ok=False, reason=reading.reason, message=_cut(f"{reading}{hint}"))
         return record
     waits = decision.reason in (Reason.TERMINATING, Reason.DELETING)
+    if waits and decision.key in owner.blocks:
+        return None  # otherwise the parent and the target would wait for each other
     return replace(record, ok=waits, reason=decision.reason, message=_cut(decision.message))
 
 

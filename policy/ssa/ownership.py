@@ -279,11 +279,16 @@ def disowning(manifest: Manifest, holder: str, *, exists: Callable[[str], bool])
     Those to the parent itself; and to other objects of ours, as a Template, unless another living parent holds the object.
     """
     alone = not any(may_exist(hold.manager, exists) for hold in observe(manifest).others(holder))
+    return without_owner(manifest, holder.rpartition("/")[2], copyhold_kinds=alone)
+
+
+def without_owner(manifest: Manifest, uid: str, *, copyhold_kinds: bool = False) -> list[Manifest]:
+    """The operations that remove the owner reference with this UID, and optionally those to all kinds of Copyhold."""
     owners = manifest["metadata"].get("ownerReferences") or []
     operations: list[Manifest] = []
     for index in reversed(range(len(owners))):
         group, _ = split_api_version(owners[index]["apiVersion"])
-        if owners[index]["uid"] == holder.rpartition("/")[2] or (alone and find(group, owners[index]["kind"]) is not None):
+        if owners[index]["uid"] == uid or (copyhold_kinds and find(group, owners[index]["kind"]) is not None):
             path = f"/metadata/ownerReferences/{index}"
             operations += [{"op": "test", "path": f"{path}/uid", "value": owners[index]["uid"]}, {"op": "remove", "path": path}]
     return operations
