@@ -18,7 +18,7 @@ def lacks_finalizer(parent: Parent) -> bool:
 
 def blocked_by(parent: Parent) -> frozenset[Key]:
     """The objects that Kubernetes cannot remove while the parent has its finalizer: the parent, its CRD and its Namespace."""
-    crd = Key("apiextensions.k8s.io", "CustomResourceDefinition", "", f"{parent.kind.plural}.{parent.kind.group}")
+    crd = Key("apiextensions.k8s.io", "CustomResourceDefinition", "", parent.kind.crd_name)
     namespaces = [Key("", "Namespace", "", parent.namespace)] if parent.namespace else []
     return frozenset({parent.ref.key, crd, *namespaces})
 
