@@ -3,29 +3,34 @@
 import argparse
 import asyncio
 import sys
+from functools import partial
 
 import uvloop
 
+from bench import scale
 from bench.expressions import measure as measure_expressions
-from bench.fanout import Shape, measure
 from bench.gotemplates import measure as measure_gotemplates
 from bench.permits import measure as measure_permits
 from bench.servers import compare
+from bench.shapes import Shape
 from bench.stand import Stand
 from bench.templates import measure as measure_templates
 from tests.realserver.assets import find
 from tests.realserver.server import RealServer
 from tests.support.embedded import EmbeddedServer
 
+PARTS = ("wide", "small", "stall", "largest")
+
 
 def main() -> int:
     """Parse, run, print."""
     parser = argparse.ArgumentParser(prog="python -m bench", description=__doc__)
-    parser.add_argument("--namespaces", type=int, default=200)
-    parser.add_argument("--targets", type=int, default=10, help="per namespace")
+    parser.add_argument("--only", nargs="+", choices=PARTS, default=PARTS, help="the measurements of the controller to run")
+    parser.add_argument("--namespaces", type=int, default=2000, help="namespaces of the largest parent")
+    parser.add_argument("--targets", type=int, default=10, help="targets per namespace in the comparisons of two sizes")
     parser.add_argument("--idle", type=float, default=60.0, help="duration of the idle measurement, in seconds")
-    parser.add_argument("--large", type=int, default=40, help="targets per namespace in the memory measurement; 0 skips it")
-    parser.add_argument("--objects", type=int, default=10_000, help="objects in the comparison of servers; 0 skips it")
+    parser.add_argument("--large", type=int, default=50, help="targets per namespace of the largest parent; 0 skips it")
+    parser.add_argument("--objects", type=int, default=10_000, help="objects in the comparison of servers")
     parser.add_argument("--servers", action="store_true", help="only compare the embedded and the real API server")
     parser.add_argument("--cel", action="store_true", help="only compare Copyhold's CEL engine with other engines")
     parser.add_argument("--permits", action="store_true", help="only measure how fast expired permits are revoked")
@@ -47,15 +52,26 @@ def main() -> int:
     if arguments.cel:
         measure_expressions(_say)
         return 0
-    shape = Shape(arguments.namespaces, arguments.targets, arguments.idle, arguments.large)
-    if arguments.objects:
+    if arguments.servers:
         with EmbeddedServer() as embedded, RealServer(find()) as real, _runner() as runner:
             servers = {"embedded": (embedded.access, embedded.pids), "real": (real.access, real.pids)}
             runner.run(compare(servers, arguments.objects, _say))
-    if not arguments.servers:
-        with RealServer(find()) as server, _runner() as runner:
-            runner.run(measure(Stand(server.access), shape, _say))
+        return 0
+    with _runner() as runner:
+        runner.run(_measure_controller(arguments))
     return 0
+
+
+async def _measure_controller(arguments: argparse.Namespace) -> None:
+    wide, small = (partial(Shape, wide, targets=arguments.targets) for wide in (True, False))
+    if "wide" in arguments.only:
+        await scale.compare(wide(1, 100), wide(1, 1000), _say)
+    if "small" in arguments.only:
+        await scale.compare(small(50, 50), small(500, 500), _say)
+    if "stall" in arguments.only:
+        await scale.stall(_say)
+    if "largest" in arguments.only and arguments.large:
+        await scale.largest(wide(1, arguments.namespaces, targets=arguments.large), arguments.idle, _say)
 
 
 def _runner() -> asyncio.Runner:

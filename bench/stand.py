@@ -6,11 +6,11 @@ import sys
 import tempfile
 import urllib.request
 from collections import Counter
-from collections.abc import AsyncIterator, Mapping
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
 from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
-from time import perf_counter
+from time import clock_gettime, perf_counter
 from typing import Any
 
 import orjson
@@ -31,6 +31,7 @@ CONFIG_MAPS = Resource("", "v1", "ConfigMap", "configmaps", namespaced=True)
 PARENTS = Resource("copyhold.dev", "v1alpha1", "GlobalTenantResource", "globaltenantresources", namespaced=False)
 RUNNER = Identity("platform", "runner")
 TENANT = "bench"
+WIDTH = 16  # concurrent requests of the bare loop
 READS = ('verb="GET"', 'verb="WATCH"', 'reviews"')  # a review is a question that is posted, and stores nothing
 
 
@@ -45,17 +46,36 @@ class Process:
         """Megabytes that the manager process holds."""
         return resident(self.pid)
 
+    @property
+    def pids(self) -> list[int]:
+        """The controller and its render workers."""
+        return [self.pid, *map(int, Path(f"/proc/{self.pid}/task/{self.pid}/children").read_text().split())]
+
     def workers(self) -> list[float]:
         """Megabytes that each of its render workers holds."""
-        children = Path(f"/proc/{self.pid}/task/{self.pid}/children").read_text().split()
-        return [resident(int(child)) for child in children]
+        return [resident(child) for child in self.pids[1:]]
+
+    def peak(self) -> float:
+        """The highest resident memory of the controller and of its workers so far, in megabytes."""
+        return sum(resident(pid, "VmHWM") for pid in self.pids)
+
+    def cpu(self) -> float:
+        """The CPU seconds of the controller and its workers so far."""
+        return sum(map(cpu_seconds, self.pids))
+
+    async def quiet(self, seconds: float = 1.0) -> None:
+        """Wait until the controller has been nearly idle for this long."""
+        before = -seconds
+        while (now := self.cpu()) - before > seconds * 0.05:
+            before = now
+            await asyncio.sleep(seconds)
 
     def writes(self) -> float:
         """Requests that write, but for Leases, since it started."""
         counted = (line for line in self._metrics() if line.startswith("copyhold_requests_total{"))
         return sum(float(line.rpartition(" ")[2]) for line in counted if _is_write(line))
 
-    def written(self) -> Mapping[str, int]:
+    def written(self) -> Counter[str]:
         """The same by resource, Leases too."""
         found: Counter[str] = Counter()
         for line in self._metrics():
@@ -77,10 +97,26 @@ def _is_write(line: str) -> bool:
     return not any(word in line for word in (*READS, 'resource="leases"'))
 
 
-def resident(pid: int) -> float:
+def cpu_seconds(pid: int) -> float:
+    """The CPU time of a process, from its POSIX clock. /proc counts only in steps of 10 ms."""
+    return clock_gettime(~pid << 3 | 2)
+
+
+async def concurrently(action: Callable[[Any], Awaitable[object]], items: Iterable[Any]) -> None:
+    """Run an action for each item, `WIDTH` at a time."""
+    waiting = iter(items)
+
+    async def work() -> None:
+        for item in waiting:
+            await action(item)
+
+    await asyncio.gather(*(work() for _ in range(WIDTH)))
+
+
+def resident(pid: int, field: str = "VmRSS") -> float:
     """Megabytes that a process holds."""
     status = Path(f"/proc/{pid}/status").read_text().splitlines()
-    return next(int(line.split()[1]) / 1024 for line in status if line.startswith("VmRSS"))
+    return next(int(line.split()[1]) / 1024 for line in status if line.startswith(field))
 
 
 class Stand:
@@ -98,15 +134,15 @@ class Stand:
         for name in yaml.safe_load((FOLDER / "kustomization.yaml").read_text())["resources"]:
             for manifest in yaml.safe_load_all((FOLDER / name).read_text()):
                 await self.apply(manifest)
-        await self.apply(_plain("v1", "Namespace", RUNNER.namespace))
-        await self.apply(_plain("v1", "ServiceAccount", RUNNER.name, namespace=RUNNER.namespace))
-        binding = _plain("rbac.authorization.k8s.io/v1", "ClusterRoleBinding", "bench-runner")
+        await self.apply(manifest_of("v1", "Namespace", RUNNER.namespace))
+        await self.apply(manifest_of("v1", "ServiceAccount", RUNNER.name, namespace=RUNNER.namespace))
+        binding = manifest_of("rbac.authorization.k8s.io/v1", "ClusterRoleBinding", "bench-runner")
         binding["roleRef"] = {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "cluster-admin"}
         binding["subjects"] = [{"kind": "ServiceAccount", "name": RUNNER.name, "namespace": RUNNER.namespace}]
         await self.apply(binding)
         await self.served()
         await self.apply(
-            _plain("copyhold.dev/v1alpha1", "Tenant", TENANT) | {"spec": {"owners": [{"kind": "User", "name": "a"}]}}
+            manifest_of("copyhold.dev/v1alpha1", "Tenant", TENANT) | {"spec": {"owners": [{"kind": "User", "name": "a"}]}}
         )
         names = [f"bench-{number:03}" for number in range(namespaces)]
         await asyncio.gather(*(self.namespace(name) for name in names))
@@ -126,7 +162,7 @@ class Stand:
 
     async def namespace(self, name: str) -> None:
         """A namespace of the tenant."""
-        manifest = _plain("v1", "Namespace", name)
+        manifest = manifest_of("v1", "Namespace", name)
         manifest["metadata"]["labels"] = {"copyhold.dev/tenant": TENANT}
         await self.apply(manifest)
 
@@ -164,7 +200,9 @@ class Stand:
             "serviceAccount": {"name": RUNNER.name, "namespace": RUNNER.namespace},
             "resources": [{"policy": {"protect": protect, "force": force}, "targets": targets}],
         }
-        await self.cluster.create(PARENTS, "", _plain("copyhold.dev/v1alpha1", "GlobalTenantResource", name) | {"spec": spec})
+        await self.cluster.create(
+            PARENTS, "", manifest_of("copyhold.dev/v1alpha1", "GlobalTenantResource", name) | {"spec": spec}
+        )
 
     async def ready(self, name: str, size: int, timeout: float = 300.0) -> None:
         """Wait until a parent is Ready with this many targets."""
@@ -189,24 +227,17 @@ class Stand:
             while await self.cluster.get(PARENTS, "", name) is not None:
                 await asyncio.sleep(0.01)
 
-    async def clear(self, namespaces: list[str]) -> None:
-        """Delete every object of the bench."""
-        for name in namespaces:
-            path = f"{CONFIG_MAPS.path(name)}"
-            await self.client.request(
-                "DELETE", path, query="labelSelector=bench", headers="Accept: application/json\r\n", body=None
-            )
 
-
-def target(number: int) -> dict[str, Any]:
+def target(number: int, prefix: str = "settings") -> dict[str, Any]:
     """One of the targets: a ConfigMap with a little templated content."""
-    manifest = _plain("v1", "ConfigMap", f"settings-{number}")
+    manifest = manifest_of("v1", "ConfigMap", f"{prefix}-{number}")
     manifest["metadata"]["labels"] = {"bench": "yes"}
     manifest["data"] = {"where": "{{ namespace.metadata.name }}", "tenant": "{{ tenant.metadata.name }}", "text": "x" * 200}
     return manifest
 
 
-def _plain(api_version: str, kind: str, name: str, namespace: str = "") -> dict[str, Any]:
+def manifest_of(api_version: str, kind: str, name: str, namespace: str = "") -> dict[str, Any]:
+    """An object without content."""
     metadata: dict[str, Any] = {"name": name} | ({"namespace": namespace} if namespace else {})
     return {"apiVersion": api_version, "kind": kind, "metadata": metadata}
 

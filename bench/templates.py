@@ -20,7 +20,7 @@ from apis.crd import crd
 from apis.intent import Family
 from apis.kind import kinds
 from apis.meta import Manifest
-from bench.fanout import plain
+from bench.baseline import plain
 from bench.stand import CONFIG_MAPS, NAMESPACES, RUNNER, Process, Stand, target
 from manager.kube.interfaces import Resource
 from tests.support.controller_rbac import FAMILIES
