@@ -31,7 +31,7 @@ TIMEOUT = 40.0
 """Seconds for a request. The API server ends a write after 34 seconds, of which an admission webhook may take 30."""
 
 SPARE_AFTER = 0.5
-"""Seconds for which a request waits for a busy connection before it opens a spare one."""
+"""Seconds after which a request counts as slow, and a waiting one may open a spare connection."""
 
 GATE_PERIOD = 0.25
 """Seconds between two checks of the gate while a write waits for its response."""
@@ -53,7 +53,8 @@ Gate = Callable[[], float | None]
 class Client:
     """Sends requests to one endpoint over `connections` connections. Each stream has its own connection.
 
-    Up to `spare` more are opened for requests that wait behind slow ones.
+    Up to `spare` more are opened for requests that wait behind slow ones. A long line of fast requests opens none, because
+    that would only add load to a busy server.
     """
 
     def __init__(self, endpoint: Endpoint, *, connections: int = CONNECTIONS, spare: int = 0, gate: Gate | None = None) -> None:
@@ -69,6 +70,7 @@ class Client:
         self._waiters: deque[asyncio.Future[Connection | None]] = deque()
         self._slots = 0  # connections that are open or being opened
         self._closing = False
+        self._sparing: asyncio.Handle | None = None
         self._change: asyncio.Event | None = None
         self._urgent: Client | None = None
 
@@ -251,7 +253,8 @@ class Client:
         """The next connection that comes free, or None for the right to open one."""
         waiter: asyncio.Future[Connection | None] = loop.create_future()
         self._waiters.append(waiter)
-        timer = loop.call_later(SPARE_AFTER, self._grant_spare, waiter)
+        if self._spare and self._sparing is None:
+            self._sparing = loop.call_later(SPARE_AFTER, self._grant_spares, loop)
         try:
             async with asyncio.timeout_at(deadline):
                 return await waiter
@@ -265,13 +268,14 @@ class Client:
             if isinstance(error, TimeoutError):
                 raise Unavailable(f"{label}: all {self._slots} connections stayed busy") from error
             raise
-        finally:
-            timer.cancel()
 
-    def _grant_spare(self, waiter: asyncio.Future[Connection | None]) -> None:
-        if not waiter.done() and self._slots < self._limit + self._spare:
+    def _grant_spares(self, loop: asyncio.AbstractEventLoop) -> None:
+        """Allow one more connection for each slow request, and check again while requests are waiting."""
+        slow = sum(loop.time() - connection.sent_at >= SPARE_AFTER for connection in self._all)
+        while self._waiters and self._slots < self._limit + min(slow, self._spare):
             self._slots += 1
-            waiter.set_result(None)
+            self._pass_slot()
+        self._sparing = loop.call_later(SPARE_AFTER / 5, self._grant_spares, loop) if self._waiters else None
 
     async def _open(self, loop: asyncio.AbstractEventLoop, label: str, deadline: float) -> Connection:
         """Open a connection in a place that the caller has counted. Once made, the connection gives the place back itself."""

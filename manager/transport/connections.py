@@ -58,6 +58,7 @@ class Connection(asyncio.Protocol):
         "alive",
         "idle_since",
         "made",
+        "sent_at",
         "transport",
         "used",
     )
@@ -77,7 +78,7 @@ class Connection(asyncio.Protocol):
         self._write = False
         self.made = self.alive = False
         self.used = False
-        self.idle_since = 0.0
+        self.idle_since = self.sent_at = 0.0
 
     def send(self, data: bytes, label: str, deadline: float, *, write: bool) -> asyncio.Future[Response]:
         """Send one request; the future gives its Response, or `Dropped` or Unavailable."""
@@ -86,6 +87,7 @@ class Connection(asyncio.Protocol):
         self._label = label
         self._write = write
         self._answered = False
+        self.sent_at = self._loop.time()
         self._timer = self._loop.call_at(deadline, self._expire)
         self.transport.write(data)
         return future

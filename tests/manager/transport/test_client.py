@@ -958,3 +958,19 @@ async def test_a_stream_that_is_cancelled_as_it_connects_waits_for_no_server(
             with pytest.raises(asyncio.CancelledError):
                 await opening
             await asyncio.wait_for(ended.wait(), scaled(2))
+
+
+@on_both_loops
+async def test_no_spare_connection_is_opened_behind_a_request_that_is_not_slow(monkeypatch: pytest.MonkeyPatch) -> None:
+    """All parents share the connections, however many of their requests wait."""
+    monkeypatch.setattr(client_module, "SPARE_AFTER", 3600.0)
+    server = Server()
+    server.script = [server.silent()]
+    async with server, client(server, connections=1, spare=5) as http:
+        requests = [asyncio.ensure_future(http.request("GET", "/")) for _ in range(4)]
+        await server.heard.wait()
+        http._grant_spares(asyncio.get_running_loop())
+        assert http._slots == 1
+        for request in reversed(requests):
+            request.cancel()
+        await asyncio.gather(*requests, return_exceptions=True)
