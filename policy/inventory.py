@@ -14,11 +14,15 @@ This assumes a single writer (the holder of the Lease for the parent). Each writ
 from base64 import b64decode, b64encode
 from binascii import Error as Base64Error
 from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
+from functools import cache
 from hashlib import sha256
-from itertools import accumulate
+from heapq import nsmallest
+from itertools import accumulate, chain
+from operator import attrgetter
+from sys import intern
 from typing import Any
 from zlib import compress, decompressobj
 from zlib import error as ZlibError  # noqa: N812 - an exception, named as one
@@ -31,6 +35,7 @@ from apis.problems import Blocked
 from apis.reasons import Reason
 from apis.record import Record
 from policy.election.membership import stable_hash
+from policy.record_index import RecordIndex
 
 INLINE = 200  # records that a status may hold
 FAILED = 50  # failed items that a status shows beside its shards
@@ -115,25 +120,31 @@ def _record_of(item: Manifest) -> Record:
     status, text = item["status"], item.get
     policy = status["policy"]
     return Record(
-        ref=Ref(text("group", ""), text("version", ""), item["kind"], text("namespace", ""), item["name"]),
-        resource=text("resource", ""),
+        ref=Ref(*map(intern, (text("group", ""), text("version", ""), item["kind"], text("namespace", ""), item["name"]))),
+        resource=intern(text("resource", "")),
         cluster_scoped=status.get("clusterScoped", False),
-        unit=text("unit", ""),
-        tenant=text("tenant", ""),
-        policy=Policy(Creation(policy["creation"]), policy["protect"], policy["force"], Deletion(policy["deletion"])),
-        account=status.get("account", ""),
+        unit=intern(text("unit", "")),
+        tenant=intern(text("tenant", "")),
+        policy=_policy(policy["creation"], policy["protect"], policy["force"], policy["deletion"]),
+        account=intern(status.get("account", "")),
         uid=text("uid", ""),
         created=status.get("created", False),
         pending=status.get("pending", False),
         payload=text("payload", ""),
         fields=text("fields", ""),
         seen=text("seen", ""),
-        last_apply=status.get("lastApply", ""),
+        last_apply=intern(status.get("lastApply", "")),
         ok=status["status"] == "True",
         reason=_reason(status["reason"]),
         message=status.get("message", ""),
         gone=status.get("gone", ""),
     )
+
+
+@cache
+def _policy(creation: str, protect: bool, force: bool, deletion: str) -> Policy:
+    """Records share their policies and, through `intern`, their repeated strings."""
+    return Policy(Creation(creation), protect, force, Deletion(deletion))
 
 
 def _filled(**values: str | bool) -> Manifest:
@@ -224,20 +235,29 @@ class Layout:
         return parts
 
 
-def choose(current: Layout, records: Records, *, inline: bool = True, any_count: bool = False) -> Layout:
+def choose(current: Layout, records: Records, *, inline: bool = True, any_count: bool = False, expected: int = 0) -> Layout:
     """The layout for these records: shards double as they fill and are joined only when three quarters would be empty.
 
     `inline` False is for kinds whose status has no place for items: they have shards from the first record on.
+    During a fan-out, the shards are made for the `expected` number of records, so that they do not double again and again.
     """
     count = len(records)
-    if count == 0 or (inline and (any_count or count <= INLINE)):
+    if count == 0 or (inline and (any_count or max(count, expected) <= INLINE)):
         return Layout()
-    needed = _power_of_two(-(-count // SHARD))
-    kept = needed <= current.shards and 4 * count >= SHARD * current.shards
-    shards = current.shards if kept else needed
+    shards = _shards_for(current, max(count, expected))
     # Back to a split by namespace only when it would be even: not to and fro at the border.
-    bound = SHARD if current.by is ShardBy.NAME else FULL
+    bound = SHARD if current.by is ShardBy.NAME and not expected else FULL
     return Layout(shards, ShardBy.NAMESPACE if _largest(shards, records) <= bound else ShardBy.NAME)
+
+
+def _shards_for(current: Layout, count: int) -> int:
+    needed = _power_of_two(-(-count // SHARD))
+    return current.shards if needed <= current.shards and 4 * count >= SHARD * current.shards else needed
+
+
+def shard_order(namespace: str) -> str:
+    """A sort key that keeps the namespaces of each shard together, for any number of shards."""
+    return f"{stable_hash(namespace):064b}"[::-1]
 
 
 def _largest(shards: int, records: Records) -> int:
@@ -267,17 +287,27 @@ TABLED = (
     12  # the first columns of a row are indices into the table of strings: they repeat; the others are the strings themselves
 )
 
+_COLUMNS = (
+    *("ref.group", "ref.version", "ref.kind", "ref.namespace", "resource", "unit", "tenant", "account", "reason"),
+    *("policy.creation", "policy.deletion", "message"),
+    # Here follows the column of flags.
+    *("ref.name", "uid", "payload", "fields", "seen", "last_apply", "gone"),
+)
+
 
 def encode(name: str, number: int, records: Records) -> Shard:
     """The shard of these records; the same for the same records in any order."""
     ordered = [records[key] for key in sorted(records)]
     limit = _message_limit(ordered)
-    table: dict[str, int] = {}
-    rows = [_row(record, table, limit) for record in ordered]
     # By column, because like beside like deflates best.
-    columns = [list(column) for column in zip(*rows, strict=True)]
+    columns = [list(map(attrgetter(name), ordered)) for name in _COLUMNS] if ordered else []
+    table: dict[str, int] = {}
+    if ordered:
+        columns[TABLED - 1] = [message and cut(message, limit) for message in columns[TABLED - 1]]
+        table = {text: at for at, text in enumerate(dict.fromkeys(chain.from_iterable(zip(*columns[:TABLED], strict=True))))}
+        columns[:TABLED] = [*(list(map(table.__getitem__, column)) for column in columns[:TABLED]), list(map(_flags, ordered))]
     raw = orjson.dumps({"format": FORMAT, "strings": list(table), "columns": columns})
-    return Shard(name, number, len(rows), _digest(raw), b64encode(compress(raw, LEVEL)).decode())
+    return Shard(name, number, len(ordered), _digest(raw), b64encode(compress(raw, LEVEL)).decode())
 
 
 def decode(shard: Shard) -> dict[Key, Record]:
@@ -305,23 +335,9 @@ def decode(shard: Shard) -> dict[Key, Record]:
 Row = tuple[Any, ...]
 
 
-def _row(record: Record, table: dict[str, int], limit: int) -> Row:
-    ref, policy = record.ref, record.policy
-    tabled = (
-        ref.group,
-        ref.version,
-        ref.kind,
-        ref.namespace,
-        record.resource,
-        record.unit,
-        record.tenant,
-        record.account,
-        record.reason.value,
-        policy.creation.value,
-        policy.deletion.value,
-        cut(record.message, limit) if record.message else "",
-    )
-    flags = (
+def _flags(record: Record) -> int:
+    policy = record.policy
+    return (
         record.cluster_scoped
         | record.created << 1
         | record.pending << 2
@@ -329,31 +345,20 @@ def _row(record: Record, table: dict[str, int], limit: int) -> Row:
         | policy.protect << 4
         | policy.force << 5
     )
-    return (
-        *[table.setdefault(text, len(table)) for text in tabled],
-        flags,
-        ref.name,
-        record.uid,
-        record.payload,
-        record.fields,
-        record.seen,
-        record.last_apply,
-        record.gone,
-    )
 
 
 def _record(row: Row, strings: list[str]) -> Record:
-    group, version, kind, namespace, resource, unit, tenant, account, reason, creation, deletion, message = (
-        strings[index] for index in row[:TABLED]
+    group, version, kind, namespace, resource, unit, tenant, account, reason, creation, deletion, message = map(
+        strings.__getitem__, row[:TABLED]
     )
     flags, name, uid, payload, fields, seen, last_apply, gone = row[TABLED:]
     return Record(
-        ref=Ref(group, version, kind, namespace, name),
+        ref=Ref(group, version, kind, namespace, intern(name)),
         resource=resource,
         cluster_scoped=bool(flags & 1),
         unit=unit,
         tenant=tenant,
-        policy=Policy(Creation(creation), bool(flags & 16), bool(flags & 32), Deletion(deletion)),
+        policy=_policy(creation, bool(flags & 16), bool(flags & 32), deletion),
         account=account,
         uid=uid,
         created=bool(flags & 2),
@@ -361,7 +366,7 @@ def _record(row: Row, strings: list[str]) -> Record:
         payload=payload,
         fields=fields,
         seen=seen,
-        last_apply=last_apply,
+        last_apply=intern(last_apply),
         ok=bool(flags & 8),
         reason=_reason(reason),
         message=message,
@@ -439,7 +444,14 @@ def stored_size(value: object) -> int:
 
 
 def plan_write(
-    uid: str, before: StoredInventory, after: Records, *, inline: bool = True, room: int = OBJECT, any_count: bool = False
+    uid: str,
+    before: StoredInventory,
+    after: Records,
+    *,
+    inline: bool = True,
+    room: int = OBJECT,
+    any_count: bool = False,
+    expected: int = 0,
 ) -> WritePlan:
     """The writes that store `after` for parent `uid`. Only changed shards are written.
 
@@ -448,35 +460,59 @@ def plan_write(
     items = status_items(after.values()) if inline and (any_count or len(after) <= INLINE) else []
     # Records return from shards only with room to spare, so that they do not move with every message.
     fits = stored_size(items) <= (room // 2 if before.layout.shards else room)
-    layout = choose(before.layout, after, inline=inline and fits, any_count=any_count)
+    layout = choose(before.layout, after, inline=inline and fits, any_count=any_count, expected=expected)
     drops = () if layout == before.layout else tuple(sorted(before.parts))
     if not layout.shards:
         return WritePlan((), {"size": len(after)} | ({"processedItems": items} if inline else {}), drops, StoredInventory())
-    puts: list[Shard] = []
-    parts: dict[str, StoredShard] = {}
-    listed: list[Manifest] = []
-    for number, records in layout.split(after).items():
-        name = layout.name(uid, number)
-        known = before.parts.get(name)
-        if known is not None and _same(known.records, records):
-            parts[name] = known
+    puts, stored = _rewritten(uid, before, layout, layout.split(after))
+    failed = {key: record for key, record in after.items() if not record.ok}
+    return WritePlan(puts, _index_status(stored, len(after), failed, room if inline else None), drops, stored)
+
+
+def plan_update(
+    uid: str, before: StoredInventory, after: RecordIndex, changed: Collection[Key], *, inline: bool, room: int, expected: int = 0
+) -> WritePlan | None:
+    """The result of `plan_write`, computed only from the shards of the `changed` keys. None if the layout may have to change."""
+    layout, count = before.layout, max(len(after), expected)
+    if len(after) <= INLINE or len(changed) > 2 * FULL or layout.shards != _shards_for(layout, count):
+        return None
+    if layout.by is ShardBy.NAME and (expected or not all(key in after for key in changed)):
+        return None
+    touched: dict[int, dict[Key, Record]] = {}
+    for key in changed:
+        if (number := layout.number(key)) not in touched:
+            touched[number] = dict(before.parts[layout.name(uid, number)].records)
+        if key in after:
+            touched[number][key] = after[key]
         else:
+            touched[number].pop(key, None)
+    if any(len(records) > FULL for records in touched.values()):
+        return None
+    puts, stored = _rewritten(uid, before, layout, touched)
+    return WritePlan(puts, _index_status(stored, len(after), after.failed, room if inline else None), (), stored)
+
+
+def _rewritten(
+    uid: str, before: StoredInventory, layout: Layout, shards: Mapping[int, Records]
+) -> tuple[tuple[Shard, ...], StoredInventory]:
+    """Those of these shards that differ from the stored ones, and the inventory after they are written."""
+    puts: list[Shard] = []
+    parts = dict(before.parts) if layout == before.layout else {}
+    for number, records in sorted(shards.items()):
+        name = layout.name(uid, number)
+        if name not in parts or parts[name].records != records:
             puts.append(encode(name, number, records))
             parts[name] = StoredShard(records, puts[-1].digest)
-        listed.append({"name": name, "count": len(records), "digest": parts[name].digest})
-    ready = sum(record.ok for record in after.values())
-    status: Manifest = {"size": len(after), "records": {"count": len(after), "ready": ready, "shards": listed}}
-    if inline:
-        status["processedItems"] = _failed_items(after, room)
-    return WritePlan(tuple(puts), status, drops, StoredInventory(layout, parts))
+    return tuple(puts), StoredInventory(layout, parts)
+
+
+def _index_status(stored: StoredInventory, count: int, failed: Records, room: int | None) -> Manifest:
+    listed = [{"name": name, "count": len(part.records), "digest": part.digest} for name, part in stored.parts.items()]
+    status: Manifest = {"size": count, "records": {"count": count, "ready": count - len(failed), "shards": listed}}
+    return status if room is None else status | {"processedItems": _failed_items(failed, room)}
 
 
 def _failed_items(records: Records, room: int) -> list[Manifest]:
-    failed = sorted((record for record in records.values() if _verdict(record) == "False"), key=lambda record: record.key)
-    items = status_items(failed[:FAILED])
+    first = nsmallest(FAILED, (key for key, record in records.items() if _verdict(record) == "False"))
+    items = status_items(records[key] for key in first)
     return [item for item, size in zip(items, accumulate(map(stored_size, items)), strict=True) if size <= room]
-
-
-def _same(known: Records, wanted: Records) -> bool:
-    # Identity first: most records of a pass are the very objects of the pass before.
-    return len(known) == len(wanted) and all((old := known.get(key)) is record or old == record for key, record in wanted.items())

@@ -1,8 +1,10 @@
 """Assigns namespaces to tenants, and lists the units (namespaces or tenants) in a parent's scope."""
 
-from collections.abc import Iterable, Mapping
+from bisect import bisect_left
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
+from itertools import chain
 
 from apis.intent import Group, Intent, ScopeKind
 from apis.meta import TENANT_LABEL, Manifest
@@ -17,6 +19,9 @@ SYSTEM_PREFIX = "kube-"
 
 WITH_TENANTS = (ScopeKind.NAMESPACE, ScopeKind.TENANT)
 """The scopes whose units depend on Tenants."""
+
+KNOWN_SELECTORS = 256
+"""For how many tenant selectors the result is kept."""
 
 UNCLEAR = "nothing is pruned while a Tenant has an invalid spec: an administrator must correct it (see kubectl get tenants)"
 
@@ -40,15 +45,45 @@ class Tenancy:
     owner: Mapping[str, str] = field(default_factory=dict)
     claimed: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # tenant -> namespaces that an older tenant has
     unclear: frozenset[str] = frozenset()  # tenants that cannot be read: nobody knows which namespaces they have
+    # `TenancyIndex` provides the following, which are otherwise computed from the fields above.
+    by_tenant: Mapping[str, tuple[str, ...]] | None = field(default=None, compare=False)
+    system: frozenset[str] | None = field(default=None, compare=False)
+    selected: dict[Selector | None, tuple[str, ...]] | None = field(default=None, compare=False)
 
     def members(self, tenant: str) -> tuple[str, ...]:
         """The namespaces of a tenant, sorted."""
+        if self.by_tenant is not None:
+            return self.by_tenant.get(tenant, ())
         return tuple(sorted(name for name, owner in self.owner.items() if owner == tenant))
+
+    def reserved(self, reserved: frozenset[str]) -> list[str]:
+        """The existing namespaces of Kubernetes and of the controller, sorted."""
+        names = self.namespaces if self.system is None else self.system | reserved
+        return sorted(name for name in names if is_reserved(name, reserved) and name in self.namespaces)
+
+    def matching(self, selector: Selector | None) -> tuple[str, ...]:
+        """The tenants that a `tenantSelector` selects, sorted."""
+        known = {} if self.selected is None else self.selected
+        if selector not in known:
+            if len(known) >= KNOWN_SELECTORS:
+                del known[next(iter(known))]
+            known[selector] = tuple(sorted(name for name, tenant in self.tenants.items() if selects_tenant(selector, tenant)))
+        return known[selector]
+
+
+def selects_tenant(selector: Selector | None, tenant: Manifest) -> bool:
+    """Whether a `tenantSelector` selects a Tenant."""
+    return not terminating(tenant) and (selector is None or selector.matches(labels_of(tenant)))
+
+
+def age(tenant: Manifest) -> tuple[str, str]:
+    """The key that sorts older Tenants first."""
+    return tenant["metadata"].get("creationTimestamp") or "", tenant["metadata"]["name"]
 
 
 def tenancy(tenants: Iterable[tuple[Manifest, Selector]], namespaces: Iterable[Manifest], unclear: Iterable[str] = ()) -> Tenancy:
     """Judge who owns what: a namespace that two tenants match belongs to the older one (creation time, then name)."""
-    by_age = sorted(tenants, key=lambda pair: (pair[0]["metadata"].get("creationTimestamp") or "", pair[0]["metadata"]["name"]))
+    by_age = sorted(tenants, key=lambda pair: age(pair[0]))
     spaces = {manifest["metadata"]["name"]: manifest for manifest in namespaces}
     owner: dict[str, str] = {}
     claimed: dict[str, list[str]] = {}
@@ -103,16 +138,44 @@ def select(intent: Intent, world: Tenancy, *, reserved: frozenset[str] = frozens
             raise Unavailable(f"namespace {scope.home} is not in the controller's cache yet")
         return Selection({scope.home: Unit(scope.home, world.owner.get(scope.home, ""), scope.home)})
     tenants = _tenants(intent, world) if scope.kind in WITH_TENANTS else ()
-    if scope.kind == ScopeKind.TENANT:
-        return Selection({name: Unit(name, name) for name in tenants}, tenants)
-    if scope.kind == ScopeKind.ALL_NAMESPACES:
-        names = [name for name in world.namespaces if _matches(intent, world, name)]
-    else:
-        selected = set(tenants)
-        names = [name for name, tenant in world.owner.items() if tenant in selected]
-    served = sorted(name for name in names if _is_open(intent, world, name, reserved))  # two runs do the same thing
-    units = {name: Unit(name, world.owner.get(name, ""), name, name.startswith(SYSTEM_PREFIX)) for name in served}
-    return Selection(units, tenants)
+    return Selection(_Units(intent, world, tenants, reserved), tenants)
+
+
+class _Units(Mapping[str, Unit]):
+    """The units of a scope, sorted. Looking up one unit does not compute the others."""
+
+    def __init__(self, intent: Intent, world: Tenancy, tenants: tuple[str, ...], reserved: frozenset[str]) -> None:
+        self._intent, self._world, self._tenants, self._reserved = intent, world, tenants, reserved
+        self._by_tenant = intent.scope.kind == ScopeKind.TENANT
+
+    def __contains__(self, name: object) -> bool:
+        if self._by_tenant:
+            at = bisect_left(self._tenants, str(name))
+            return self._tenants[at : at + 1] == (name,)
+        return covers(self._intent, self._world, str(name), reserved=self._reserved)
+
+    def __getitem__(self, name: str) -> Unit:
+        if name not in self:
+            raise KeyError(name)
+        if self._by_tenant:
+            return Unit(name, name)
+        return Unit(name, self._world.owner.get(name, ""), name, name.startswith(SYSTEM_PREFIX))
+
+    def _candidates(self) -> Iterable[str]:
+        if self._by_tenant:
+            return self._tenants
+        if self._intent.scope.kind == ScopeKind.ALL_NAMESPACES or self._world.by_tenant is None:
+            return self._world.namespaces
+        return chain.from_iterable(map(self._world.members, self._tenants))
+
+    def __iter__(self) -> Iterator[str]:
+        return filter(self.__contains__, sorted(self._candidates()))
+
+    def __len__(self) -> int:
+        return sum(map(self.__contains__, self._candidates()))
+
+    def __bool__(self) -> bool:
+        return any(map(self.__contains__, self._candidates()))
 
 
 def _matches(intent: Intent, world: Tenancy, name: str) -> bool:
@@ -130,9 +193,7 @@ def _tenants(intent: Intent, world: Tenancy) -> tuple[str, ...]:
             )
             raise Blocked(Reason.NO_TENANT, f"{message}; {UNCLEAR}" if world.unclear else message)
         return (tenant,)
-    selector = intent.scope.tenants
-    living = ((name, tenant) for name, tenant in world.tenants.items() if not terminating(tenant))
-    return tuple(sorted(name for name, tenant in living if selector is None or selector.matches(labels_of(tenant))))
+    return world.matching(intent.scope.tenants)
 
 
 def _is_open(intent: Intent, world: Tenancy, name: str, reserved: frozenset[str]) -> bool:
@@ -190,8 +251,8 @@ def is_outside(intent: Intent, world: Tenancy, namespace: str) -> bool:
 
 def check_reference(unit: Unit, namespace: str, world: Tenancy, place: str) -> None:
     """A tenant's parent may name only namespaces of its tenant. Raises Invalid, naming place and namespaces."""
-    allowed = world.members(unit.tenant)
-    if namespace not in allowed:
+    if world.owner.get(namespace) != unit.tenant:
+        allowed = world.members(unit.tenant)
         listed = ", ".join(allowed[:20]) + (" ..." if len(allowed) > 20 else "")
         message = (
             f"{place}: cross-namespace selection is not allowed: namespace {namespace} does not belong to tenant {unit.tenant} "
@@ -220,6 +281,4 @@ def in_scope(intent: Intent, world: Tenancy, namespace: str) -> bool:
         return False
     if scope.home:
         return world.owner.get(scope.home) == tenant
-    return not terminating(world.tenants[tenant]) and (
-        scope.tenants is None or scope.tenants.matches(labels_of(world.tenants[tenant]))
-    )
+    return selects_tenant(scope.tenants, world.tenants[tenant])

@@ -8,9 +8,9 @@ import asyncio
 import random
 import re
 import time
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
 from contextlib import suppress
-from functools import lru_cache
+from functools import lru_cache, partial
 from itertools import count
 from typing import Any
 from urllib.parse import quote, urlencode
@@ -32,6 +32,9 @@ from manager.transport.endpoint import Response
 
 PAGE = 500
 """Objects asked for in one page of a list."""
+
+OBJECTS_PAGE = 100
+"""Whole objects in one page of `pages`. A parent takes ten times the memory of its metadata."""
 
 WATCH_SECONDS = 300.0
 """Seconds after which the server is asked to end a watch, and up to a third more, so that they do not all end together."""
@@ -146,27 +149,42 @@ class ApiCluster:
         headers = (_METADATA_LIST if metadata else _JSON) + self.acting(actor)
         for _ in range(RESTARTS):
             try:
-                return await self._pages(resource, namespace, _selected(labels, fields), headers)
+                pages = [page async for page in self._pages(resource, namespace, _selected(labels, fields), headers, PAGE)]
             except Expired:
                 continue
+            return Listing([item for page in pages for item in page.items], pages[-1].resource_version)
         raise Unavailable(f"list {resource.plural}: the continue token expired {RESTARTS} times before the last page")
 
-    async def _pages(self, resource: Resource, namespace: str, selected: dict[str, str], headers: str) -> Listing:
+    def pages(
+        self, resource: Resource, namespace: str, *, labels: str, fields: str, metadata: bool
+    ) -> AsyncGenerator[Listing, None]:
+        """The pages of one list. Raises Expired if the list must start again."""
+        headers, size = (_METADATA_LIST, PAGE) if metadata else (_JSON, OBJECTS_PAGE)
+        return self._pages(resource, namespace, _selected(labels, fields), headers, size)
+
+    async def _pages(
+        self, resource: Resource, namespace: str, selected: dict[str, str], headers: str, size: int
+    ) -> AsyncGenerator[Listing, None]:
+        """The API server prepares the next page while the caller processes the previous one."""
         request = request_info("GET", resource, namespace)
-        path = collection_path(resource, namespace)
-        items: list[Manifest] = []
-        token = ""
+        send = partial(self._send, request, collection_path(resource, namespace), headers=headers)
+        response = await send(query=urlencode({**selected, "limit": size}))
         while True:
-            query = urlencode({**selected, "limit": PAGE} | ({"continue": token} if token else {}))
-            response = await self._send(request, path, query=query, headers=headers)
             page = parse_object(request, response)
             if "items" not in page:
                 raise unexpected(request, response.status, response.body)
-            items += [with_kind(resource, item) for item in page.get("items") or ()]  # the empty list of metadata is null
-            metadata = page.get("metadata") or {}
-            token = metadata.get("continue") or ""
-            if not token:
-                return Listing(items, metadata.get("resourceVersion") or "")
+            metadata, items = page.get("metadata") or {}, page["items"] or ()  # the empty list of metadata is null
+            listing = Listing([with_kind(resource, item) for item in items], metadata.get("resourceVersion") or "")
+            if not metadata.get("continue"):
+                yield listing
+                return
+            following = asyncio.create_task(send(query=urlencode({**selected, "limit": size, "continue": metadata["continue"]})))
+            try:
+                yield listing
+                del page, items, listing  # their memory is needed for the next page
+                response = await following
+            finally:
+                following.cancel()
 
     async def watch(
         self,

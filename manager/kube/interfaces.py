@@ -1,8 +1,8 @@
 """The `ClusterReader` and `Cluster` protocols. Their methods raise only `apis.problems` errors, never a library's exceptions."""
 
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncGenerator, AsyncIterator, Callable
 from dataclasses import dataclass, field
-from typing import Protocol
+from typing import Protocol, runtime_checkable
 
 from apis.intent import Identity
 from apis.meta import Manifest
@@ -107,6 +107,17 @@ class ClusterReader(Protocol):
         metadata: bool = False,
     ) -> Listing:
         """All objects, over all pages; a 410 on a later page starts anew. `namespace` empty: all namespaces."""
+        ...
+
+
+@runtime_checkable
+class Pager(Protocol):
+    """A cluster that can also deliver a list page by page, so that the whole list is never in memory."""
+
+    def pages(
+        self, resource: Resource, namespace: str, *, labels: str, fields: str, metadata: bool
+    ) -> AsyncGenerator[Listing, None]:
+        """The pages of one list. Raises Expired if the list must start again."""
         ...
 
 

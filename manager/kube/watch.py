@@ -14,14 +14,16 @@ namespace and last known uid and resourceVersion.
 import asyncio
 import random
 import time
-from collections.abc import AsyncGenerator, Awaitable, Callable
+from collections.abc import AsyncGenerator, Awaitable, Callable, Container
+from contextlib import aclosing
 from dataclasses import dataclass
 from enum import StrEnum
 from typing import Any, NoReturn
 
 from apis.meta import Manifest
 from apis.problems import Expired, Forbidden, Gone, Problem, Unavailable
-from manager.kube.interfaces import Cluster, Event, Listing, Resource
+from manager.kube.interfaces import Cluster, Event, Listing, Pager, Resource
+from manager.pacing import paced
 from manager.transport.connections import Interrupted
 
 FIRST, LAST = 0.5, 10.0
@@ -76,6 +78,18 @@ class Replace:
     listing: Listing
 
 
+@dataclass(frozen=True, slots=True)
+class _Delivered(Listing):
+    """A list whose items are no longer in memory."""
+
+    places: Container[str]
+
+
+def places_of(listing: Listing) -> Container[str]:
+    """The `<namespace>/<name>` of each object in a list that `on_list` has received."""
+    return listing.places if isinstance(listing, _Delivered) else set(map(_place, listing.items))
+
+
 Handler = Callable[[Replace | Event], None]
 """Called for each change, in order, from the event loop: it must be quick. See `follow` for what it raises."""
 
@@ -97,6 +111,7 @@ async def follow(
     start: Listing | None = None,
     again: asyncio.Event | None = None,
     optional: bool = False,
+    paged: bool = False,
     on_error: Callable[[Exception], None] | None = None,
     clock: Callable[[], float] = time.monotonic,
     sleep: Callable[[float], Awaitable[None]] = asyncio.sleep,
@@ -105,6 +120,7 @@ async def follow(
     """Follow a collection until cancelled. All namespaces when `namespace` is empty.
 
     `on_list` sees every list before the handler does: for who knows of objects in other ways, too.
+    With `paged`, a `Pager` delivers each list as events while its pages arrive, and `on_list` then gets it without items.
     `start` replaces the first list, so that no change after its resourceVersion is missed.
     Setting `again` cuts any pause short; it is cleared when it was seen. An `optional` kind that is not served is retried rarely.
     An unexpected exception ends `follow`. With `on_error`, it is passed to that function and retried like a problem.
@@ -118,6 +134,8 @@ async def follow(
     while True:
         attempt = _Attempt(told, clock)
         try:
+            if since is None and paged and isinstance(cluster, Pager):
+                since = await view.turn(cluster.pages(resource, namespace, labels=labels, fields=fields, metadata=metadata))
             if since is None:
                 # No name for the list: it would be held for as long as the watch lasts.
                 since = view.replace(await cluster.list(resource, namespace, labels=labels, fields=fields, metadata=metadata))
@@ -233,6 +251,26 @@ class _View:
             elif was != _mark(item):
                 self.handler(Event("MODIFIED", item))
         return listing.resource_version
+
+    async def turn(self, pages: AsyncGenerator[Listing, None]) -> str:
+        """Deliver the differences of a list page by page, and return its resourceVersion. Deletions come last."""
+        self.known = known = self.known or {}
+        missing, version = dict(known), ""
+        async with aclosing(pages):
+            async for page in pages:
+                version = page.resource_version
+                async for item in paced(page.items):
+                    was, mark = missing.pop(_place(item), None), _mark(item)
+                    if was is not None and _uid(was) != _uid(mark):
+                        self.event(Event("DELETED", self._remains(_place(item), was)))
+                        was = None
+                    if was != mark:
+                        self.event(Event("MODIFIED" if was else "ADDED", item))
+                del page  # its memory is needed for the next one
+        async for place, mark in paced(missing.items()):
+            self.event(Event("DELETED", self._remains(place, mark)))
+        self.on_list(_Delivered([], version, known))
+        return version
 
     def event(self, event: Event) -> str:
         """Deliver an event; the resourceVersion from which a new watch goes on."""

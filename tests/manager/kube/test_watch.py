@@ -12,7 +12,7 @@ from apis.meta import Manifest
 from apis.problems import Blocked, Expired, Forbidden, Gone, Problem, Unavailable
 from apis.reasons import Reason
 from manager.kube.interfaces import Event, Listing, Resource
-from manager.kube.watch import FIRST, LAST, NOT_INSTALLED, Outage, Replace, WatchState, follow
+from manager.kube.watch import FIRST, LAST, NOT_INSTALLED, Outage, Replace, WatchState, follow, places_of
 from manager.transport.connections import Interrupted
 from tests.support.timeouts import scaled
 
@@ -409,3 +409,19 @@ class _Forgetful(list[Any]):
 
     def append(self, message: Any) -> None:
         """Forget it."""
+
+
+async def test_a_paged_list_reports_deletions_only_when_it_is_complete() -> None:
+    """The first list expires after one page. The second one corrects what that page has delivered."""
+
+    class Paging(Script):
+        async def pages(self, resource: Resource, namespace: str, **_: Any) -> AsyncIterator[Listing]:
+            for _page in range(2):
+                yield await self.list(resource, namespace)
+
+    first = listing(5, item("a", 1), item("b", 2), item("c", 3), item("d", 4))
+    script = Paging([first, Expired("too old"), listing(9, item("b", 6, uid="new")), listing(9, item("c", 7), item("d", 4))], [])
+    listed: list[Any] = []
+    await script.run(paged=True, on_list=lambda whole: listed.append(sorted(places_of(whole))))
+    assert script.events[4:] == [("DELETED", "b"), ("ADDED", "b"), ("MODIFIED", "c"), ("DELETED", "a")]
+    assert (listed, script.since) == ([["team/b", "team/c", "team/d"]], ["9"])

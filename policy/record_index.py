@@ -1,0 +1,99 @@
+"""The records of one parent, indexed so that a reconcile of one unit does not read those of the other units."""
+
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Set
+from typing import NamedTuple, TypeVar
+
+from apis.meta import Key
+from apis.reasons import Reason
+from apis.record import Record
+from policy.indexes import Tracked
+
+K = TypeVar("K", bound=Hashable)
+
+
+class Tally(NamedTuple):
+    """What the records are counted by."""
+
+    group: str
+    version: str
+    kind: str
+    resource: str
+    cluster_scoped: bool
+    ok: bool
+    reason: Reason
+    exists: bool  # the target was created, and has not been removed yet
+
+
+class RecordIndex(Tracked[Key, Record]):
+    """The records by key. The inventory drains the changed keys when it saves."""
+
+    __slots__ = ("counts", "elsewhere", "failed", "units")
+
+    def __init__(self, entries: Mapping[Key, Record] | None = None) -> None:
+        self.units: dict[str, dict[Key, None]] = {}  # the keys of each unit
+        self.elsewhere: dict[str, dict[str, int]] = {}  # by namespace and unit: the targets outside their unit's namespace
+        self.failed: dict[Key, Record] = {}  # the records that are not `ok`
+        self.counts: dict[Tally, int] = {}
+        super().__init__(entries)
+
+    def __setitem__(self, key: Key, record: Record) -> None:
+        before = self.get(key)
+        if before is record:
+            return
+        if before is not None:
+            self._count(key, before, -1)
+            if before.unit != record.unit:
+                self._leave(key, before.unit)
+        super().__setitem__(key, record)
+        self.units.setdefault(record.unit, {})[key] = None
+        self._count(key, record, 1)
+
+    def __delitem__(self, key: Key) -> None:
+        self._count(key, self[key], -1)
+        self._leave(key, self[key].unit)
+        super().__delitem__(key)
+
+    def _leave(self, key: Key, unit: str) -> None:
+        del self.units[unit][key]
+        if not self.units[unit]:
+            del self.units[unit]
+
+    def _count(self, key: Key, record: Record, step: int) -> None:
+        ref, exists = record.ref, bool(record.uid) and not record.gone and record.reason != Reason.TERMINATING
+        tally = Tally(ref.group, ref.version, ref.kind, record.resource, record.cluster_scoped, record.ok, record.reason, exists)
+        _add(self.counts, tally, step)
+        if key.namespace != record.unit:
+            _add(self.elsewhere.setdefault(key.namespace, {}), record.unit, step)
+            if not self.elsewhere[key.namespace]:
+                del self.elsewhere[key.namespace]
+        if not record.ok and step > 0:
+            self.failed[key] = record
+        elif not record.ok:
+            del self.failed[key]
+            self.failed = self.failed or {}  # a dict keeps its memory when it is emptied
+
+    def of(self, units: Iterable[str] | None) -> list[Key]:
+        """The keys of these units, or of all units for None."""
+        return list(self) if units is None else [key for unit in units for key in self.units.get(unit, ())]
+
+    def units_in(self, namespaces: Set[str]) -> set[str]:
+        """The units that are these namespaces, or that have targets in them."""
+        return (self.units.keys() & namespaces).union(*(self.elsewhere[name] for name in self.elsewhere.keys() & namespaces))
+
+    def with_reason(self, *reasons: Reason) -> Iterator[Record]:
+        """The records that have one of these reasons. It is fast for the reasons of failures."""
+        found = [tally for tally in self.counts if tally.reason in reasons]
+        records = self if any(tally.ok for tally in found) else self.failed if found else {}
+        return (record for record in records.values() if record.reason in reasons)
+
+
+def indexed(records: Mapping[Key, Record]) -> RecordIndex:
+    """These records if they are indexed, and otherwise an indexed copy."""
+    return records if isinstance(records, RecordIndex) else RecordIndex(records)
+
+
+def _add(counts: dict[K, int], key: K, step: int) -> None:
+    if count := counts.get(key, 0) + step:
+        counts[key] = count
+    else:
+        del counts[key]
