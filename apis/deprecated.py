@@ -85,6 +85,9 @@ def _add_aliases(cls: Any, paths: dict[str, str]) -> None:
 
     @wraps(init)
     def construct(self: object, *args: Any, **kwargs: Any) -> None:
+        if keywords.isdisjoint(kwargs):  # the usual case, which runs for each target
+            init(self, *args, **kwargs)
+            return
         given = {old: kwargs.pop(old) for old in keywords.intersection(kwargs)}
         for old in [old for old in given if "." not in paths[old]]:
             _warn(f"{cls.__name__}.{old}", f"{cls.__name__}.{paths[old]}")

@@ -57,12 +57,12 @@ def build_observer(recorder: Recorder, metrics: Metrics, templates: TemplateMetr
 def _share(state: ParentState) -> Share:
     targets: dict[tuple[str, str], int] = {}
     contested = blocked = 0
-    for record in state.records.values():
-        kind = f"{record.ref.kind}.{record.ref.group}" if record.ref.group else record.ref.kind
-        label = "ready" if record.ok else str(record.reason)
-        targets[kind, label] = targets.get((kind, label), 0) + 1
-        contested += record.reason == Reason.CONTESTED
-        blocked += record.reason == Reason.PRUNE_BLOCKED
+    for tally, count in state.records.counts.items():
+        kind = f"{tally.kind}.{tally.group}" if tally.group else tally.kind
+        label = "ready" if tally.ok else str(tally.reason)
+        targets[kind, label] = targets.get((kind, label), 0) + count
+        contested += count * (tally.reason == Reason.CONTESTED)
+        blocked += count * (tally.reason == Reason.PRUNE_BLOCKED)
     said = state.ready
     return Share({"Ready": said[0] == "True"} if said[0] else {}, targets, contested, blocked)
 

@@ -55,7 +55,7 @@ class Leases:
         log.info("lease gained", shard=shard)
         self._metrics.leases_held.inc()
         if self._controller is not None:
-            self._controller.gained()
+            self._controller.gained(_of(shard))
 
     def _lost(self, shard: int) -> None:
         log.info("lease lost", shard=shard)

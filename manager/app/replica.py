@@ -30,7 +30,7 @@ from manager.app.leases import Leases
 from manager.app.settings import Settings
 from manager.app.startup import Startup
 from manager.app.wiring import WiredController
-from manager.controller.controller import Controller, Options
+from manager.controller.controller import TENANT_WORKERS, Controller, Options
 from manager.controller.informers import NOT_STARTED
 from manager.election.elector import Elector as Holder
 from manager.election.elector import NoElection
@@ -57,7 +57,7 @@ from manager.stakater.metrics import TemplateMetrics
 from manager.telemetry.events import Recorder
 from manager.telemetry.health import Exposition, Health
 from manager.telemetry.metrics import CONTENT_TYPE, Metrics
-from manager.transport.client import Client
+from manager.transport.client import URGENT, Client
 from manager.transport.endpoint import Endpoint
 from policy.memory import Budget
 
@@ -111,7 +111,7 @@ async def replica(settings: Settings) -> AsyncIterator["asyncio.Future[None]"]:
     failed: asyncio.Future[None] = asyncio.get_running_loop().create_future()
     async with contextlib.AsyncExitStack() as stack:
         electing = Leases(settings, metrics)
-        client = Client(endpoint, spare=settings.workers * settings.width, gate=electing.gate)
+        client = Client(endpoint, spare=(1 + TENANT_WORKERS) * settings.workers * settings.width, gate=electing.gate)
         stack.push_async_callback(client.close)
         clock = ServerTime(_utc_now, time.monotonic)
         cluster = ApiCluster(client, observer=request_observer(metrics), heard=clock.heard, warn=_warn)
@@ -187,12 +187,12 @@ async def replica(settings: Settings) -> AsyncIterator["asyncio.Future[None]"]:
                 ),
             )
             await startup.step("registering the webhooks", lambda: stack.enter_async_context(serving()))
-        telling = asyncio.create_task(recorder.run(), name="events")
+        telling = asyncio.create_task(_record(recorder), name="events")
         stack.push_async_callback(_finish, telling, recorder)
         stack.push_async_callback(electing.stop)  # after the controller has stopped: no write is under way any more
         stack.push_async_callback(controller.stop)
-        await asyncio.gather(controller.start(), renderer.warm())
         _settle_memory()
+        await asyncio.gather(controller.start(), renderer.warm())
         watching = asyncio.create_task(_compare_clocks(clock), name="clock")
         stack.callback(watching.cancel)
         log.info("running", parents=len(controller.cache.parents), tenants=len(controller.cache.tenants))
@@ -317,6 +317,11 @@ def _warn(text: str) -> None:
 
 def _utc_now() -> datetime:
     return datetime.now(UTC)
+
+
+async def _record(recorder: Recorder) -> None:
+    URGENT.set(True)  # Events are written one at a time, so their queue would overflow if each waited behind the targets
+    await recorder.run()
 
 
 async def _finish(telling: "asyncio.Task[None]", recorder: Recorder) -> None:

@@ -157,7 +157,7 @@ def _address() -> str:
     type=click.IntRange(min=1),
     default=4,
     show_default=True,
-    help="The number of parents that are reconciled concurrently.",
+    help="The number of parents that are reconciled concurrently. TenantResources have four times as many of their own.",
 )
 @click.option(
     "--width",

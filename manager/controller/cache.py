@@ -1,20 +1,22 @@
 """The cache of parents, Tenants, templates and namespaces. Watch events update it, and reconciles read it."""
 
-from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
+from dataclasses import dataclass, field, replace
 
 from apis.copyhold.tenant import namespaces as selector_of
-from apis.intent import Intent
+from apis.intent import Group, Intent, Scope, ScopeKind
 from apis.kind import Parent
-from apis.meta import Key, Manifest, Ref
+from apis.meta import Key, Manifest, Ref, text_at
 from apis.problems import Invalid
 from apis.selector import Selector
-from policy.tenancy import Tenancy, tenancy
+from policy.indexes import Index, Label, label_terms, selector_terms, tracked
+from policy.tenancy import WITH_TENANTS, Tenancy, labels_of
+from policy.tenancy_index import TenancyIndex
 
 
 @dataclass(slots=True)
 class Cache:
-    """The watched objects. Namespaces are cached as metadata only."""
+    """The watched objects. Namespaces are cached as metadata only. The indexes catch up when they are read."""
 
     parents: dict[str, Parent] = field(default_factory=dict)  # by UID
     tenants: dict[str, Manifest] = field(default_factory=dict)  # by name
@@ -23,46 +25,69 @@ class Cache:
     strangers: set[str] = field(default_factory=set)  # the UIDs of parents of disabled API groups
     namespaces: dict[str, Manifest] = field(default_factory=dict)  # by name
     _intents: dict[str, tuple[int | str, Intent | None]] = field(default_factory=dict)
-    _selectors: dict[str, tuple[int, Selector]] = field(default_factory=dict)
-    _tenancy: Tenancy | None = None
+    _outlines: dict[str, tuple[int | str, Intent | None]] = field(default_factory=dict)
+    _tenancy: TenancyIndex = field(default_factory=TenancyIndex)
+    _by_reference: Index[Hashable] = field(default_factory=Index)  # parents by their name and by what they refer to
+    _by_home: Index[str] = field(default_factory=Index)
+    _by_tenant_selector: Index[Label] = field(default_factory=Index)
+    _by_namespace_selector: Index[Label] = field(default_factory=Index)
 
     def changed(self) -> None:
-        """Invalidate the tenancy, after a change of Tenants or namespaces."""
-        self._tenancy = None
+        """Compute the tenancy anew. That is needed only after `tenants` or `namespaces` was replaced as a whole."""
+        self.tenants, self.namespaces, self._tenancy = dict(self.tenants), dict(self.namespaces), TenancyIndex()
 
     @property
     def tenancy(self) -> Tenancy:
-        """Which Tenant owns which namespace. It is computed once after each change."""
-        if self._tenancy is None:
-            judged = [(tenant, self._selector(tenant)) for tenant in self.tenants.values()]
-            clear = [(tenant, selector) for tenant, selector in judged if selector is not None]
-            unclear = [tenant["metadata"]["name"] for tenant, selector in judged if selector is None]
-            self._tenancy = tenancy(clear, self.namespaces.values(), unclear)
-        return self._tenancy
+        """Which Tenant owns which namespace."""
+        self.tenants, self.namespaces = tenants, namespaces = tracked(self.tenants), tracked(self.namespaces)
+        for name in tenants.drain():
+            self._tenancy.put_tenant(name, tenants.get(name), _selector(tenants.get(name)))
+        for name in namespaces.drain():
+            self._tenancy.put_namespace(name, namespaces.get(name))
+        return self._tenancy.snapshot()
 
-    def _selector(self, tenant: Manifest) -> Selector | None:
-        metadata = tenant["metadata"]
-        uid, generation = metadata["uid"], metadata.get("generation", 0)
-        known = self._selectors.get(uid)
-        if known is None or known[0] != generation:
-            try:
-                known = (generation, selector_of(tenant))
-            except Invalid:
-                return None  # the Tenant's status reports the error; nothing is pruned until it is fixed
-            self._selectors[uid] = known
-        return known[1]
+    def _catch_up(self) -> None:
+        self.parents = parents = tracked(self.parents)
+        while parents.changed:
+            uid = parents.changed.pop()
+            self._file(uid, parents.get(uid))
+
+    def _file(self, uid: str, parent: Parent | None) -> None:
+        intent = self.outline(parent) if parent else None
+        scope = intent.scope if intent else Scope(ScopeKind.NONE)
+        self._by_reference.put(uid, _references(parent, intent) if parent else ())
+        self._by_home.put(uid, [scope.home] if scope.home else ())
+        for index, selector, selects in (
+            (self._by_tenant_selector, scope.tenants, scope.kind in WITH_TENANTS),
+            (self._by_namespace_selector, scope.namespaces, scope.kind == ScopeKind.ALL_NAMESPACES),
+        ):
+            index.put(uid, selector_terms(selector, index) if selects and not scope.home else ())
+
+    def _referring(self, reference: Hashable) -> Iterator[Parent]:
+        self._catch_up()
+        return (self.parents[uid] for uid in sorted(self._by_reference.get(reference)))
+
+    def selecting(self, namespaces: Iterable[str], tenants: Iterable[str], world: Tenancy) -> set[str]:
+        """The UIDs of the parents whose scope may select one of these namespaces or Tenants."""
+        self._catch_up()
+        found, owners = set[str](), set(tenants)
+        for name in namespaces:
+            found |= self._by_home.get(name)
+            if name in world.namespaces:
+                found |= self._by_namespace_selector.find(label_terms(labels_of(world.namespaces[name])))
+                owners.add(world.owner.get(name, ""))
+        for name in world.tenants.keys() & owners:
+            found |= self._by_tenant_selector.find(label_terms(labels_of(world.tenants[name])))
+            found |= self._by_home.find(world.members(name))
+        return found
 
     def intent(self, parent: Parent) -> Intent | None:
         """The intent of a parent, or None if its spec is invalid. It is cached by generation; for a permit, by version."""
-        version = parent.resource_version if parent.kind.gated else parent.generation
-        known = self._intents.get(parent.uid)
-        if known is None or known[0] != version:
-            try:
-                intent: Intent | None = parent.intent()
-            except Invalid:
-                intent = None
-            known = self._intents[parent.uid] = (version, intent)
-        return known[1]
+        return _cached(self._intents, parent, lambda intent: intent)
+
+    def outline(self, parent: Parent) -> Intent | None:
+        """Like `intent`, but the groups have only their namespace filters. That takes far less memory."""
+        return _cached(self._outlines, parent, _outline)
 
     def template(self, ref: Ref) -> Manifest | None:
         """The cached Template, or None."""
@@ -70,9 +95,15 @@ class Cache:
 
     def users(self, key: Key) -> Iterator[Parent]:
         """The instances that refer to a Template, including terminating ones."""
-        for parent in self.parents.values():
-            if key in self.named(parent):
-                yield parent
+        return self._referring(key)
+
+    def permits(self, kind: str, name: str) -> Iterator[Parent]:
+        """The permits that name a permit template."""
+        return self._referring(("template", kind, name))
+
+    def dependants(self, parent: Parent) -> Iterator[Parent]:
+        """The parents that name this one in `dependsOn`."""
+        return self._referring(("dependsOn", parent.ref.key))
 
     def named(self, parent: Parent) -> frozenset[Key]:
         """The Templates that a parent refers to, even if the rest of its spec is invalid."""
@@ -91,6 +122,7 @@ class Cache:
         """Remove a deleted parent."""
         self.parents.pop(uid, None)
         self._intents.pop(uid, None)
+        self._outlines.pop(uid, None)
 
     def siblings(self, parent: Parent) -> Iterator[Parent]:
         """The parents of the same kind and namespace, including this one."""
@@ -99,14 +131,50 @@ class Cache:
                 yield other
 
     def dependencies(self, parent: Parent) -> tuple[Mapping[str, tuple[str, ...]], Mapping[str, bool]]:
-        """What the siblings depend on, and which of them are Ready."""
+        """For a parent and its direct and indirect dependencies: what they depend on, and whether they are Ready."""
         graph: dict[str, tuple[str, ...]] = {}
         ready: dict[str, bool] = {}
-        for other in self.siblings(parent):
-            intent = self.intent(other)
-            graph[other.name] = intent.depends_on if intent else ()
-            ready[other.name] = is_ready(other)
+        own = self.outline(parent)
+        waiting, key = [parent.name, *(own.depends_on if own else ())], parent.ref.key
+        while waiting:
+            name = waiting.pop()
+            for other in () if name in graph else self._referring(key._replace(name=name)):
+                intent = self.outline(other)
+                graph[name], ready[name] = intent.depends_on if intent else (), is_ready(other)
+                waiting += graph[name]
         return graph, ready
+
+
+def _selector(tenant: Manifest | None) -> Selector | None:
+    try:
+        return selector_of(tenant) if tenant else None
+    except Invalid:
+        return None  # the Tenant's status reports the error; nothing is pruned until it is fixed
+
+
+def _cached(known: dict[str, tuple[int | str, Intent | None]], parent: Parent, form: Callable[[Intent], Intent]) -> Intent | None:
+    version = parent.resource_version if parent.kind.gated else parent.generation
+    if parent.uid not in known or known[parent.uid][0] != version:
+        try:
+            known[parent.uid] = version, form(parent.intent())
+        except Invalid:
+            known[parent.uid] = version, None
+    return known[parent.uid][1]
+
+
+def _outline(intent: Intent) -> Intent:
+    filtered = (one for one in intent.groups if one.namespace_selector or one.namespace_names)
+    groups = (Group("", namespace_selector=one.namespace_selector, namespace_names=one.namespace_names) for one in filtered)
+    return replace(intent, groups=tuple(groups))
+
+
+def _references(parent: Parent, intent: Intent | None) -> Iterator[Hashable]:
+    yield (key := parent.ref.key)
+    yield from (("dependsOn", key._replace(name=name)) for name in (intent.depends_on if intent else ()))
+    if template := parent.template:
+        yield template.key
+    if parent.kind.gated:
+        yield "template", *(text_at(parent.object, "spec", "template", field) for field in ("kind", "name"))
 
 
 def is_ready(parent: Parent) -> bool:

@@ -12,17 +12,19 @@ from typing import Any
 
 import structlog
 
+from apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
 from apis.intent import Family
 from apis.kind import NATIVE, Kind, Parent
 from apis.meta import older
 from apis.problems import Gone, Problem, Stale, Unavailable
-from manager.controller.cache import Cache
+from manager.controller.cache import Cache, is_ready
 from manager.controller.informers import Informers
 from manager.controller.queue import Queue, Work
 from manager.controller.scheduler import ReplicaScheduler, kinds_of
 from manager.controller.triggers import Listeners, Triggers
 from manager.election.elector import Elector
 from manager.kube.interfaces import Cluster
+from manager.pacing import paced
 from manager.reconcile.apply import patch_finalizer, prune_all, retry_delay
 from manager.reconcile.context import Clock, Observer, ReconcileContext, Reconciler, Result
 from manager.reconcile.finalize import prune_unguarded
@@ -30,6 +32,8 @@ from manager.reconcile.halted import report_halt
 from manager.reconcile.hooks import Prune
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.inventory import Inventory
+from manager.reconcile.live import resource_of
+from manager.reconcile.packed import unpacked
 from manager.reconcile.plan_context import InstanceSource
 from manager.reconcile.recover import recover
 from manager.reconcile.state import WHOLE, ParentState, pruned_of, ready_of
@@ -38,8 +42,11 @@ from manager.render.long_renders import BEFORE_LONG_RENDER
 from manager.render.pool import Renderer
 from manager.transport import client
 from policy.account import Accounts
+from policy.indexes import Tracked
+from policy.inventory import INLINE
 from policy.plan.backoff import ACCOUNT_GRACE
 from policy.plan.deletion import lacks_finalizer
+from policy.record_index import RecordIndex
 
 log = structlog.get_logger("copyhold")
 
@@ -48,6 +55,12 @@ URGENT = "urgent"
 
 URGENT_WORKERS = 16
 """Urgent parents that are reconciled concurrently. They mostly wait for the API server."""
+
+TENANTS = "tenants"
+"""The queue line of TenantResources, so that they do not wait behind the fan-out of GlobalTenantResources."""
+
+TENANT_WORKERS = 4
+"""Workers of that line for each of `Options.workers`. A small parent sends few requests at a time."""
 
 LONG_RENDERS = 8
 """Reconciles that can wait for a long render at the same time. Each keeps its inputs in memory, so further ones are postponed."""
@@ -113,7 +126,7 @@ class Controller:
         self.extensions = extensions
         self.index = TargetIndex()
         self.queue: Queue[str] = Queue(self._line)
-        self.states: dict[str, ParentState] = {}
+        self.states: Tracked[str, ParentState] = Tracked()
         reserved = frozenset({options.accounts.manager_namespace})
         listeners = extensions.listeners
         self.triggers = Triggers(cache, self.index, self.queue, self.states, reserved, young=elector.young, **listeners)
@@ -136,7 +149,7 @@ class Controller:
         """Wait until the cache is filled, then start the workers and the background tasks."""
         await self.informers.start()
         self.triggers.resync()
-        lines = [*self.options.families] * self.options.workers + [URGENT] * URGENT_WORKERS
+        lines = [*self.options.families, *[TENANTS] * TENANT_WORKERS] * self.options.workers + [URGENT] * URGENT_WORKERS
         work = [*map(self._work, lines), self.queue.review(), *(task() for task in self.extensions.tasks)]
         self._tasks.extend(map(asyncio.create_task, work))
 
@@ -149,11 +162,11 @@ class Controller:
         self.queue.stop()
         await self.informers.stop()
 
-    def gained(self) -> None:
-        """This replica has acquired a shard: queue every object. Workers skip those of other shards."""
+    def gained(self, belongs: Callable[[str], bool] = lambda _uid: True) -> None:
+        """This replica has acquired a shard: queue its objects."""
         self.informers.hurry()
         self.informers.repair_policies()  # the previous holder may be an older version, which has restored its own policies
-        self.triggers.resync()
+        self.triggers.resync(belongs)
 
     async def drain(self, shard: int, belongs: Callable[[str], bool]) -> None:
         """Prepare to release a shard: start no reconcile of its parents, and wait for the running ones."""
@@ -177,7 +190,9 @@ class Controller:
         if parent is None:
             return min(self.options.families)  # the parent is deleted: any worker can discard its state
         reconciler = self.extensions.reconcilers.get(parent.kind)
-        return URGENT if reconciler is not None and reconciler.urgent(parent) else parent.kind.family
+        if reconciler is not None and reconciler.urgent(parent):
+            return URGENT
+        return TENANTS if parent.kind is TENANT_RESOURCE else parent.kind.family
 
     async def _work(self, line: str) -> None:
         client.URGENT.set(line == URGENT)
@@ -193,9 +208,17 @@ class Controller:
                 log.exception("reconcile failed with an internal error", parent=self._name(uid))
                 self.queue.later(uid, None, FAILURE_DELAY)
             finally:
+                self._rest(uid)
                 self.queue.done(uid)
+            await asyncio.sleep(0)  # a reconcile that sends no request has not let other tasks run
         self._replaced.remove(worker)
         self._tasks = [task for task in self._tasks if task is not worker]
+
+    def _rest(self, uid: str) -> None:
+        """Have the triggers index the parent's new state, and pack it."""
+        if (state := self.states.get(uid)) is not None:
+            self.states.changed.add(uid)
+            state.pack(self.cache.parents.get(uid))
 
     def _replace(self, worker: asyncio.Task[Any] | None, line: str) -> None:
         """Start another worker in place of one that waits for a long render, so that the other parents do not wait too."""
@@ -252,11 +275,14 @@ class Controller:
         if parent is None or reconciler is None:
             self._drop(uid)
             return
-        started = monotonic()
+        started, parent = monotonic(), unpacked(parent)
         outdated = known is not None and older(parent.resource_version, known.parent.resource_version)
         if lacks_finalizer(parent) and not outdated:  # first of all, because the inventory may be unreadable
             parent = await patch_finalizer(self.cluster, parent, present=True)
         state = await self._state(parent, reconciler)
+        if known is None and self._can_wait(state, work):
+            self.queue.add(uid)
+            return
         result = await reconciler.reconcile(self.ctx, state, None if work.whole else frozenset(work.units))
         # Report first: dropping a finished parent also removes its metrics.
         self.observer.passed(state, "finished" if result.finished else "done", monotonic() - started)
@@ -264,6 +290,13 @@ class Controller:
             self._drop(uid)
         else:
             self._requeue(state, result, started, whole=work.whole)
+
+    def _can_wait(self, state: ParentState, work: Work) -> bool:
+        """Whether a parent that was just loaded looks unchanged. It then queues again, so that drifted ones are found early."""
+        parent = state.parent
+        if len(self.queue) <= self.options.workers or work.units or parent.kind.gated or not is_ready(parent):
+            return False
+        return len(state.records) <= INLINE and not any(self.index.differing(state.records, parent.manager))
 
     def _serves(self, parent: Parent) -> bool:
         return self.options.kinds is None or parent.kind in self.options.kinds
@@ -277,14 +310,17 @@ class Controller:
         state = self.states.get(parent.uid)
         if state is None or _transitioned(state.parent, parent):
             inventory = await Inventory.load(self.cluster, parent)
-            records = dict(inventory.records)
+            kinds = {(key.group, key.kind): record for key, record in inventory.records.items() if record.resource}
+            self.informers.begin(map(resource_of, kinds.values()))  # the API server lists them while the records are indexed
+            records = RecordIndex()
+            async for key, record in paced(inventory.records.items()):
+                records[key] = record
             if not records and parent.kind.finalizer in parent.finalizers and await reconciler.inventory_lost(parent):
-                records = await recover(self.cluster, parent)
+                records.update(await recover(self.cluster, parent))
             state = ParentState(parent, inventory, records, pruned_of(parent), ready_of(parent))
             await self.informers.targets(kinds_of(state))
             self.states[parent.uid] = state
-        if not older(parent.resource_version, state.parent.resource_version):
-            state.use(parent)
+        state.use(unpacked(state.parent) if older(parent.resource_version, state.parent.resource_version) else parent)
         return state
 
     def _requeue(self, state: ParentState, result: Result, started: float, *, whole: bool) -> None:
@@ -293,7 +329,7 @@ class Controller:
             self.queue.later(uid, None if unit == WHOLE else unit, seconds)
         self.informers.sources(uid, state.last_plan.sources, started)
         self.informers.wait_for(uid, result.waits, keep=not whole)
-        intent = self.cache.intent(state.parent)
+        intent = self.cache.outline(state.parent)
         if whole and intent is not None and intent.resync > 0:
             self.queue.later(uid, None, intent.resync * (1 + random.random() / 10))  # noqa: S311 - jitter
 
@@ -303,6 +339,7 @@ class Controller:
         self.queue.forget(uid)
         self.informers.forget(uid)
         if state is not None:
+            self.triggers.index_states()
             self.observer.dropped(state.parent)
 
 

@@ -1,6 +1,6 @@
 """Garbage collection for deleted parents: deletes their TargetRecords, and removes their labels from targets."""
 
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import AsyncIterator, Callable, Collection
 
 import structlog
 
@@ -10,6 +10,7 @@ from apis.meta import ACCOUNT_PREFIX, Key
 from apis.problems import Blocked, Problem, Stale
 from apis.reasons import Reason
 from manager.kube.interfaces import Actor, Cluster, Resource
+from manager.pacing import paced
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.inventory import sweep as sweep_shards
 from policy.plan.restore import was_restored
@@ -28,7 +29,7 @@ async def sweep(cluster: Cluster, index: TargetIndex, living: Collection[str]) -
     A parent that is not in `living` may just be new, so all parents are listed again before one counts as deleted.
     """
     cleared = await sweep_shards(cluster, living)
-    suspects = list(_marked_by_others(index, living))
+    suspects = [key async for key in _marked_by_others(index, living)]
     if suspects:
         known = frozenset(living) | await _listed(cluster)
         for key in suspects:
@@ -36,9 +37,9 @@ async def sweep(cluster: Cluster, index: TargetIndex, living: Collection[str]) -
     return cleared
 
 
-def _marked_by_others(index: TargetIndex, living: Collection[str]) -> Iterator[Key]:
+async def _marked_by_others(index: TargetIndex, living: Collection[str]) -> AsyncIterator[Key]:
     for group, kind in list(index.kinds()):
-        for key in list(index.keys(group, kind)):
+        async for key in paced(list(index.keys(group, kind))):
             live = index.live(key)
             if live is not None and not all(may_exist(hold.manager, living.__contains__) for hold in live.holdings):
                 yield key

@@ -10,6 +10,7 @@ from apis.meta import Manifest, Ref
 from manager.controller.cache import Cache
 from manager.controller.triggers import Triggers
 from manager.kube.interfaces import Event, Resource
+from manager.reconcile.packed import PackedParent, packed
 from policy.plan.deletion import lacks_finalizer
 
 V2_FINALIZER_DELAY = 1.0
@@ -49,7 +50,9 @@ class EventHandlers:
             self._triggers.parent_gone(before or parent)
             self._cache.forget(parent.uid)
         else:
-            self._cache.parents[parent.uid] = parent
+            state = self._triggers.states.get(parent.uid)
+            written = state is not None and isinstance(state.parent, PackedParent) and state.parent == parent
+            self._cache.parents[parent.uid] = state.parent if state is not None and written else packed(parent)
             self._triggers.parent(before, parent)
 
     def _guard(self, before: Parent | None, parent: Parent, *, deleted: bool) -> None:
@@ -94,7 +97,7 @@ class EventHandlers:
         if event.type == "DELETED":
             self._cache.tenants.pop(name, None)
         else:
-            self._cache.tenants[name] = event.object
+            self._cache.tenants[name] = without_managed_fields(event.object)
         if event.type == "DELETED" or before is None or relevant_fields(before) != relevant_fields(event.object):
             self._tenant_moved(name)
         elif before.get("status") != event.object.get("status"):
@@ -105,6 +108,11 @@ class EventHandlers:
 def resource_of(kind: Kind) -> Resource:
     """The resource of one of Copyhold's kinds."""
     return Resource(kind.group, kind.version, kind.kind, kind.plural, kind.namespaced)
+
+
+def without_managed_fields(manifest: Manifest) -> Manifest:
+    """A Tenant or namespace for the cache. Nothing reads their managedFields, which take more memory than the rest."""
+    return manifest | {"metadata": {key: value for key, value in manifest["metadata"].items() if key != "managedFields"}}
 
 
 def relevant_fields(manifest: Manifest) -> tuple[object, ...]:

@@ -13,6 +13,7 @@
 
 import asyncio
 from collections.abc import Awaitable, Callable, Hashable, Iterable, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
 from itertools import islice
@@ -26,12 +27,13 @@ from apis.kind import EVERY, NATIVE, Kind, kinds, parents
 from apis.meta import MANAGED, Key, older
 from apis.problems import Problem, Unavailable
 from manager.controller.cache import Cache
-from manager.controller.handlers import EventHandlers, relevant_fields, resource_of
-from manager.controller.triggers import Triggers, namespace_of
+from manager.controller.handlers import EventHandlers, relevant_fields, resource_of, without_managed_fields
+from manager.controller.source_watches import SourceWatches
+from manager.controller.triggers import Triggers
 from manager.kube.discovery import REFRESH_INTERVAL
 from manager.kube.interfaces import Cluster, Event, Listing, Resource
 from manager.kube.resources import CRDS, NAMESPACES
-from manager.kube.watch import Outage, Replace, WatchState, follow
+from manager.kube.watch import Outage, Replace, WatchState, follow, places_of
 from manager.reconcile.context import Wait
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.sources import Source
@@ -39,7 +41,7 @@ from manager.reconcile.sources import Source
 log = structlog.get_logger("copyhold")
 
 SYNC_TIMEOUT = 10.0
-"""Seconds that a reconcile waits for the first list of a kind before it continues without the list."""
+"""Seconds that a reconcile waits for progress of the first list of a kind before it continues without the list."""
 
 DISTRUST_DELAY = 30.0
 """Seconds for which the watch of a kind of target may be down before reconciles read these targets from the API server."""
@@ -77,7 +79,7 @@ class Informer:
     outage: Outage = field(default_factory=Outage)
     problem: Problem | None = None  # the last failure
     distrust: asyncio.TimerHandle | None = None
-    changed: float = -inf  # when a source last had an event
+    changed: float = -inf  # when it last delivered an object
 
 
 class Informers:
@@ -101,7 +103,7 @@ class Informers:
         self._cache = cache
         self._index = index
         self._triggers = triggers
-        self._sources_bound = sources_bound
+        self._sources = SourceWatches(triggers, self._follow, self._end, sources_bound)
         self._waits_bound = waits_bound
         self._keep_policies = keep_policies
         self._interrupted = interrupted
@@ -113,7 +115,7 @@ class Informers:
         self._settling: asyncio.TimerHandle | None = None
         self._rediscovering: asyncio.TimerHandle | None = None
         self._keeping: asyncio.Task[None] | None = None
-        self._unkept = False
+        self._unkept = self._started = False
 
     async def start(self) -> None:
         """Watch Copyhold's kinds and namespaces, and wait until they are listed."""
@@ -125,7 +127,8 @@ class Informers:
             for name, resource in (("policies", POLICIES), ("bindings", BINDINGS)):
                 self._follow(name, resource, self.repair_policies, metadata=True, labels="app.kubernetes.io/managed-by=copyhold")
         await asyncio.gather(*(stream.synced.wait() for stream in streams))
-        self._flush()
+        # The caller queues every object now, so the first lists need not trigger anything.
+        self._namespaces, self._tenants, self._tenancy_before, self._started = set(), set(), self._cache.tenancy, True
 
     async def stop(self) -> None:
         """End all watches."""
@@ -191,6 +194,7 @@ class Informers:
         listed: Callable[[Listing], None] = lambda _listing: None,
         optional: bool = False,
         core: bool = False,
+        paged: bool = False,
     ) -> Informer:
         known = self._streams.get(name)
         if known is not None:
@@ -202,6 +206,7 @@ class Informers:
             log.error("watch failed with an internal error", resource=resource.plural, exc_info=error)
 
         def take(change: Replace | Event) -> None:
+            stream.changed = monotonic()
             for event in [change] if isinstance(change, Event) else [Event("ADDED", item) for item in change.listing.items]:
                 try:
                     handler(event)
@@ -242,6 +247,7 @@ class Informers:
             on_list=listed,
             again=again,
             optional=optional,
+            paged=paged,
             on_error=on_error,
         )
         task: asyncio.Task[None] = asyncio.create_task(coroutine, name=f"watch {resource.plural}")
@@ -257,7 +263,9 @@ class Informers:
     # Copyhold's kinds.
 
     def _own(self, kind: Kind) -> Informer:
-        return self._follow(kind.crd_name, resource_of(kind), self._handlers.handler(kind), core=True)
+        return self._follow(
+            kind.crd_name, resource_of(kind), self._handlers.handler(kind), core=True, paged=kind.lower is not None
+        )
 
     def _other(self, kind: Kind) -> Informer:
         """Watch the parents of a disabled API group, so that their targets are not taken for orphans."""
@@ -275,18 +283,17 @@ class Informers:
         if event.type == "DELETED":
             self._cache.namespaces.pop(name, None)
         else:
-            self._cache.namespaces[name] = event.object
+            self._cache.namespaces[name] = without_managed_fields(event.object)
         if event.type == "DELETED" or before is None or relevant_fields(before) != relevant_fields(event.object):
             self._namespaces.add(name)
             self._settle()
 
     def _settle(self) -> None:
-        self._cache.changed()
-        if self._settling is None:
+        if self._started and self._settling is None:
             self._settling = asyncio.get_running_loop().call_later(BATCH_DELAY, self._flush)
 
     def _flush(self) -> None:
-        """Process a batch of namespace and Tenant changes, so that 500 deletions compute the tenancy only once."""
+        """Process a batch of namespace and Tenant changes."""
         self._settling = None
         namespaces, self._namespaces = self._namespaces, set()
         tenants, self._tenants = self._tenants, set()
@@ -297,12 +304,15 @@ class Informers:
 
     async def targets(self, resources: Iterable[Resource]) -> None:
         """Watch these kinds of targets, and wait until each is listed."""
-        streams = self.begin(resources)
-        try:
-            async with asyncio.timeout(SYNC_TIMEOUT):
-                await asyncio.gather(*(stream.synced.wait() for stream in streams))
-        except TimeoutError:
-            log.warning("targets not seen in time", kinds=sorted({resource.plural for resource in resources}))
+        streams, started = self.begin(resources), monotonic()
+        for stream in streams:
+            while not stream.synced.is_set():
+                if (seconds := max(started, stream.changed) + SYNC_TIMEOUT - monotonic()) <= 0:
+                    log.warning("targets not seen in time", kinds=sorted({resource.plural for resource in resources}))
+                    return
+                with suppress(TimeoutError):  # the next round checks whether more pages have arrived
+                    async with asyncio.timeout(seconds):
+                        await stream.synced.wait()
 
     def begin(self, resources: Iterable[Resource]) -> list[Informer]:
         """Start watching these kinds of targets."""
@@ -339,15 +349,16 @@ class Informers:
             metadata=True,
             seen=seen,
             lost=lost,
+            paged=True,
             listed=partial(self._listed, group, kind),
         )
 
     def _listed(self, group: str, kind: str, listing: Listing) -> None:
         """Remove the index entries that this list lacks: those objects were deleted while no watch was running."""
         self._index.mark_listed(group, kind, listing.resource_version)
-        there = {(namespace_of(item), item["metadata"]["name"]) for item in listing.items}
-        for key in list(self._index.keys(group, kind)):
-            live = None if (key.namespace, key.name) in there else self._index.live(key)
+        there = places_of(listing)
+        for key in [key for key in self._index.keys(group, kind) if f"{key.namespace}/{key.name}" not in there]:
+            live = self._index.live(key)
             if live is not None and older(live.version, listing.resource_version):
                 self._index.remove(key, live.uid)
                 self._triggers.target(key, live, None)
@@ -355,60 +366,12 @@ class Informers:
     # Sources.
 
     def sources(self, uid: str, sources: Mapping[Source, frozenset[str]], since: float = inf) -> None:
-        """Set the sources of a parent, which read them after the time `since`.
-
-        Sources beyond the watch limit are read again only at the resync.
-        """
-        for source, units in sources.items():
-            stream = self._streams.get(("source", source))
-            if stream is not None and stream.changed >= since:
-                self._triggers.missed(uid, source, units)
-        for unread in self._triggers.read_by(uid, sources.items()):
-            self._end(("source", unread))
-        for source in sources:
-            if self._count("source") >= self._sources_bound and ("source", source) not in self._streams:
-                log.warning("too many sources to watch: this one is read at the resync", source=str(source))
-                continue
-            self._source(source)
+        """Set the sources of a parent, which read them after the time `since`."""
+        self._sources.put(uid, sources, since)
 
     def unwatched(self, sources: Iterable[Source]) -> list[Source]:
         """The sources whose watch is refused, or that are beyond the watch limit."""
-        streams = {source: self._streams.get(("source", source)) for source in sources}
-        new = [source for source, stream in streams.items() if stream is None]
-        refused = [source for source, stream in streams.items() if stream is not None and stream.refused]
-        return refused + new[max(self._sources_bound - self._count("source"), 0) :] if new else refused
-
-    def _source(self, source: Source) -> None:
-        ready = reported = False
-
-        def handle(event: Event) -> None:
-            if ready:
-                stream.changed = monotonic()
-                self._triggers.source(source, namespace_of(event.object))
-
-        def seen() -> None:
-            nonlocal ready, reported
-            ready, reported = True, False
-            stream.changed = monotonic()
-            self._triggers.source_seen(source)
-
-        def lost() -> None:
-            nonlocal reported
-            if stream.refused and not reported:  # the readers report it in their status
-                reported = True
-                self._triggers.source_seen(source)
-
-        stream = self._follow(
-            ("source", source),
-            source.resource,
-            handle,
-            namespace=source.namespace,
-            labels=source.selector,
-            fields=f"metadata.name={source.name}" if source.name else "",
-            metadata=True,
-            seen=seen,
-            lost=lost,
-        )
+        return self._sources.unwatched(sources)
 
     def _count(self, word: str) -> int:
         return sum(1 for name in self._streams if isinstance(name, tuple) and name[0] == word)
@@ -417,10 +380,11 @@ class Informers:
 
     def wait_for(self, uid: str, waits: set[Wait], *, keep: bool) -> None:
         """Set the unmanaged objects that a parent waits for. With `keep`, the waits of other units remain."""
-        before = self._waits.get(uid, set())
+        before = self._waits.pop(uid, set())
         units = {wait.unit for wait in waits}
         now = waits | ({wait for wait in before if wait.unit not in units} if keep else set())
-        self._waits[uid] = now
+        if now:
+            self._waits[uid] = now
         for wait in before - now:
             self._end(("wait", uid, wait))
         room = self._waits_bound - self._count("wait")
@@ -453,7 +417,6 @@ class Informers:
         """Stop the watches of a parent that was deleted, or that moved to another replica."""
         self.sources(uid, {})
         self.wait_for(uid, set(), keep=False)
-        self._waits.pop(uid, None)
 
     # Kinds and policies.
 

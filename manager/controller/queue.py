@@ -1,8 +1,8 @@
 """The work queue. It merges all pending work of a key into one entry, which names either single units or the whole key."""
 
 import asyncio
-from collections import defaultdict, deque
-from collections.abc import Callable, Hashable, Iterable
+from collections import OrderedDict, defaultdict
+from collections.abc import Callable, Hashable, Iterable, Set
 from dataclasses import dataclass, field
 from typing import Generic, TypeVar
 
@@ -34,15 +34,26 @@ class _Appointment:
 
 
 class _Line(Generic[K]):
-    """Keys that wait for a worker."""
+    """Keys that wait for a worker. Every second turn goes to a key with single units, so that a resync delays no repair."""
 
     def __init__(self) -> None:
-        self.keys: deque[K] = deque()
+        self.keys: OrderedDict[K, None] = OrderedDict()
+        self.with_units: OrderedDict[K, None] = OrderedDict()
         self.wake = asyncio.Event()
+        self._skipped = False
+
+    def pop(self) -> K:
+        self._skipped = bool(self.with_units) and not self._skipped
+        self.remove(key := next(iter(self.with_units if self._skipped else self.keys)))
+        return key
+
+    def remove(self, key: K) -> None:
+        self.keys.pop(key, None)
+        self.with_units.pop(key, None)
 
 
 class Queue(Generic[K]):
-    """A FIFO queue in which only one worker has a key at a time. Work that arrives for that key is kept for later.
+    """A queue in which only one worker has a key at a time. Work that arrives for that key is kept for later.
 
     `line` assigns each key to a line. Each line has its own workers, so that no line waits for another.
     """
@@ -54,12 +65,18 @@ class Queue(Generic[K]):
         self._running: set[K] = set()
         self._timers: dict[tuple[K, str | None], _Appointment] = {}
         self._marks: dict[tuple[K, str | None], float] = {}
+        self._delayed: dict[K, set[str | None]] = {}  # the units that may have a timer or a mark
         self._still = asyncio.Event()
         self._still.set()
         self._waiting: list[asyncio.Future[None]] = []
 
     def __len__(self) -> int:
         return len(self._work)
+
+    @property
+    def running(self) -> Set[K]:
+        """The keys that workers have taken."""
+        return self._running
 
     def add(self, key: K, units: Iterable[str] | None = None) -> None:
         """Queue these units of a key, or everything if None."""
@@ -78,10 +95,11 @@ class Queue(Generic[K]):
     def _line_up(self, key: K) -> None:
         """A waiting key keeps its position, unless its line has changed."""
         line = self._lines[self._line(key)]
-        if key in line.keys:
-            return
-        self._step_out(key)
-        line.keys.append(key)
+        if key not in line.keys:
+            self._step_out(key)
+            line.keys[key] = None
+        if self._work[key].units:
+            line.with_units[key] = None
         line.wake.set()
 
     async def review(self) -> None:
@@ -93,8 +111,7 @@ class Queue(Generic[K]):
 
     def _step_out(self, key: K) -> None:
         for line in self._lines.values():
-            if key in line.keys:
-                line.keys.remove(key)
+            line.remove(key)
 
     def later(self, key: K, unit: str | None, seconds: float) -> None:
         """Queue a unit after a delay. An earlier requeue of the same unit wins."""
@@ -105,6 +122,7 @@ class Queue(Generic[K]):
             return
         if former is not None:
             former.handle.cancel()
+        self._delayed.setdefault(key, set()).add(unit)
         self._timers[key, unit] = _Appointment(due, loop.call_at(due, self._due, key, unit))
 
     def follow(self, key: K, unit: str | None = None) -> None:
@@ -113,6 +131,7 @@ class Queue(Generic[K]):
         if owed is not None and (owed.whole or unit in owed.units):
             return
         now = asyncio.get_running_loop().time()
+        self._delayed.setdefault(key, set()).add(unit)
         self._marks[key, unit], seconds = follow(self._marks.get((key, unit), 0.0), now)
         if seconds:
             self.later(key, unit, seconds)
@@ -121,14 +140,16 @@ class Queue(Generic[K]):
 
     def _due(self, key: K, unit: str | None) -> None:
         self._timers.pop((key, unit), None)
+        if (key, unit) not in self._marks:
+            self._delayed[key].discard(unit)
         self.add(key, None if unit is None else (unit,))
 
     def forget(self, key: K) -> None:
         """Drop the pending and delayed work of a key."""
-        for timer in [timer for timer in self._timers if timer[0] == key]:
-            self._timers.pop(timer).handle.cancel()
-        for mark in [mark for mark in self._marks if mark[0] == key]:
-            del self._marks[mark]
+        for unit in self._delayed.pop(key, ()):
+            self._marks.pop((key, unit), None)
+            if timer := self._timers.pop((key, unit), None):
+                timer.handle.cancel()
         self._work.pop(key, None)
         self._step_out(key)
         self._rest()
@@ -139,7 +160,7 @@ class Queue(Generic[K]):
         while not waiting.keys:
             waiting.wake.clear()
             await waiting.wake.wait()
-        key = waiting.keys.popleft()
+        key = waiting.pop()
         self._running.add(key)
         return key, self._work.pop(key, Work())
 

@@ -13,7 +13,6 @@ from manager.kube.interfaces import Cluster, Resource
 from manager.reconcile.context import Observer
 from manager.reconcile.executor import Outcome
 from manager.reconcile.inventory import Inventory
-from manager.reconcile.live import resource_of
 from manager.reconcile.plan_context import Dependencies, InstanceSource, PlanContext
 from manager.reconcile.planner import Proposal
 from manager.reconcile.sources import Source
@@ -104,4 +103,5 @@ class ReplicaScheduler:
 
 def kinds_of(state: ParentState) -> frozenset[Resource]:
     """The resources of a parent's recorded targets."""
-    return frozenset(resource_of(record) for record in state.records.values() if record.resource)
+    recorded = (one for one in state.records.counts if one.resource)
+    return frozenset(Resource(one.group, one.version, one.kind, one.resource, not one.cluster_scoped) for one in recorded)

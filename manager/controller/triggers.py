@@ -2,9 +2,10 @@
 
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field, replace
+from itertools import chain
 from typing import TypedDict
 
-from apis.intent import Family, Intent, ScopeKind
+from apis.intent import Family, Intent, Scope, ScopeKind
 from apis.kind import Parent
 from apis.meta import Key, Manifest
 from apis.reasons import Reason
@@ -14,12 +15,16 @@ from manager.kube.interfaces import Event, Resource
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.plan_context import NO_UNIT
 from manager.reconcile.sources import Source
-from manager.reconcile.state import ParentState
+from manager.reconcile.state import LastPlan, ParentState
+from policy.indexes import Index, tracked
 from policy.ssa.ownership import Live
-from policy.tenancy import WITH_TENANTS, Tenancy, covers, is_reserved, labels_of
+from policy.tenancy import WITH_TENANTS, Tenancy, covers, in_scope, is_reserved, labels_of
 
 ANY_CHANGE_MATTERS = frozenset({Reason.FIELD_TAKEN, Reason.TERMINATING, Reason.CONDITION_NOT_MET, Reason.CONDITION_FAILED})
 """For a target with one of these reasons, any change matters, and not only a change of the owned fields."""
+
+ANYWHERE = "/"
+"""A name that no namespace has. It stands for all, for a parent whose hints depend on every namespace and Tenant."""
 
 
 class Listeners(TypedDict, total=False):
@@ -48,13 +53,17 @@ class Triggers:
     young: Callable[[str], float] = lambda _uid: 0.0  # seconds for which a write of the previous replica may still arrive
     sources: dict[Source, dict[str, frozenset[str]]] = field(default_factory=dict)
     target_changed: Callable[[Resource, Key, Event], None] = lambda _resource, _key, _event: None
+    _by_place: Index[str] = field(default_factory=Index)  # parents by the namespaces and Tenants in their state
+    _by_source: Index[Source] = field(default_factory=Index)
+    _readers: dict[Source, Index[str]] = field(default_factory=dict)  # for each source: its parents by unit
 
-    def resync(self) -> None:
-        """Queue every cached parent, Tenant and template."""
-        for uid in self.cache.parents:
+    def resync(self, belongs: Callable[[str], bool] = lambda _uid: True) -> None:
+        """Queue every cached template, and the parents and Tenants whose UID `belongs`."""
+        for uid in filter(belongs, self.cache.parents):
             self.queue.add(uid)
-        for name in self.cache.tenants:
-            self.tenant_changed(name)
+        for name, tenant in self.cache.tenants.items():
+            if belongs(tenant["metadata"]["uid"]):
+                self.tenant_changed(name)
         for uid in self.cache.templates:
             self.template_changed(uid)
         for key in self.cache.library:
@@ -88,82 +97,75 @@ class Triggers:
                 self.queue.add(parent.uid)
 
     def _dependents(self, parent: Parent) -> None:
-        for other in self.cache.siblings(parent):
-            intent = self.cache.intent(other)
-            if intent is not None and parent.name in intent.depends_on:
-                self.queue.add(other.uid)
+        for other in self.cache.dependants(parent):
+            self.queue.add(other.uid)
 
     def template(self, manifest: Manifest) -> None:
         """A permit template was created, changed or deleted: queue it and its permits."""
         self.template_changed(manifest["metadata"]["uid"])
-        kind, name = manifest["kind"], manifest["metadata"]["name"]
-        for parent in self.cache.parents.values():
-            wanted = (parent.object.get("spec") or {}).get("template") or {}
-            if parent.kind.gated and (wanted.get("kind"), wanted.get("name")) == (kind, name):
-                self.queue.add(parent.uid)
+        for permit in self.cache.permits(manifest["kind"], manifest["metadata"]["name"]):
+            self.queue.add(permit.uid)
 
     # Tenants and namespaces.
 
     def places(self, namespaces: set[str], tenants: set[str], before: Tenancy) -> None:
         """These namespaces and Tenants changed. `before` is the previous tenancy."""
         now = self.cache.tenancy
-        moved = {name for name in before.owner.keys() | now.owner.keys() if before.owner.get(name) != now.owner.get(name)}
-        changed = namespaces | moved
-        for name in tenants | {owner for space in changed for owner in (before.owner.get(space), now.owner.get(space)) if owner}:
+        members = {name for world in (before, now) for tenant in tenants for name in world.members(tenant)}
+        changed = namespaces | {name for name in members if before.owner.get(name) != now.owner.get(name)}
+        owners = {world.owner[name] for world in (before, now) for name in world.owner.keys() & changed}
+        for name in tenants | owners | {name for name, _ in before.claimed.items() ^ now.claimed.items()}:
             self.tenant_changed(name)
         if changed:
             self.spaces_changed()
-        for parent in list(self.cache.parents.values()):
-            if (before.unclear != now.unclear and self._uses_tenants(parent)) or self._whole(parent, changed, tenants, now):
-                self.queue.add(parent.uid)
-            else:
-                self._units(parent, changed, now)
+        change = _Change(changed, tenants, changed | members, before, now)
+        for uid in sorted(self._candidates(change)):
+            self.queue.add(uid, self._units(uid, change))
 
-    def _uses_tenants(self, parent: Parent) -> bool:
-        """Such a parent prunes nothing while any Tenant is invalid, even one that it does not select."""
-        intent = self.cache.intent(parent)
-        return intent is not None and intent.scope.kind in WITH_TENANTS
+    def index_states(self, also: Iterable[str] = ()) -> None:
+        """Index the states that have changed, and those with these UIDs."""
+        states = tracked(self.states)
+        for uid in states.drain().union(also):
+            self._by_place.put(uid, _places(states[uid]) if uid in states else ())
 
-    def _whole(self, parent: Parent, namespaces: set[str], tenants: set[str], now: Tenancy) -> bool:
-        intent = self.cache.intent(parent)
+    def _candidates(self, change: "_Change") -> Iterable[str]:
+        """The parents that a change may affect: by their scope, or by what they have selected and applied so far."""
+        if change.before.unclear != change.now.unclear:
+            return self.cache.parents
+        self.index_states(self.queue.running)
+        found = self._by_place.find(change.touched | change.tenants | {ANYWHERE})
+        for world in (change.before, change.now):
+            found |= self.cache.selecting(change.touched, change.tenants, world)
+        return self.cache.parents.keys() & found
+
+    def _units(self, uid: str, change: "_Change") -> set[str] | None:
+        """The units of a parent that a change affects, or None for all."""
+        intent, state = self.cache.outline(self.cache.parents[uid]), self.states.get(uid)
+        last = state.last_plan if state is not None else LastPlan()
         if intent is None:
-            return False
-        if intent.scope.home in namespaces:
-            return True
-        if not tenants or intent.scope.kind == ScopeKind.NONE:  # scope None has no tenant variable
-            return False
-        state = self.states.get(parent.uid)
-        if state is not None and tenants & set(state.last_plan.tenants or ()):
-            return True
-        if intent.scope.home:
-            return now.owner.get(intent.scope.home) in tenants
-        selector = intent.scope.tenants
-        living = (now.tenants[name] for name in tenants if name in now.tenants)
-        return any(selector is None or selector.matches(labels_of(tenant)) for tenant in living)
+            return _units_in(state, change.namespaces)
+        # A running reconcile may have selected the previous units, which its state does not show yet.
+        scope, worlds = intent.scope, (change.now, change.before) if uid in self.queue.running else (change.now,)
+        if scope.home in change.namespaces or (change.before.unclear != change.now.unclear and scope.kind in WITH_TENANTS):
+            return None  # the latter, because nothing is pruned while any Tenant is invalid
+        tenants = change.tenants.intersection(last.tenants or ()) if change.tenants else set()
+        tenants.update(name for world in worlds for name in change.tenants if _sees_tenant(scope, world, name))
+        if tenants and (scope.home or state is None or not (last.covered or uid in self.queue.running)):
+            return None
+        namespaces = change.touched if tenants else change.namespaces
+        units = _units_in(state, namespaces)
+        units.update(name for world in worlds for name in namespaces if covers(intent, world, name, reserved=self.reserved))
+        if tenants and scope.kind in WITH_TENANTS:
+            return units | tenants if scope.kind == ScopeKind.TENANT else units or {NO_UNIT}  # for status.selectedTenants
+        return {NO_UNIT} if not units and state is not None and self._changes_hints(intent, state, change) else units
 
-    def _units(self, parent: Parent, namespaces: set[str], now: Tenancy) -> None:
-        intent, state = self.cache.intent(parent), self.states.get(parent.uid)
-        units = set() if state is None else self._units_in(state, namespaces)
-        if intent is not None:
-            units |= {name for name in namespaces if covers(intent, now, name, reserved=self.reserved)}
-            if not units and state is not None and self._changes_hints(intent, state, namespaces):
-                units = {NO_UNIT}
-        self.queue.add(parent.uid, units)
-
-    def _changes_hints(self, intent: Intent, state: ParentState, namespaces: set[str]) -> bool:
+    def _changes_hints(self, intent: Intent, state: ParentState, change: "_Change") -> bool:
         """Whether the status may have to change, although the changed namespaces and Tenants are not units of the parent."""
         if state.last_plan.hints.unmatched and not intent.scope.home:
             return True
         by_namespace = intent.family is Family.NATIVE and intent.scope.kind in (ScopeKind.NAMESPACE, ScopeKind.ALL_NAMESPACES)
-        return by_namespace and any(is_reserved(name, self.reserved) for name in namespaces)
-
-    @staticmethod
-    def _units_in(state: ParentState, namespaces: set[str]) -> set[str]:
-        """The units that are these namespaces, or that have targets in them."""
-        units = {
-            record.unit for record in state.records.values() if record.ref.namespace in namespaces or record.unit in namespaces
-        }
-        return units | (namespaces & (state.last_plan.units or frozenset()))
+        reserved = (name for name in change.namespaces if is_reserved(name, self.reserved))
+        return by_namespace and any(in_scope(intent, world, name) for name in reserved for world in (change.before, change.now))
 
     # Targets.
 
@@ -198,15 +200,15 @@ class Triggers:
     def kind_seen(self, group: str, kind: str) -> None:
         """A kind was listed: compare all its targets, which may have changed while no watch was running."""
         for state in self.states.values():
-            for key in list(state.records):
+            for key in self.index.differing(state.records, state.parent.manager) if _has_kind(state, group, kind) else ():
                 if (key.group, key.kind) == (group, kind) and key not in state.in_flight:
                     self.compare(state, key, self.index.live(key))
 
     def kind_unseen(self, group: str, kind: str) -> None:
         """A kind cannot be watched: queue one unit of each affected parent, so that its status reports this."""
         for uid, state in self.states.items():
-            unit = next((record.unit for key, record in state.records.items() if (key.group, key.kind) == (group, kind)), None)
-            if unit is not None:
+            if _has_kind(state, group, kind):
+                unit = next(record.unit for key, record in state.records.items() if (key.group, key.kind) == (group, kind))
                 self.queue.add(uid, (unit,))
 
     def kinds_changed(self) -> None:
@@ -220,11 +222,8 @@ class Triggers:
 
     def source(self, source: Source, namespace: str) -> None:
         """A source changed in this namespace ("" for cluster scope)."""
-        for uid, units in self.sources.get(source, {}).items():
-            if "" in units:
-                self.queue.follow(uid)
-            elif namespace in units:
-                self.queue.follow(uid, namespace)
+        for uid in sorted(self._readers[source].find(("", namespace))) if source in self._readers else ():
+            self.queue.follow(uid, None if "" in self.sources[source][uid] else namespace)
 
     def source_seen(self, source: Source) -> None:
         """The watch of a source has started: queue its readers, because it may have changed since they read it."""
@@ -239,15 +238,53 @@ class Triggers:
     def read_by(self, uid: str, sources: Iterable[tuple[Source, frozenset[str]]]) -> set[Source]:
         """Set the sources of a parent. Returns the sources that no parent reads any more."""
         wanted = dict(sources)
+        dropped = set(self._by_source.terms(uid)) - wanted.keys()
+        self._by_source.put(uid, wanted)
         for source, units in wanted.items():
-            self.sources.setdefault(source, {})[uid] = units
-        dropped = {source for source, readers in self.sources.items() if uid in readers and source not in wanted}
+            if self.sources.setdefault(source, {}).get(uid) is not units:
+                self.sources[source][uid] = units
+                self._readers.setdefault(source, Index()).put(uid, units)
         for source in dropped:
-            self.sources[source].pop(uid)
-        unread = {source for source in dropped if not self.sources[source]}
-        for source in unread:
-            del self.sources[source]
-        return unread
+            self._readers[source].put(uid, ())
+            del self.sources[source][uid]
+            if not self.sources[source]:
+                del self.sources[source], self._readers[source]
+        return {source for source in dropped if source not in self.sources}
+
+
+@dataclass(frozen=True, slots=True)
+class _Change:
+    """One batch of changes of namespaces and Tenants."""
+
+    namespaces: set[str]  # those that changed, or that have another owner
+    tenants: set[str]
+    touched: set[str]  # `namespaces`, and the former and current namespaces of `tenants`
+    before: Tenancy
+    now: Tenancy
+
+
+def _places(state: ParentState) -> Iterable[str]:
+    """The names of the namespaces and Tenants in a parent's records and last plan."""
+    last, records = state.last_plan, state.records
+    anywhere = (ANYWHERE,) if last.hints.unmatched and not state.parent.kind.namespaced else ()
+    return chain(records.units, records.elsewhere, last.units or (), last.tenants or (), anywhere)
+
+
+def _units_in(state: ParentState | None, namespaces: set[str]) -> set[str]:
+    return state.records.units_in(namespaces) | (namespaces & (state.last_plan.units or frozenset())) if state else set()
+
+
+def _sees_tenant(scope: Scope, world: Tenancy, name: str) -> bool:
+    """Whether the templates of a parent may receive this Tenant."""
+    if scope.kind == ScopeKind.NONE or name not in world.tenants:
+        return False
+    if scope.home:
+        return world.owner.get(scope.home) == name
+    return scope.tenants is None or scope.tenants.matches(labels_of(world.tenants[name]))
+
+
+def _has_kind(state: ParentState, group: str, kind: str) -> bool:
+    return any((tally.group, tally.kind) == (group, kind) for tally in state.records.counts)
 
 
 def namespace_of(manifest: Manifest) -> str:

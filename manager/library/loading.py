@@ -28,6 +28,7 @@ from policy.account import Accounts
 from policy.owner_status import ITEMS
 from policy.plan.placement import check_document
 from policy.plan.records import first_record
+from policy.record_index import RecordIndex
 from policy.tenancy import Tenancy
 
 
@@ -50,7 +51,7 @@ async def load(cluster: Cluster, schemas: Schemas, parent: Parent) -> tuple[Plan
         recheck=partial(skip_refused, cluster),
     )
     records = await _recovered(cluster, plan_ctx, parent) if is_lost(parent) else dict(inventory.records)
-    return plan_ctx, ParentState(parent, inventory, records)
+    return plan_ctx, ParentState(parent, inventory, RecordIndex(records))
 
 
 def is_large(wanted: set[Key]) -> bool:

@@ -1,8 +1,9 @@
 """The steps that all reconcilers share: plan, record, apply, retry, prune, and finalize."""
 
+import asyncio
 import random
 from collections.abc import Awaitable, Callable, Iterable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 from functools import partial
 
@@ -14,6 +15,7 @@ from apis.reasons import Reason
 from apis.record import Record
 from apis.stakater.marks import STRICT
 from manager.kube.interfaces import WRITE_TIMEOUT, Cluster
+from manager.pacing import paced
 from manager.reconcile.context import ReconcileContext, Result, Wait
 from manager.reconcile.executor import Between, ExecuteOptions, Outcome, execute
 from manager.reconcile.live import resource_of
@@ -36,6 +38,14 @@ Save = Callable[[], Awaitable[None]]
 
 
 @dataclass(frozen=True, slots=True)
+class Turns:
+    """The locks that the concurrent batches of one parent share."""
+
+    recording: asyncio.Lock = field(default_factory=asyncio.Lock)
+    writing: asyncio.Lock = field(default_factory=asyncio.Lock)
+
+
+@dataclass(frozen=True, slots=True)
 class ApplyHooks:
     """What `apply_plan` needs from a reconciler. `between`, `until` and `whole` are passed on to `ExecuteOptions`."""
 
@@ -44,6 +54,7 @@ class ApplyHooks:
     between: Between | None = None
     until: datetime | None = None
     whole: bool = False
+    turns: Turns = field(default_factory=Turns)
 
 
 async def plan_targets(
@@ -65,7 +76,8 @@ async def apply_plan(ctx: ReconcileContext, state: ParentState, plan: Plan, hook
     """Record the targets, execute the plan, and plan the stale targets again. The caller writes the final status."""
     result = Result()
     for attempt in range(MAX_ATTEMPTS):
-        await _record_first(ctx, state, plan, hooks)
+        async with hooks.turns.recording:
+            await _record_first(ctx, state, plan, hooks)
         stale, executed = await _execute(ctx, state, plan, hooks, last=attempt == MAX_ATTEMPTS - 1)
         result.merge(executed)
         if not stale:
@@ -105,14 +117,14 @@ async def _record_first(ctx: ReconcileContext, state: ParentState, plan: Plan, h
     """Add the finalizer and record the new targets before creating them, so that a crash leaks nothing."""
     if plan.writes and not state.parent.deleting and state.parent.kind.finalizer not in state.parent.finalizers:
         await set_finalizer(ctx, state, present=True)
-    announced = {d.key: record for d in plan.decisions if (record := announce(d, plan.owner)) is not None}
+    announced = {d.key: record async for d in paced(plan.decisions) if (record := announce(d, plan.owner)) is not None}
     if not announced:
         return
     before = {key: state.records.get(key) for key in announced}
     state.put_all(announced)
     try:
         await hooks.write()
-    except Exception:
+    except BaseException:
         # The next reconcile would take the unsaved records for stored ones, and create the targets.
         for key, record in before.items():
             state.put(key, record)
@@ -128,9 +140,10 @@ async def _execute(
     failed: dict[str, list[Problem]] = {}
     exists, holds = ctx.scheduler.plan_context(state.parent).exists, partial(ctx.scheduler.holds, state.parent.uid)
     options = ExecuteOptions(ctx.cluster, ctx.clock.now, exists, holds, hooks.between, hooks.until, hooks.whole, ctx.width)
-    state.in_flight.update(decision.key for decision in plan.writes)
     before = {decision.key: state.records.get(decision.key) for decision in plan.decisions}
+    await hooks.turns.writing.acquire()
     try:
+        state.in_flight.update(decision.key for decision in plan.writes)
         async for outcome in execute(options, plan):
             decision = outcome.decision
             # Keep a record that a nested reconcile has changed, unless this write came after it.
@@ -144,6 +157,7 @@ async def _execute(
             if outcome.wrote and is_repair(decision):
                 state.retries.repaired(decision.key, ctx.clock.monotonic())
     finally:
+        hooks.turns.writing.release()
         state.in_flight.difference_update(decision.key for decision in plan.writes)
     state.count_pruned(pruned, ctx.clock.now().timestamp())
     for unit in {unit_of(decision) for decision in plan.decisions} - failed.keys():

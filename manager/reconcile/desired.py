@@ -11,6 +11,7 @@ from apis.problems import Invalid, Problem
 from apis.reasons import Reason
 from apis.record import Record
 from manager.kube.interfaces import ClusterReader, Resource
+from manager.pacing import paced
 from manager.reconcile.plan_context import PlanContext, UnitProblem
 from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Inputs
@@ -59,7 +60,8 @@ async def render(
         if serves(group, unit, plan_ctx.tenancy)
     ]
     documents: list[tuple[Document, Place]] = []
-    for (unit, group, index), answer in zip(pairs, await _answers(plan_ctx, inputs, intent, pairs, now), strict=True):
+    answers = await _answers(plan_ctx, inputs, intent, pairs, now)
+    async for (unit, group, index), answer in paced(zip(pairs, answers, strict=True)):
         if isinstance(answer, Problem):
             result.fail(unit.key, answer, _title(group, index))
             result.failed[unit.key] = answer
@@ -87,7 +89,7 @@ async def render(
             documents.append((document, where))
     targets = await _placed(plan_ctx, documents, result, records)
     result.desired, clashes = distinct(targets)
-    for target in targets:
+    for target in targets if clashes else ():
         if target.key in clashes:
             _fault(result, target.ref, target.unit, target.tenant, target.sources[0], clashes[target.key], records)
     return result
@@ -137,7 +139,7 @@ async def _placed(
 ) -> list[Desired]:
     served = await _served(plan_ctx.reader, documents)
     targets: list[Desired] = []
-    for document, where in documents:
+    async for document, where in paced(documents):
         try:
             ref = check_document(document.manifest, where.source)
         except Invalid as problem:

@@ -4,6 +4,7 @@ import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
+from sys import intern
 
 import orjson
 
@@ -11,6 +12,7 @@ from apis.problems import Blocked, Conflict, Forbidden, Gone, Invalid, Problem, 
 from apis.reasons import Reason
 from apis.record import Record
 from manager.kube.interfaces import Cluster
+from manager.pacing import paced
 from manager.reconcile.denials import Denials
 from manager.reconcile.live import read_metadata
 from manager.reconcile.ssa import (
@@ -82,7 +84,7 @@ async def execute(options: ExecuteOptions, plan: Plan) -> AsyncIterator[Outcome]
     failed = False
     for step in steps(plan.decisions, temporary=plan.owner.temporary):
         idle = [decision for decision in step if not decision.writes]
-        for decision in idle:
+        async for decision in paced(idle):
             yield Outcome(decision, settle(decision, plan.owner))
         async for outcome in _side_by_side(options, plan.owner, [decision for decision in step if decision.writes]):
             failed = failed or (outcome.problem is not None and not outcome.stale)
@@ -263,7 +265,7 @@ def _written(options: ExecuteOptions, owner: Owner, decision: Decision, live: Li
         created=decision.created,
         payload=desired.digest,
         fields=mine.fields if mine else "",
-        last_apply=format_time(options.now()),
+        last_apply=intern(format_time(options.now())),
         generation=live.generation,
         ok=True,
         reason=Reason.SUCCEEDED,

@@ -5,10 +5,13 @@ A holding is "<manager><c or a><O, F or -><L or -><digest>:<data keys>". Field m
 numbers, because all targets of a parent have the same ones.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
+from sys import intern
 
 from apis.intent import Protection
 from apis.meta import Key, Manifest, older
+from apis.reasons import Reason
+from apis.record import Record
 from policy.ssa.ownership import Holding, Live, observe
 from policy.ssa.retention import Retention
 
@@ -39,6 +42,17 @@ class TargetIndex:
     def _line(self, key: Key) -> str | None:
         return self._objects.get((key.group, key.kind), {}).get(key.namespace, {}).get(key.name)
 
+    def differing(self, records: Mapping[Key, Record], manager: str) -> Iterator[Key]:
+        """The applied targets that may have drifted, or whose last result was no success. It unpacks no entry, to be fast."""
+        number = self._number(manager)
+        mine = f"{number}c", f"{number}a"
+        for key, record in records.items():
+            uid, _, flags, *rest = (self._line(key) or "  t").split(" ")
+            intact = uid == record.uid and flags[0] != "t" and record.reason == Reason.SUCCEEDED
+            fields = [part[len(mine[0]) + 2 :].rpartition(":")[0] for part in rest if part.startswith(mine)]
+            if record.uid and not (intact and fields == [record.fields]):
+                yield key
+
     def keys(self, group: str, kind: str) -> Iterator[Key]:
         """Every managed object of a kind."""
         for namespace, names in self._objects.get((group, kind), {}).items():
@@ -65,7 +79,7 @@ class TargetIndex:
         if before is not None and older(live.version, before.version):
             return before, before
         space = self._objects.setdefault((key.group, key.kind), {}).setdefault(key.namespace, {})
-        space[key.name] = self._pack(live)
+        space[intern(key.name)] = self._pack(live)
         return before, live
 
     def remove(self, key: Key, uid: str = "") -> Live | None:

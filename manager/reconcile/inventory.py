@@ -8,8 +8,10 @@
     Gone                  the parent is deleted
 """
 
+import asyncio
 from collections.abc import Collection
 from dataclasses import replace as changed
+from functools import partial
 from typing import Any
 
 from apis.intent import Family
@@ -19,19 +21,24 @@ from apis.problems import Blocked, Gone, Invalid, Problem, Stale
 from apis.reasons import Reason
 from apis.record import Record
 from manager.kube.interfaces import Cluster, Resource
+from manager.reconcile.packed import packed
 from policy.inventory import (
+    FULL,
     OBJECT,
+    Layout,
     Shard,
     StoredInventory,
     StoredShard,
     WritePlan,
     decode,
     index_of,
+    plan_update,
     plan_write,
     records_of,
     stored_size,
     unreadable,
 )
+from policy.record_index import RecordIndex
 
 API_VERSION = f"{GROUP}/v1alpha1"
 KIND = "TargetRecord"
@@ -50,20 +57,20 @@ class Inventory:
 
     def __init__(self, cluster: Cluster, parent: Parent, record: Resource | None, resource: Resource, *, inline: bool) -> None:
         self.any_count = False  # whether only the size of the parent limits the records in its status
+        self.expected = 0  # how many records a running fan-out will have
         self.records: dict[Key, Record] = {}
         self.failure: Problem | None = None  # why the last write failed
         self._limit = OBJECT  # bytes up to which items may fill the parent
         self._cluster = cluster
-        self._parent = parent
+        self._parent = parent  # its latest known version
         self._record = record
         self._resource = resource
         self._inline = inline
         self._stored = StoredInventory()
         self._shards: dict[str, Manifest] = {}  # each stored shard's metadata
-        self._wanted = parent.status  # the status last read or sent: the base of the next patch
-        self._known = [parent.status]  # the possible stored statuses if no other client wrote
-        self._version = parent.resource_version
-        self._object = parent.object  # the parent as it was at that resourceVersion
+        self._saved: RecordIndex | None = None  # it differs from `records` only in its changed keys
+        self._sent: Manifest | None = None  # the status last sent, if the API server stored another one
+        self._unconfirmed: list[Manifest] = []  # other statuses that may be stored even if no other client wrote
         self._proof = parent.uid if parent.kind.gated else ""  # admission protects the status of a permit
 
     def after(self, parent: Parent) -> Parent:
@@ -71,14 +78,28 @@ class Inventory:
 
         The response may be the only sign of a deletion just before the save: the watch's event has the same resourceVersion.
         """
-        latest = parent.object if older(self._version, parent.resource_version) else self._object
-        metadata = {**latest["metadata"], "resourceVersion": self._version}
-        return changed(parent, object={**latest, "metadata": metadata, "status": self._known[0]})
+        if not older(self._version, parent.resource_version):
+            return Parent(parent.kind, self._parent.object | {"status": self._parent.status})
+        metadata = {**parent.object["metadata"], "resourceVersion": self._version}
+        return Parent(parent.kind, {**parent.object, "metadata": metadata, "status": self._parent.status})
+
+    def pack(self, other: Parent) -> None:
+        """Reduce the memory of the parent. The `other`, packed one is shared if it is equal."""
+        self._parent = other if other == self._parent else packed(self._parent)
+
+    @property
+    def layout(self) -> Layout:
+        """How the stored records are divided among TargetRecords."""
+        return self._stored.layout
+
+    @property
+    def _version(self) -> str:
+        return self._parent.resource_version
 
     @property
     def status(self) -> Manifest:
-        """The status as it was last read or written."""
-        return self._wanted
+        """The status as it was last read or written: the base of the next patch."""
+        return self._parent.status if self._sent is None else self._sent
 
     @classmethod
     async def unread(cls, cluster: Cluster, parent: Parent) -> "Inventory":
@@ -105,9 +126,8 @@ class Inventory:
 
     def see(self, parent: Parent) -> None:
         """Adopt the resourceVersion of a newer parent whose status is unchanged. That avoids a conflict on the next save."""
-        newer = parent.resource_version
-        if older(self._version, newer) and parent.status == self._known[0]:
-            self._version, self._object = newer, parent.object
+        if older(self._version, parent.resource_version) and parent.status == self._parent.status:
+            self._parent = parent
 
     async def write(self, records: dict[Key, Record], status: Manifest) -> bool:
         """Save the records, and the status without the inventory's fields. Returns False if nothing changed."""
@@ -120,11 +140,22 @@ class Inventory:
 
     async def amend(self, fields: Manifest) -> None:
         """Set some fields of the status, and leave the stored records as they are."""
-        await self._tell(self._wanted | fields)
+        await self._tell(self.status | fields)
 
     async def _write(self, records: dict[Key, Record], status: Manifest) -> bool:
-        room = self._limit - stored_size(self._object | {"status": status})
-        plan = plan_write(self._parent.uid, self._stored, records, inline=self._inline, room=room, any_count=self.any_count)
+        saved, self._saved = self._saved, None  # after a failure, the next save compares all records
+        index = records if isinstance(records, RecordIndex) else None
+        keys: Collection[Key] = index.drain() if index is not None else ()
+        uid, plan = self._parent.uid, None
+        room = self._limit - stored_size(self._parent.object | {"status": status})
+        if index is not None and index is saved and not self.any_count:
+            plan = plan_update(uid, self._stored, index, keys, inline=self._inline, room=room, expected=self.expected)
+        # Both take a copy, because other tasks change the records during the writes.
+        if plan is not None:
+            updates = {key: records[key] for key in keys if key in records}
+        else:
+            updates, keys = dict(records), self.records.keys()
+            plan = await self._plan_all(updates, room)
         for shard in plan.puts:
             await self._put(shard, plan)
         try:
@@ -134,16 +165,24 @@ class Inventory:
                 raise
             self._limit = 0  # this server's limit may be lower than the default: keep all items out of the status
             return await self._write(records, status)
-        self.records = dict(records)
-        self._stored = plan.stored
+        for key in set(keys).difference(updates):
+            self.records.pop(key, None)
+        self.records.update(updates)
+        self._stored, self._saved = plan.stored, index
         if plan.drops:
             await self.drop_unused()
         return bool(plan.puts or told or plan.drops)
 
+    async def _plan_all(self, records: dict[Key, Record], room: int) -> WritePlan:
+        """Encoding many shards would stall the event loop, so a thread does it."""
+        planning = partial(plan_write, inline=self._inline, room=room, any_count=self.any_count, expected=self.expected)
+        arguments = self._parent.uid, self._stored, records
+        return planning(*arguments) if len(records) <= FULL else await asyncio.to_thread(planning, *arguments)
+
     async def forget(self) -> None:
         """Delete the TargetRecords after the last target. The status is written first, so that a crash is not seen as a loss."""
         if self._stored.layout.shards:
-            await self.write({}, without_inventory(self._wanted))
+            await self.write({}, without_inventory(self.status))
 
     async def _target_records(self) -> Resource:
         """The resource of TargetRecords. A small inventory works without their CRD."""
@@ -241,14 +280,14 @@ class Inventory:
 
     async def _tell(self, wanted: Manifest) -> bool:
         for attempt in range(ATTEMPTS):
-            patch = merge_patch(self._wanted, wanted)
+            patch = merge_patch(self.status, wanted)
             if not patch:
                 return attempt > 0  # an earlier attempt succeeded, but its response was lost
-            self._known.append(wanted)
+            self._unconfirmed.append(wanted)
             try:
                 answer = await self._send(patch, wanted)
             except (Gone, Invalid, Blocked):
-                self._known.pop()  # it was certainly not stored
+                self._unconfirmed.pop()  # it was certainly not stored
                 raise
             except Stale:
                 await self._look_again()
@@ -270,15 +309,14 @@ class Inventory:
     async def _look_again(self) -> None:
         """Read the parent's resourceVersion again. Raises Stale if another client has changed the status."""
         live = await _living(self._cluster, self._resource, self._parent)
-        if live.status not in self._known:
+        if live.status != self._parent.status and live.status not in self._unconfirmed:
             raise Stale(f"the status of {self._parent} was changed by another client")
-        self._version, self._object, self._wanted = live.resource_version, live.object, live.status
+        self._parent, self._sent = live, None
 
     def _accept(self, answer: Manifest, wanted: Manifest) -> None:
-        self._version, self._object = answer["metadata"]["resourceVersion"], answer
-        self._wanted = wanted
         # The API server may prune or default fields, so later versions are compared with its response.
-        self._known = [answer.get("status", wanted)]
+        self._parent, self._unconfirmed = Parent(self._parent.kind, {"status": wanted} | answer), []
+        self._sent = None if self._parent.status == wanted else wanted
 
 
 def without_inventory(status: Manifest) -> Manifest:
@@ -316,7 +354,7 @@ async def _living(cluster: Cluster, resource: Resource, parent: Parent) -> Paren
     live = await cluster.get(resource, parent.namespace, parent.name)
     if live is None or live["metadata"]["uid"] != parent.uid:
         raise Gone(f"{parent} no longer exists")
-    return changed(parent, object=live)
+    return Parent(parent.kind, live)
 
 
 def _shard(live: Manifest) -> Shard:

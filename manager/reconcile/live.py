@@ -3,6 +3,7 @@
 import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
+from functools import lru_cache
 
 from apis.meta import Key, Manifest, Ref
 from apis.problems import Blocked, Forbidden, Gone, Problem
@@ -130,10 +131,13 @@ async def read_metadata(reader: ClusterReader, resource: Resource, key: Key, act
         return await reader.get(resource, key.namespace, key.name, metadata=True, actor=actor)
 
 
+_resource = lru_cache(maxsize=256)(Resource)  # it is needed several times for each target
+
+
 def resource_of(source: Desired | Record) -> Resource:
     """The resource of a target, without discovery."""
     ref: Ref = source.ref
-    return Resource(ref.group, ref.version, ref.kind, source.resource, not source.cluster_scoped)
+    return _resource(ref.group, ref.version, ref.kind, source.resource, not source.cluster_scoped)
 
 
 def reading(problem: Problem, what: str) -> Problem:

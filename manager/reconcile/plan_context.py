@@ -13,7 +13,7 @@ from manager.kube.interfaces import ClusterReader
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.live import CreatedBy
 from manager.reconcile.rendered import RenderedInstance
-from manager.reconcile.sources import Inputs
+from manager.reconcile.sources import Inputs, Reads
 from manager.render.coercion import Schemas
 from manager.render.pool import Renderer
 from policy.account import Accounts
@@ -80,6 +80,7 @@ class PlanRequest:
     recent: tuple[Pruned, ...] = ()  # removals that count against the delete budget
     only: frozenset[Key] | None = None  # None: all targets of the units
     frozen: frozenset[str] = frozenset()  # units that are left unchanged
+    batch: Reads | None = None  # for one of several batches: their common sources. The caller checks the delete budget.
 
 
 @dataclass(frozen=True, slots=True)

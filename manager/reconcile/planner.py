@@ -1,6 +1,5 @@
 """Plans a parent without writing anything: select units, read sources, render, read the live targets, and decide."""
 
-import asyncio
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
@@ -12,6 +11,7 @@ from apis.problems import Forbidden, Invalid, Problem
 from apis.reasons import Reason
 from apis.record import SHARED, Record
 from manager.kube.interfaces import Actor, Resource
+from manager.pacing import gathered, paced
 from manager.reconcile.desired import Rendering, render
 from manager.reconcile.live import LiveReader, resource_of
 from manager.reconcile.plan_context import PlanContext, PlanRequest, UnitProblem
@@ -25,9 +25,10 @@ from policy.plan.former_hooks import sparing_hooks
 from policy.plan.gate import Open, gate
 from policy.plan.hints import Finding, ScopeHints, scope_hints
 from policy.plan.order import Plan, in_apply_order
-from policy.plan.prune_budget import LimitedPlan, is_blocked, limit
+from policy.plan.prune_budget import LimitedPlan, limit
 from policy.plan.restore import await_restore, origin_title
 from policy.plan.succession import extends, succeeds
+from policy.record_index import RecordIndex, indexed
 from policy.ssa.ownership import Live, observe
 from policy.ssa.payload import Desired
 from policy.tenancy import WITH_TENANTS, Selection, Tenancy, Unit, is_outside, select, terminating
@@ -71,7 +72,7 @@ async def propose(
 
     Raises Invalid (spec), Blocked (ServiceAccount, tenant) and Unavailable. Problems of sources and targets are in the result.
     """
-    intent = intent or parent.intent()
+    intent, records = intent or parent.intent(), indexed(records)
     if not isinstance(gate(intent.gate, request.now), Open):
         return await propose_nothing(plan_ctx, parent, records, request)
     identity = account(intent, parent.namespace, plan_ctx.accounts)
@@ -80,16 +81,19 @@ async def propose(
     owner = replace(owner_of(parent, identity, plan_ctx.accounts), final=final)
     selection = select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved)
     actor = Actor(identity, parent.uid)
-    inputs = Inputs(plan_ctx.reader, plan_ctx.renderer, parent, intent, plan_ctx.tenancy, actor, plan_ctx.note)
+    inputs = Inputs(
+        plan_ctx.reader, plan_ctx.renderer, parent, intent, plan_ctx.tenancy, actor, plan_ctx.note, common=request.batch
+    )
     if templates is not None and _wanted(selection, request.units, frozen_units(plan_ctx, parent, intent)):
         await templates.sync(parent, intent)
-    frozen = frozen_units(plan_ctx, parent, intent) & selection.units.keys()
+    frozen = frozenset(unit for unit in frozen_units(plan_ctx, parent, intent) if unit in selection.units)
     rendering = await render(plan_ctx, inputs, intent, owner, _wanted(selection, request.units, frozen), records, request.now)
-    rendering.desired = _as_shared(rendering.desired, records, frozen)
+    rendering.desired = _as_shared(rendering.desired, records, frozen, whole=request.units is None)
     last_chance = rendering.desired.keys() & records.keys() if final else set()
     request = replace(request, frozen=frozen, fresh=request.fresh | last_chance)
     items = await _items(plan_ctx, parent, intent, rendering, records, request, actor)
-    decided, wait = await_restore((decide(item, owner) for item in items), parent, plan_ctx.tenancy.namespaces, request.now)
+    decided = [decide(item, owner) async for item in paced(items)]
+    decided, wait = await_restore(decided, parent, plan_ctx.tenancy.namespaces, request.now)
     decisions = in_apply_order(decided, temporary=owner.temporary)
     limited = _within_budget(Plan(owner, decisions), parent, records, request)
     return Proposal(
@@ -99,19 +103,25 @@ async def propose(
         problems=tuple(rendering.problems),
         noted=rendering.noted,
         sources={source: frozenset(units) for source, units in inputs.sources.items()},
-        kinds=frozenset(resource_of(desired) for desired in rendering.desired.values()),
+        kinds=frozenset(map(resource_of, rendering.desired.values())),
         requeue_after=wait or (CONDITION_PERIOD if _looks_at_the_clock(intent) else None),
         prune_message=limited.message,
         budgeted=limited.records,
         instances=rendering.instances,
         failed=rendering.failed,
         frozen=frozen,
-        hints=scope_hints(intent, plan_ctx.tenancy, selection, plan_ctx.reserved),
+        hints=scope_hints(intent, plan_ctx.tenancy, selection, plan_ctx.reserved, records.units),
         findings=inputs.findings,
         tenancy=plan_ctx.tenancy,
-        narrow=request.units is not None
-        and (_concerns_budget(limited, records, request.units) or _concerns_others(rendering, records, request.units)),
+        narrow=_concerns_budget(limited, records, request) or _concerns_others(rendering, records, request.units),
     )
+
+
+def propose_removals(plan: Plan, parent: Parent, records: RecordIndex, request: PlanRequest) -> Proposal:
+    """Check the removals that several batches have planned against the delete budget."""
+    limited = _within_budget(plan, parent, records, request)
+    narrow = _concerns_budget(limited, records, request)
+    return Proposal(limited.plan, prune_message=limited.message, budgeted=limited.records, narrow=narrow)
 
 
 def owner_of(parent: Parent, identity: Identity | None, accounts: Accounts | None = None) -> Owner:
@@ -135,12 +145,16 @@ def frozen_units(plan_ctx: PlanContext, parent: Parent, intent: Intent) -> froze
     return source.frozen(parent, intent, plan_ctx.tenancy.namespaces) if source is not None else frozenset()
 
 
-def _as_shared(desired: Mapping[Key, Desired], records: Mapping[Key, Record], frozen: frozenset[str]) -> dict[Key, Desired]:
-    """Label a target as shared if a frozen unit has it too, although that unit is not rendered now."""
-    if not frozen:
-        return dict(desired)
-    both = {key for key in desired if (record := records.get(key)) is not None and record.unit in frozen | {SHARED}}
-    return {key: replace(target, unit=SHARED) if key in both else target for key, target in desired.items()}
+def _as_shared(desired: dict[Key, Desired], records: RecordIndex, frozen: frozenset[str], *, whole: bool) -> dict[Key, Desired]:
+    """Label a target as shared if a unit has it too that is not rendered now: a frozen one, or one outside a partial plan."""
+    if whole and not frozen:
+        return desired
+    others = frozen | {SHARED}
+    both = ((key, target, records[key]) for key, target in desired.items() if key in records and records[key].unit in others)
+    return desired | {
+        key: replace(target, unit=SHARED, tenant=target.tenant if target.tenant == record.tenant else "")
+        for key, target, record in both
+    }
 
 
 async def check_templates(plan_ctx: PlanContext, parent: Parent, intent: Intent) -> None:
@@ -156,10 +170,10 @@ async def propose_nothing(plan_ctx: PlanContext, parent: Parent, records: Mappin
     owner = owner_of(parent, identity, plan_ctx.accounts)
     live_reader = _live_reader(plan_ctx, parent, Actor(identity or CALLER, parent.uid))
     wanted = [record for key, record in records.items() if request.only is None or key in request.only]
-    items = await asyncio.gather(*(_leaving(live_reader, parent, record, known=True, request=request) for record in wanted))
+    items = await gathered(_leaving(live_reader, parent, record, known=True, request=request) for record in wanted)
     if owner.temporary:
         items = [await with_successor(plan_ctx, parent, item, request.now) for item in items]
-    decisions = in_apply_order((decide(item, owner) for item in items), temporary=owner.temporary)
+    decisions = in_apply_order([decide(item, owner) async for item in paced(items)], temporary=owner.temporary)
     return Proposal(Plan(owner, decisions), identity)
 
 
@@ -200,28 +214,31 @@ def _last_account(parent: Parent, records: Mapping[Key, Record], accounts: Accou
 
 
 def _wanted(selection: Selection, units: frozenset[str] | None, frozen: frozenset[str]) -> list[Unit]:
-    return [unit for key, unit in selection.units.items() if (units is None or key in units) and key not in frozen]
+    keys = selection.units if units is None else sorted(key for key in units if key in selection.units)
+    return [selection.units[key] for key in keys if key not in frozen]
 
 
-def _concerns_others(rendering: Rendering, records: Mapping[Key, Record], units: frozenset[str]) -> bool:
-    """Whether these units render a target that is shared, or recorded for another unit."""
-    if SHARED in units:
+def _concerns_others(rendering: Rendering, records: RecordIndex, units: frozenset[str] | None) -> bool:
+    """Whether these units render a target of another unit, or do not render each shared target as it was applied."""
+    if units is None:
+        return False
+    shared = {key: (one.digest, one.policy.kept) for key, one in rendering.desired.items() if one.unit == SHARED}
+    if SHARED in units or shared != {key: (records[key].payload, records[key].policy) for key in records.of((SHARED,))}:
         return True
-    known = (records.get(key) for key in rendering.desired)
-    return any(target.unit == SHARED for target in rendering.desired.values()) or any(
-        record is not None and record.unit not in units for record in known
-    )
+    return any(records[key].unit not in units for key in rendering.desired if key in records and key not in shared)
 
 
-def _concerns_budget(limited: LimitedPlan, records: Mapping[Key, Record], units: frozenset[str]) -> bool:
-    """Whether the set of blocked removals may change. Only a full reconcile sees the whole set."""
-    blocked = {record.unit for record in records.values() if is_blocked(record)}
-    return bool(limited.records or blocked & units or (blocked and limited.plan.removals))
+def _concerns_budget(limited: LimitedPlan, records: RecordIndex, request: PlanRequest) -> bool:
+    """Whether a partial plan may change the set of blocked removals. Only a full reconcile sees the whole set."""
+    if request.units is None or request.batch is not None:
+        return False
+    blocked = {record.unit for record in records.with_reason(Reason.PRUNE_BLOCKED)}
+    return bool(limited.records or blocked & request.units or (blocked and limited.plan.removals))
 
 
 def _within_budget(plan: Plan, parent: Parent, records: Mapping[Key, Record], request: PlanRequest) -> LimitedPlan:
     # The caller keeps only those removals of stale targets that their first plan contained.
-    if request.only is not None or not parent.kind.prune_budget:
+    if request.only is not None or request.batch is not None or not parent.kind.prune_budget:
         return LimitedPlan(plan)
     confirmed, expired = parent.annotations.get(CONFIRM_PRUNE, ""), parent.status.get("expiredConfirmation", "")
     return limit(plan, records, recent=request.recent, confirmed=confirmed, expired=expired, now=request.now.timestamp())
@@ -236,7 +253,7 @@ async def _items(
     parent: Parent,
     intent: Intent,
     rendering: Rendering,
-    records: Mapping[Key, Record],
+    records: RecordIndex,
     request: PlanRequest,
     actor: Actor,
 ) -> list[Item]:
@@ -244,7 +261,9 @@ async def _items(
     desired = [target for key, target in rendering.desired.items() if request.only is None or key in request.only]
     staying = await _staying(plan_ctx, live_reader, parent, desired, records, request)
     hooks = [hook for instance in rendering.instances.values() for hook in instance.hooks]
-    leaving = [
+    keys = records.of(None if request.frozen else request.units)
+    unrendered = [records[key] for key in keys if key not in rendering.desired and key not in rendering.noted]
+    leaving = (
         _leaving(
             live_reader,
             parent,
@@ -252,10 +271,10 @@ async def _items(
             known=_is_known(record, rendering, intent, plan_ctx),
             request=request,
         )
-        for key, record in records.items()
-        if key not in rendering.desired and key not in rendering.noted and _looked_at(record, request, plan_ctx)
-    ]
-    return staying + list(await asyncio.gather(*leaving))
+        for record in unrendered
+        if _looked_at(record, request, plan_ctx)
+    )
+    return staying + await gathered(leaving)
 
 
 def _is_known(record: Record, rendering: Rendering, intent: Intent, plan_ctx: PlanContext) -> bool:
@@ -300,16 +319,16 @@ async def _staying(
         body = bodies[target.key]
         conditions[target.key] = body if isinstance(body, Problem) else _in_spec(next(verdicts), target)
     at_once: dict[Key, Item] = {}
-    for target in desired:
-        item = None if target.key in bodies else _cached_item(live_reader, parent, target, records.get(target.key), request)
-        if item is not None:
-            at_once[target.key] = item
-    asked_for = [target for target in desired if target.key not in at_once]
-    read = await asyncio.gather(
-        *(
-            _item(live_reader, parent, target, records.get(target.key), conditions.get(target.key, True), bodies, request)
-            for target in asked_for
-        )
+    asked_for: list[Desired] = []
+    async for target in paced(desired):
+        item = None if (key := target.key) in bodies else _cached_item(live_reader, parent, target, records.get(key), request)
+        if item is None:
+            asked_for.append(target)
+        else:
+            at_once[key] = item
+    read = await gathered(
+        _item(live_reader, parent, target, records.get(target.key), conditions.get(target.key, True), bodies, request)
+        for target in asked_for
     )
     return [*at_once.values(), *(_continued(plan_ctx, parent, item) for item in read)]
 
@@ -336,15 +355,16 @@ def _cached_item(
     live_reader: LiveReader, parent: Parent, target: Desired, record: Record | None, request: PlanRequest
 ) -> Item | None:
     """The item of a target that needs no request. This is the common case, and avoids a task for each target."""
-    told, live = live_reader.cached(resource_of(target), target.key, record, fresh=target.key in request.fresh)
+    key = target.key
+    told, live = live_reader.cached(resource_of(target), key, record, fresh=key in request.fresh)
     if not told or (live is not None and live.held_by(parent.manager) is None):
         return None
     held = live_reader.held(live, parent.manager)
-    return Item(target.key, target, live, record, held=held, namespace_terminating=live_reader.place_is_going(target.key))
+    return Item(key, target, live, record, held=held, namespace_terminating=live_reader.place_is_going(key))
 
 
 async def _bodies(live_reader: LiveReader, targets: Sequence[Desired]) -> list[Manifest | Problem | None]:
-    return list(await asyncio.gather(*(_body(live_reader, target) for target in targets)))
+    return await gathered(_body(live_reader, target) for target in targets)
 
 
 async def _body(live_reader: LiveReader, target: Desired) -> Manifest | Problem | None:

@@ -5,9 +5,11 @@
 3. Add the finalizer, and record the new targets in the inventory.
 4. Execute the plan. Targets that changed concurrently are read and planned again.
 5. Write the records and conditions together, if they changed.
+
+For a large parent, `batches.py` repeats the steps 2 to 4 for some units at a time.
 """
 
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
 from itertools import chain
@@ -15,33 +17,29 @@ from itertools import chain
 from apis.intent import Intent
 from apis.kind import Parent
 from apis.meta import Key
-from apis.problems import Invalid, Problem
+from apis.problems import Problem
 from apis.reasons import Reason
-from apis.record import SHARED, Record
+from apis.record import SHARED
 from manager.reconcile.apply import (
-    ApplyHooks,
-    Save,
     announce_ready,
-    apply_plan,
-    delay_pruning,
     plan_targets,
     retry,
-    throttle_repairs,
     unit_of,
 )
+from manager.reconcile.batches import Batches
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.finalize import finalize
 from manager.reconcile.hooks import NATIVE, Hooks
-from manager.reconcile.plan_context import NO_UNIT, Dependencies, PlanContext, PlanRequest
+from manager.reconcile.plan_context import Dependencies, PlanContext, PlanRequest
 from manager.reconcile.planner import Proposal, check_templates, propose_outside
-from manager.reconcile.state import WHOLE, LastPlan, ParentState
+from manager.reconcile.proposals import accept_proposal, execute_proposal
+from manager.reconcile.state import WHOLE, ParentState
 from manager.reconcile.status import StatusInput, listing
 from policy.account import account
 from policy.kube.timestamps import format_time
 from policy.plan.dependencies import check_dependencies
 from policy.plan.hints import ScopeHints, source_hints
 from policy.plan.order import Plan
-from policy.plan.prune_budget import is_blocked
 
 
 class ResourceReconciler:
@@ -74,18 +72,41 @@ async def reconcile(
         await _save(ctx, state, hooks, cordoned=True)
         return Result()
     try:
-        await _prepare(ctx, state, hooks)
-        partial_ok = units is not None and state.last_plan.covered == parent.generation
-        proposal = await _plan_units(ctx, state, units) if partial_ok else None
-        if proposal is None:
-            units, state.last_plan = None, replace(state.last_plan, covered=0)
-            proposal = await plan_targets(ctx, state)
+        intent = await _prepare(ctx, state, hooks)
     except Problem as problem:
         return await _blocked(ctx, state, hooks, problem)
-    result = await _apply(ctx, state, hooks, proposal, units)
+    partial_ok = units is not None and state.last_plan.covered == parent.generation
+    result = await _reconcile_units(ctx, state, hooks, intent, units if partial_ok else None)
+    if isinstance(result, Problem):
+        return await _blocked(ctx, state, hooks, result)
+    await _save(ctx, state, hooks, working=bool(state.retries.unwanted))
     state.last_plan = replace(state.last_plan, covered=parent.generation)
     state.use(state.inventory.after(state.parent))  # the next reconcile sees this status even if the watch lags
     return result
+
+
+async def _reconcile_units(
+    ctx: ReconcileContext, state: ParentState, hooks: Hooks, intent: Intent, units: frozenset[str] | None
+) -> Result | Problem:
+    """Plan and apply these units, or all if they affect others. Returns a problem that blocks the whole parent."""
+    if units is None:
+        state.last_plan = replace(state.last_plan, covered=0)
+    try:
+        batches = Batches(ctx, state, intent, units, partial(_save, ctx, state, hooks, working=True))
+    except Problem as problem:
+        return problem
+    if batches.needed:
+        if await batches.run(partial(_Interleaver, ctx, state, hooks, batches.result)) or batches.problem:
+            return batches.problem or batches.result
+        if units is not None:
+            return await _reconcile_units(ctx, state, hooks, intent, None)
+    try:
+        proposal = await _plan_units(ctx, state, intent, units)
+    except Problem as problem:
+        return problem
+    if proposal is None:
+        return await _reconcile_units(ctx, state, hooks, intent, None)
+    return await _apply(ctx, state, hooks, proposal, units)
 
 
 def check_parent(plan_ctx: PlanContext, parent: Parent, intent: Intent, dependencies: Callable[[Parent], Dependencies]) -> None:
@@ -95,7 +116,7 @@ def check_parent(plan_ctx: PlanContext, parent: Parent, intent: Intent, dependen
         check_dependencies(parent.name, intent.depends_on, *dependencies(parent))
 
 
-async def _prepare(ctx: ReconcileContext, state: ParentState, hooks: Hooks) -> None:
+async def _prepare(ctx: ReconcileContext, state: ParentState, hooks: Hooks) -> Intent:
     parent, plan_ctx = state.parent, ctx.scheduler.plan_context(state.parent)
     intent = parent.intent()
     if state.last_plan.checked != parent.generation:  # once for each generation, even if a later check fails
@@ -103,6 +124,7 @@ async def _prepare(ctx: ReconcileContext, state: ParentState, hooks: Hooks) -> N
         state.last_plan = replace(state.last_plan, checked=parent.generation)
     check_parent(plan_ctx, parent, intent, ctx.scheduler.dependencies)
     await hooks.adopt(ctx, state)
+    return intent
 
 
 async def _blocked(ctx: ReconcileContext, state: ParentState, hooks: Hooks, problem: Problem) -> Result:
@@ -116,15 +138,17 @@ async def _blocked(ctx: ReconcileContext, state: ParentState, hooks: Hooks, prob
     state.last_plan = replace(state.last_plan, problems={}, covered=0, blocked=proposal.prune_message, hints=ScopeHints())
     save = partial(_save, ctx, state, hooks, hold=problem, outside=frozenset(each.key for each in proposal.plan.decisions))
     result = retry(state, WHOLE, [problem])
-    result.merge(await _execute(ctx, state, proposal, plan_outside, save))
+    result.merge(await execute_proposal(ctx, state, proposal, plan_outside, save))
     await save()
     return result
 
 
-async def _plan_units(ctx: ReconcileContext, state: ParentState, units: frozenset[str] | None) -> Proposal | None:
+async def _plan_units(ctx: ReconcileContext, state: ParentState, intent: Intent, units: frozenset[str] | None) -> Proposal | None:
     """Plan only these units. Returns None if they affect other units, so that a full reconcile is needed."""
-    proposal = None if state.shared else await plan_targets(ctx, state, units=units)
-    return None if proposal is None or proposal.narrow else proposal
+    if units is not None and (state.shared if intent.instance else any(state.records.with_reason(Reason.DUPLICATE_TARGET))):
+        return None
+    proposal = await plan_targets(ctx, state, units=units, intent=intent)
+    return None if proposal.narrow else proposal
 
 
 async def _apply(
@@ -136,120 +160,49 @@ async def _apply(
     *,
     nested: bool = False,
 ) -> Result:
-    """Apply a proposal and write the status. After a nested reconcile, the status still shows work in progress."""
-    # Only a parent that has hints is triggered by every namespace, so its first hints may have missed a change.
-    first_hints = proposal.hints.unmatched and not state.last_plan.hints.unmatched
-    outdated = first_hints and proposal.tenancy is not ctx.scheduler.plan_context(state.parent).tenancy
-    state.last_plan = _updated(state.last_plan, state.records, proposal, units)
-    state.put_all(proposal.noted)
-    state.retries.reset(WHOLE)
-    ctx.scheduler.watch(proposal)
-
-    async def replan(stale: frozenset[Key]) -> Proposal:
-        return await plan_targets(ctx, state, stale, units=units)
-
-    save = partial(_save, ctx, state, hooks, working=True)
-    result = await _execute(ctx, state, proposal, replan, save, None if nested else partial(_Interleaver, ctx, state, hooks))
-    for each in proposal.problems:
-        if not isinstance(each.problem, Invalid):
-            result.merge(retry(state, each.unit, [each.problem]))
-    await _save(ctx, state, hooks, working=nested or bool(state.retries.unwanted))
-    result.requeue_after(WHOLE, proposal.requeue_after)
-    result.requeue_after(NO_UNIT, 0.0 if outdated else None)
+    """Apply a proposal. The caller writes the final status."""
+    result = accept_proposal(ctx, state, proposal, units)
+    replan, save = partial(plan_targets, ctx, state, units=units), partial(_save, ctx, state, hooks, working=True)
+    interleave = None if nested else partial(_Interleaver, ctx, state, hooks, result)
+    result.merge(await execute_proposal(ctx, state, proposal, replan, save, interleave))
     return result
-
-
-async def _execute(
-    ctx: ReconcileContext,
-    state: ParentState,
-    proposal: Proposal,
-    replan: Callable[[frozenset[Key]], Awaitable[Proposal]],
-    save: Save,
-    interleave: "Callable[[Plan], _Interleaver] | None" = None,
-) -> Result:
-    """Execute the plan of a proposal, within the throttles and the delete budget."""
-    state.put_all(proposal.budgeted)
-    plan, result = throttle_repairs(ctx, state, proposal.plan)
-    plan, delayed = delay_pruning(ctx, state, plan)
-    counted = {decision.key for decision in plan.removals}
-
-    async def again(stale: frozenset[Key]) -> Plan:
-        fresh = (await replan(stale)).plan
-        uncounted = {decision.key for decision in fresh.removals} - counted
-        if not uncounted or not state.parent.kind.prune_budget:
-            return fresh
-        result.requeue_after(WHOLE, 0.0)  # the next reconcile checks these removals against the budget
-        return replace(fresh, decisions=tuple(each for each in fresh.decisions if each.key not in uncounted))
-
-    others = interleave(plan) if interleave else None
-    applied = await apply_plan(ctx, state, plan, ApplyHooks(save, again, others.run if others else None))
-    for part in (delayed, applied, others.result if others else Result()):
-        result.merge(part)
-    return result
-
-
-def _updated(last: LastPlan, records: Mapping[Key, Record], proposal: Proposal, units: frozenset[str] | None) -> LastPlan:
-    """Merge a proposal into the last plan. A partial proposal replaces only its own units."""
-    planned = frozenset(proposal.selection.units) if units is None else units
-    kept = LastPlan() if units is None else last
-    problems = {unit: each for unit, each in kept.problems.items() if unit not in planned}
-    for each in proposal.problems:
-        problems[each.unit] = (*problems.get(each.unit, ()), each)
-    sources = {**kept.sources, **{one: kept.sources.get(one, frozenset()) | of for one, of in proposal.sources.items()}}
-    wanted = kept.wanted - {key for key, record in records.items() if record.unit in planned}
-    if proposal.frozen:
-        untouched = proposal.frozen | {SHARED}
-        wanted |= {key for key, record in records.items() if record.unit in untouched}
-    unchanged = proposal.selection.units.keys() - (planned - proposal.frozen)
-    return replace(
-        last,
-        problems=problems,
-        sources=sources,
-        wanted=wanted.union(proposal.noted, proposal.wanted),
-        instances={unit: each for unit, each in last.instances.items() if unit in unchanged} | dict(proposal.instances),
-        units=frozenset(proposal.selection.units),
-        tenants=proposal.selection.tenants,
-        identity=proposal.identity,
-        blocked=proposal.prune_message or kept.blocked,
-        hints=proposal.hints,
-        findings={unit: each for unit, each in kept.findings.items() if unit not in planned} | dict(proposal.findings),
-    )
 
 
 class _Interleaver:
     """Reconciles newly triggered units between the writes of a long reconcile, so that a new namespace does not wait."""
 
-    def __init__(self, ctx: ReconcileContext, state: ParentState, hooks: Hooks, plan: Plan) -> None:
-        self._ctx, self._state, self._hooks = ctx, state, hooks
+    def __init__(self, ctx: ReconcileContext, state: ParentState, hooks: Hooks, result: Result, plan: Plan) -> None:
+        self._ctx, self._state, self._hooks, self._result = ctx, state, hooks, result
         self._running = False
         self._spends_budget = state.parent.kind.prune_budget and bool(plan.removals)  # they are counted only when all are done
         self._writes: dict[str, list[Key]] = {}
         for decision in plan.writes:
             self._writes.setdefault(unit_of(decision), []).append(decision.key)
-        self.result = Result()
 
     def _free(self, unit: str) -> bool:
         """A unit with pending writes must wait. Otherwise the older decision would overwrite the newer one."""
-        return self._state.in_flight.isdisjoint(self._writes.get(unit, ()))
+        return self._state.in_flight.isdisjoint(chain(self._writes.get(unit, ()), self._writes.get(SHARED, ())))
 
-    async def run(self) -> None:
+    async def __call__(self) -> None:
         if self._running or not (units := self._ctx.scheduler.urgent(self._state.parent, self._free)):
             return
         self._running = True
         try:
-            self.result.merge(await self._reconcile(units))
+            self._result.merge(await self._reconcile(units))
         finally:
             self._running = False
 
     async def _reconcile(self, units: frozenset[str]) -> Result:
         try:
-            await _prepare(self._ctx, self._state, self._hooks)
-            proposal = await _plan_units(self._ctx, self._state, units)
+            intent = await _prepare(self._ctx, self._state, self._hooks)
+            proposal = await _plan_units(self._ctx, self._state, intent, units)
         except Problem:
             proposal = None  # the following full reconcile reports the problem
         if proposal is None or (self._spends_budget and proposal.plan.removals):
             return Result({WHOLE: 0.0})
-        return await _apply(self._ctx, self._state, self._hooks, proposal, units, nested=True)
+        result = await _apply(self._ctx, self._state, self._hooks, proposal, units, nested=True)
+        await _save(self._ctx, self._state, self._hooks, working=True)
+        return result
 
 
 async def _save(
@@ -275,7 +228,7 @@ async def _save(
         tenants=last.tenants,
         pruned=state.pruned,
         warnings=_warnings(ctx, state),
-        leaving=frozenset(state.records.keys() - last.wanted),
+        leaving=state.leaving,
         outside=outside,
         hints=(*last.hints.unexpected, *last.hints.unmatched, *source_hints(chain.from_iterable(last.findings.values()))),
         units=last.units,
@@ -290,7 +243,7 @@ async def _save(
 def _warnings(ctx: ReconcileContext, state: ParentState) -> tuple[tuple[Reason, str], ...]:
     """The additional conditions that warn without failing the parent."""
     # If the last plan could not decide about the blocked targets, only their records have the message.
-    blocked = next(filter(is_blocked, state.records.values()), None)
+    blocked = next(state.records.with_reason(Reason.PRUNE_BLOCKED), None)
     found = [(Reason.PRUNE_BLOCKED, state.last_plan.blocked or blocked.message)] if blocked else []
     if left_out := state.last_plan.hints.left_out:
         found.append((Reason.NAMESPACES_LEFT_OUT, listing(left_out)))

@@ -11,6 +11,7 @@ from apis.meta import Manifest
 from apis.problems import Blocked, Forbidden, Invalid, Problem
 from apis.reasons import Reason
 from manager.kube.interfaces import Actor, ClusterReader, Resource
+from manager.pacing import gathered
 from manager.reconcile.denials import Denials
 from manager.render.documents import Copy, Job, visible
 from manager.render.pool import Renderer
@@ -32,6 +33,10 @@ class Source:
         return " ".join(filter(None, (self.resource.plural, f"{self.namespace}/{self.name}".strip("/"), self.selector)))
 
 
+Reads = dict[Source, "asyncio.Task[list[Manifest]]"]
+"""The sources that have been read, or are being read."""
+
+
 @dataclass(slots=True)
 class Inputs:
     """The source reader of one reconcile. `sources` collects what was read, and for which units ("" means all)."""
@@ -48,12 +53,13 @@ class Inputs:
     findings: dict[str, list[Finding]] = field(default_factory=dict)  # by unit
     _seen: dict[int, tuple[list[Manifest], list[Manifest]]] = field(default_factory=dict)
     _denials: Denials = field(default_factory=Denials)
-    _reads: dict[Source, "asyncio.Task[list[Manifest]]"] = field(default_factory=dict)
+    _reads: Reads = field(default_factory=dict)
+    common: Reads | None = None  # the sources of all units, if several batches share them
 
     async def jobs(self, pairs: Sequence[tuple[Unit, Group, int]]) -> list[Job | Problem]:
         """The render job for each unit and group, or a Problem if one of its sources could not be read."""
         shared = _Shared(visible(self.parent.object))
-        return await asyncio.gather(*(self._job(unit, group, index, shared) for unit, group, index in pairs))
+        return await gathered(self._job(unit, group, index, shared) for unit, group, index in pairs)
 
     async def _job(self, unit: Unit, group: Group, index: int, shared: "_Shared") -> Job | Problem:
         variables = shared.variables(unit, self.tenancy)
@@ -145,7 +151,7 @@ class Inputs:
 
     def impersonating(self, account: Identity) -> "Inputs":
         """A reader for another ServiceAccount. It shares `sources`, but none of the objects that were read."""
-        return replace(self, actor=replace(self.actor, identity=account), _reads={})
+        return replace(self, actor=replace(self.actor, identity=account), _reads={}, common=None)
 
     def watch(self, source: Source, unit: str = "") -> None:
         """Record a source of the unit. The unit "" means all units."""
@@ -154,10 +160,11 @@ class Inputs:
     async def read(self, source: Source, unit: str = "", watched: Source | None = None) -> list[Manifest]:
         """Read a source, and record it (or `watched`) as a source of the unit."""
         self.watch(watched or source, unit)
-        if source not in self._reads:
-            self._reads[source] = asyncio.ensure_future(self._fetch(source))
+        reads = self._reads if unit or self.common is None else self.common
+        if source not in reads:
+            reads[source] = asyncio.ensure_future(self._fetch(source))
         try:
-            return await self._reads[source]
+            return await reads[source]
         except Forbidden as problem:
             raise await self._denials.explain(self.reader, problem) from None
 

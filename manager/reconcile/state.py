@@ -1,9 +1,10 @@
 """What a replica keeps in process memory about one parent. Everything that must survive a restart is in the inventory."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, field
 from datetime import datetime
 from itertools import chain
+from typing import Any
 
 from apis.intent import Identity
 from apis.kind import Parent
@@ -11,6 +12,7 @@ from apis.meta import Key, Manifest
 from apis.reasons import Reason
 from apis.record import SHARED, Record
 from manager.reconcile.inventory import Inventory
+from manager.reconcile.packed import packed
 from manager.reconcile.plan_context import UnitProblem
 from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Source
@@ -18,6 +20,7 @@ from policy.plan.backoff import FIGHT_CAP, FIGHT_WINDOW
 from policy.plan.decide import Decision, Verb
 from policy.plan.hints import Finding, ScopeHints
 from policy.plan.prune_budget import WINDOW, Pruned
+from policy.record_index import RecordIndex, indexed
 
 WHOLE = "*"
 """The unit name that means all units of a parent."""
@@ -31,6 +34,27 @@ TIMER_SLACK = 0.01
 MINUTE = 60.0
 
 
+@dataclass(frozen=True, slots=True, eq=False)
+class AllExcept(Set[Key]):
+    """The recorded targets, except the few that are no longer wanted. A set of all keys would be copied in each reconcile."""
+
+    records: Mapping[Key, Record]
+    unwanted: frozenset[Key]
+
+    def __contains__(self, key: object) -> bool:
+        return key in self.records and key not in self.unwanted
+
+    def __iter__(self) -> Iterator[Key]:
+        return (key for key in self.records if key not in self.unwanted)
+
+    def __len__(self) -> int:
+        return len(self.records) - len(self.records.keys() & self.unwanted)
+
+    @classmethod
+    def _from_iterable(cls, keys: Iterable[Any]) -> frozenset[Any]:
+        return frozenset(keys)
+
+
 @dataclass(frozen=True, slots=True)
 class LastPlan:
     """What the most recent plans of a parent showed. A reconcile replaces the whole value."""
@@ -40,7 +64,7 @@ class LastPlan:
     units: frozenset[str] | None = None  # the selected units; None until the scope has been evaluated
     tenants: tuple[str, ...] | None = None
     identity: Identity | None = None
-    wanted: frozenset[Key] = frozenset()
+    wanted: Set[Key] = frozenset()
     instances: Mapping[str, RenderedInstance] = field(default_factory=dict)  # by unit
     blocked: str = ""  # the message of the delete budget, while it blocks removals
     hints: ScopeHints = field(default_factory=ScopeHints)
@@ -86,6 +110,8 @@ class Retries:
 class InFlight(set[Key]):
     """The targets that are being written. Their watch events are ignored until the response arrives."""
 
+    __slots__ = ("deleted",)
+
     def __init__(self) -> None:
         self.deleted: set[str] = set()  # UIDs
 
@@ -104,7 +130,7 @@ class ParentState:
 
     parent: Parent
     inventory: Inventory
-    records: dict[Key, Record]
+    records: RecordIndex
     pruned: tuple[Pruned, ...] = ()  # the recent removals, for the delete budget
     ready: tuple[str, str] = ("", "")  # status and message of the last Ready condition that caused an Event
     last_plan: LastPlan = field(default_factory=LastPlan)
@@ -113,10 +139,25 @@ class ParentState:
     missing_accounts: dict[str, datetime] = field(default_factory=dict)  # since when, while the parent is finalized
     unguarded: Parent | None = None  # the last version of the parent, if it was deleted while it had no finalizer
 
+    def __post_init__(self) -> None:
+        self.records = indexed(self.records)
+
+    @property
+    def leaving(self) -> frozenset[Key]:
+        """The targets that are recorded, but no longer wanted."""
+        wanted = self.last_plan.wanted
+        return frozenset(self.records.keys() & wanted.unwanted if isinstance(wanted, AllExcept) else self.records.keys() - wanted)
+
+    def pack(self, cached: Parent | None) -> None:
+        """Reduce the memory of the parent until its next reconcile. The `cached` one is shared if it is equal."""
+        self.parent = cached if cached is not None and cached == self.parent else packed(self.parent)
+        self.inventory.pack(self.parent)
+        self.in_flight.clear()  # it is empty, but has kept its memory
+
     @property
     def shared(self) -> bool:
         """Whether several units render the same target. Only a full reconcile can decide about such a target."""
-        return any(record.unit == SHARED or record.reason == Reason.DUPLICATE_TARGET for record in self.records.values())
+        return SHARED in self.records.units or any(self.records.with_reason(Reason.DUPLICATE_TARGET))
 
     def use(self, parent: Parent) -> None:
         """Continue with this version of the parent."""

@@ -17,6 +17,7 @@ from policy.plan.failures import counted, located, summary, target_causes, unit_
 from policy.plan.failures import line as line
 from policy.plan.prune_budget import Pruned
 from policy.plan.records import MESSAGE_LIMIT
+from policy.record_index import indexed
 
 MAX_LISTED_FAILURES = 3
 """How many failures a message lists."""
@@ -134,7 +135,7 @@ def _fails_still(status_input: StatusInput) -> bool:
     """Whether this generation has failed and a target still fails. Ready then stays False during the retry."""
     status = status_input.parent.status
     told = any((one["type"], one.get("reason")) == ("Ready", Reason.FAILED) for one in status.get("conditions") or ())
-    unmended = (not record.ok and record.reason != Reason.PROGRESSING for record in status_input.records.values())
+    unmended = (record.reason != Reason.PROGRESSING for record in indexed(status_input.records).failed.values())
     return told and status.get("observedGeneration") == status_input.parent.generation and any(unmended)
 
 
@@ -152,7 +153,7 @@ def _failures(status_input: StatusInput) -> list[str]:
     failures = [(each.unit, names.get(each.source.partition("]")[0], ""), _located(each)) for each in status_input.problems]
     rendering = listing(unit_causes(failures, "tenant" if spec.get("scope") == ScopeKind.TENANT else "namespace"))
     reported = {str(each.problem)[:MESSAGE_LIMIT] for each in status_input.problems}
-    failed = [record for record in status_input.records.values() if not record.ok and record.message not in reported]
+    failed = [record for _, record in sorted(indexed(status_input.records).failed.items()) if record.message not in reported]
     pruning = [record for record in failed if record.key in status_input.leaving]
     applying = [record for record in failed if record.key not in status_input.leaving]
     return [*filter(None, [rendering]), *_failed("prune", pruning), *_failed("apply", applying)]
@@ -189,7 +190,5 @@ def _stalled(status_input: StatusInput) -> tuple[Reason, str] | None:
     for unit_problem in status_input.problems:
         if isinstance(unit_problem.problem, Invalid):
             return unit_problem.problem.reason, _located(unit_problem)
-    for record in status_input.records.values():
-        if record.reason in AUTHOR:
-            return record.reason, line(record)
-    return None
+    record = min(indexed(status_input.records).with_reason(*AUTHOR), key=lambda record: record.key, default=None)
+    return (record.reason, line(record)) if record else None

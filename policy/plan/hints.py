@@ -1,7 +1,9 @@
 """Explains why a parent without errors has fewer targets than its author may expect, and says what to do."""
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
+from itertools import chain
+from typing import NamedTuple
 
 from apis.intent import Family, Group, Intent, Query, ScopeKind
 from apis.meta import TENANT_LABEL
@@ -14,7 +16,6 @@ from policy.tenancy import (
     Tenancy,
     exact_names,
     in_scope,
-    is_reserved,
     matches,
     serves,
     terminating,
@@ -41,8 +42,13 @@ class ScopeHints:
     unexpected: tuple[str, ...] = ()  # the same, without those that every parent for all namespaces leaves out
 
 
-def scope_hints(intent: Intent, world: Tenancy, selection: Selection, reserved: frozenset[str]) -> ScopeHints:
-    """The hints about a selection. Those of a TenantResource reveal nothing about namespaces outside its tenant."""
+def scope_hints(
+    intent: Intent, world: Tenancy, selection: Selection, reserved: frozenset[str], likely: Collection[str] = ()
+) -> ScopeHints:
+    """The hints about a selection. Those of a TenantResource reveal nothing about namespaces outside its tenant.
+
+    The search for a namespace that a group matches starts with the `likely` ones. They do not affect the result.
+    """
     kind = intent.scope.kind
     if intent.family is not Family.NATIVE or kind == ScopeKind.NONE:
         return ScopeHints()
@@ -57,7 +63,7 @@ def scope_hints(intent: Intent, world: Tenancy, selection: Selection, reserved: 
         return ScopeHints((*unclear, empty if selection.tenants else "no namespace exists: create one"))
     groups = intent.groups
     return ScopeHints(
-        (*unclear, *_merged(scope.unmatched(group) for group in groups)),
+        (*unclear, *_merged(scope.unmatched(group, likely) for group in groups)),
         _merged(scope.left_out(group) for group in groups),
         _merged(scope.left_out(group, expected=scope.expected(group)) for group in groups),
     )
@@ -75,14 +81,16 @@ class _Scope:
 
     def __init__(self, intent: Intent, world: Tenancy, selection: Selection, reserved: frozenset[str]) -> None:
         self._intent, self._world, self._selection, self._reserved = intent, world, selection, reserved
-        self.withheld = sorted(name for name in world.namespaces if is_reserved(name, reserved) and in_scope(intent, world, name))
+        self.withheld = [name for name in world.reserved(reserved) if in_scope(intent, world, name)]
 
-    def unmatched(self, group: Group) -> Iterator[str]:
+    def unmatched(self, group: Group, likely: Iterable[str]) -> Iterator[str]:
         """Filters that match nothing, or else exact names that are not in the scope."""
         filters = _filters(group)
         if not filters:
             return
-        if not any(self._matching(group, names) for names in (self.withheld, self._selection.units)):
+        units = self._selection.units
+        first = (name for name in chain(exact_names(group), likely) if name in units)
+        if not any(self._matching(group, names) for names in (self.withheld, first, units)):
             yield f"{filters} {self._matches_nothing(group)}"
         elif absent := sorted(name for name in exact_names(group) if not in_scope(self._intent, self._world, name)):
             yield f"the named namespaces {_listed(absent)} {self._are_absent(absent)}"
@@ -149,8 +157,7 @@ def _merged(by_group: Iterable[Iterable[str]]) -> tuple[str, ...]:
     return tuple(f"{_listed(groups)}: {text}" for text, groups in places.items())
 
 
-@dataclass(frozen=True, slots=True)
-class Finding:
+class Finding(NamedTuple):
     """What one source or template gave for one unit. `gap` says why that was nothing, and is empty otherwise."""
 
     place: str
@@ -188,7 +195,7 @@ def template_finding(place: str, *, rendered: bool) -> Finding:
 def source_hints(findings: Iterable[Finding]) -> tuple[str, ...]:
     """One hint for each source that gave nothing. It does not depend on the order of the findings."""
     by_place: dict[str, set[Finding]] = {}
-    for finding in findings:
+    for finding in set(findings):
         by_place.setdefault(finding.place, set()).add(finding)
     hints = []
     for place, found in sorted(by_place.items()):

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Collection
 from dataclasses import dataclass, replace
+from sys import intern
 
 from apis.intent import Deletion, Policy, ScopeKind, WriteOptions
 from apis.meta import Manifest, Ref
@@ -120,7 +121,7 @@ def place(
         clean["metadata"]["namespace"] = namespace
     gone = tuple(nulls(manifest)) if where.write_options.retain else ()
     return Desired(
-        ref=Ref(ref.group, ref.version, ref.kind, namespace, ref.name),
+        ref=Ref(intern(ref.group), intern(ref.version), intern(ref.kind), namespace, intern(ref.name)),  # records share them
         resource=served.plural,
         cluster_scoped=not served.namespaced,
         unit=where.unit.key,

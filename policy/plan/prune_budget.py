@@ -9,6 +9,7 @@ from apis.record import Record
 from policy.plan.decide import Decision
 from policy.plan.order import Plan, held_back, in_apply_order
 from policy.plan.records import settle
+from policy.record_index import indexed
 from policy.ssa.payload import digest_of
 
 WINDOW = 3600.0  # seconds
@@ -54,7 +55,8 @@ def limit(
     recorded = {each.key: each.item.record for each in plan.removals if each.item.record is not None}
     earlier = {key for key, record in recorded.items() if valid and record.seen == confirmed}
     removals = [each for each in plan.removals if each.key not in earlier]
-    total = sum(map(_exists, records.values())) - len(earlier)
+    # A target that was removed already must not count twice: as a recent removal, and in the total.
+    total = sum(count for tally, count in indexed(records).counts.items() if tally.exists) - len(earlier)
     recent = (*recent, Pruned(now, len(earlier)))
     verdict = budget(removals, total=total, recent=recent, confirmed=confirmed, now=now, expired=expired)
     if not verdict.digest:
@@ -97,11 +99,6 @@ def budget(
 def is_blocked(record: Record | None) -> bool:
     """Whether the delete budget has blocked the removal of this target."""
     return record is not None and record.reason == Reason.PRUNE_BLOCKED
-
-
-def _exists(record: Record) -> bool:
-    """A target that was removed already must not count twice: as a recent removal, and in the total."""
-    return bool(record.uid) and not record.gone and record.reason != Reason.TERMINATING
 
 
 def _what(removal: Decision) -> tuple[str, ...]:

@@ -1,6 +1,7 @@
 """Computes a target's inventory record before a write, after a failed write, and after a decision that wrote nothing."""
 
 from dataclasses import replace
+from operator import attrgetter
 
 from apis.problems import Conflict, Forbidden, Invalid, Problem, Stale
 from apis.reasons import Reason
@@ -14,6 +15,8 @@ MESSAGE_LIMIT = 1024
 """The maximum length of a target's message."""
 
 DELETED_NAMESPACE = "if the namespace has been deleted, the caller needs get on namespaces to see that"
+
+_SETTLED = attrgetter("unit", "tenant", "policy", "ok", "reason", "message", "seen", "pending")
 
 
 def first_record(desired: Desired) -> Record:
@@ -38,9 +41,9 @@ def announce(decision: Decision, owner: Owner) -> Record | None:
         return None
     if record is not None and (record.uid or record.pending):
         return None
-    owed = replace(record or first_record(desired), account=owner.account, pending=True)
-    refused = record is not None and not record.ok and not record.seen
-    return owed if refused else replace(owed, reason=Reason.PROGRESSING, message="")
+    if record is not None and not record.ok and not record.seen:
+        return replace(record, account=owner.account, pending=True)
+    return replace(record or first_record(desired), account=owner.account, pending=True, reason=Reason.PROGRESSING, message="")
 
 
 def settle(decision: Decision, owner: Owner, problem: Problem | None = None) -> Record | None:
@@ -96,6 +99,9 @@ def _kept(decision: Decision, desired: Desired, owner: Owner) -> Record | None:
     item, live = decision.item, decision.item.live
     record = item.record or first_record(desired)
     policy = desired.policy.kept
+    settled = (desired.unit, desired.tenant, policy, True, Reason.SUCCEEDED, "", "", False)
+    if decision.reason == Reason.UNCHANGED and _SETTLED(record) == settled:
+        return record  # the usual case in a resync: a copy would cost time, and memory beside the stored record
     placed = replace(record, unit=desired.unit, tenant=desired.tenant)
     match decision.reason:
         case Reason.UNCHANGED:

@@ -40,3 +40,9 @@ def control_plane(server: Access, tmp_path_factory: pytest.TempPathFactory) -> I
 def place(control_plane: Place) -> Place:
     """The same, perhaps with replicas that the test before has left: `alive` says how many there shall be."""
     return control_plane
+
+
+@pytest.fixture
+def small_batches(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A controller in this process reconciles a parent with three or more units in batches of one unit."""
+    monkeypatch.setattr("policy.plan.batching.BATCH", 1)

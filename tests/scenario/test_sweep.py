@@ -103,3 +103,17 @@ def test_a_controller_that_is_killed_after_every_eleventh_request_leaks_nothing(
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
         struck = runner.run(sweep(stories, manager_access, count(3, 11), kill_after, writes_only=False))
     assert struck > 50 / 11
+
+
+@pytest.mark.soak
+@pytest.mark.usefixtures("small_batches")
+@pytest.mark.parametrize("scenario", [CrashScenario])
+@pytest.mark.parametrize(("fault", "writes_only"), FAULTS)
+def test_a_fault_between_batches_leaks_nothing(
+    stories: list[Story], manager_access: Access, fault: Fault, writes_only: bool
+) -> None:
+    """Each namespace is a batch, so one is recorded while another is written."""
+    first = 1 + [param.values[0] for param in FAULTS].index(fault) % STRIDE
+    with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
+        struck = runner.run(sweep(stories, manager_access, count(first, STRIDE), fault, writes_only=writes_only))
+    assert struck > 40 / STRIDE

@@ -19,6 +19,7 @@ from manager.reconcile.inventory import Inventory
 from manager.reconcile.state import ParentState
 from policy.permits import annotation
 from policy.permits.schedule import ending, holds, seconds_left, standby_delay
+from policy.record_index import RecordIndex
 
 log = structlog.get_logger("copyhold")
 
@@ -63,7 +64,7 @@ class PermitStandby:
         if not await self._has_ended(ctx, permit):
             return
         inventory = await Inventory.load(ctx.cluster, permit)
-        state = ParentState(permit, inventory, dict(inventory.records))
+        state = ParentState(permit, inventory, RecordIndex(inventory.records))
         await revoke(replace(ctx, observer=Observer(event=ctx.observer.event, settled=_report)), state, _save_nothing)
 
     async def _has_ended(self, ctx: ReconcileContext, permit: Parent) -> bool:

@@ -474,3 +474,13 @@ def test_work_is_true_when_there_is_some() -> None:
     """Neither everything nor a unit is no work."""
     states: Iterator[bool] = map(bool, (Work(), Work(True), Work(units={"x"})))
     assert list(states) == [False, True, True]
+
+
+async def test_single_units_get_every_second_turn() -> None:
+    """A repair does not wait for a resync of all parents, and many repairs do not starve that resync."""
+    queue = Queue[str]()
+    for key in "abc":
+        queue.add(key)
+    for key in "cxy":
+        queue.add(key, ["unit"])
+    assert [(await queue.take())[0] for _ in range(5)] == list("caxby")

@@ -12,6 +12,7 @@ from apis.meta import MANAGED, PARENT_PREFIX, Key
 from apis.stakater.marks import OUTPUT_FINALIZER
 from manager.reconcile.index import TargetIndex
 from policy.ssa.ownership import Holding, Live, observe
+from tests.support import build
 from tests.support.build import FIELDS, ME, OTHER, applied, hold, live, stored
 
 KEY = Key("", "ConfigMap", "solar-dev", "settings")
@@ -179,3 +180,23 @@ def test_an_object_costs_at_most_three_hundred_bytes() -> None:
         tracemalloc.stop()
     assert sum(1 for _ in index.keys("", "ConfigMap")) == count
     assert cost <= 300
+
+
+@pytest.mark.parametrize(
+    ("found", "differs"),
+    [
+        (build.live(build.hold()), False),
+        (build.live(build.hold(build.OTHER, fields="other"), build.hold(mark="adopted"), finalizers=("a",)), False),
+        (build.live(build.hold(fields="other")), True),
+        (build.live(build.hold(build.OTHER)), True),
+        (build.live(build.hold(), uid="another"), True),
+        (build.live(build.hold(), terminating=True), True),
+        (None, True),
+    ],
+)
+def test_a_target_differs_unless_it_is_as_recorded(found, differs: bool) -> None:
+    """A restart repairs these targets first."""
+    index, record = TargetIndex(), build.record()
+    if found is not None:
+        index.note(record.key, found)
+    assert any(index.differing({record.key: record}, build.hold().manager)) == differs

@@ -1,0 +1,123 @@
+"""Assigns the sources of parents to watches. Many sources of one kind share a watch of all namespaces."""
+
+from collections import Counter
+from collections.abc import Callable, Hashable, Iterable, Mapping
+from dataclasses import dataclass, field, replace
+from math import inf
+from time import monotonic
+from typing import Protocol
+
+import structlog
+
+from manager.controller.triggers import Triggers, namespace_of
+from manager.kube.interfaces import Event
+from manager.reconcile.sources import Source
+
+log = structlog.get_logger("copyhold")
+
+OWN_WATCHES = 32
+"""How many sources with the same kind and selector get a watch of their own."""
+
+
+class Stream(Protocol):
+    """A running watch."""
+
+    refused: bool
+
+
+@dataclass(slots=True)
+class _Watch:
+    stream: Stream
+    sources: set[Source] = field(default_factory=set)
+    changed: float = -inf  # when it last had an event
+    listed: bool = False
+    reported: bool = False  # its readers know that it is refused
+
+
+class SourceWatches:
+    """At most `limit` watches. Sources beyond that are read again only at the resync."""
+
+    def __init__(self, triggers: Triggers, follow: Callable[..., Stream], end: Callable[[Hashable], None], limit: int) -> None:
+        self._triggers, self._follow, self._end, self._limit = triggers, follow, end, limit
+        self._watches: dict[Source, _Watch] = {}  # by what they select
+        self._assigned: dict[Source, Source] = {}
+
+    def put(self, uid: str, sources: Mapping[Source, frozenset[str]], since: float) -> None:
+        """Set the sources of a parent, which read them after the time `since`."""
+        for source, units in sources.items():
+            if source in self._assigned and self._watches[self._assigned[source]].changed >= since:
+                self._triggers.missed(uid, source, units)
+        for unread in self._triggers.read_by(uid, sources.items()):
+            self._leave(unread)
+        for source, query in self._choose(sources).items():
+            if query is None:
+                log.warning("too many sources to watch: this one is read at the resync", source=str(source))
+            elif query != self._assigned.get(source):
+                self._leave(source)
+                watch = self._watches.get(query) or self._start(query)
+                watch.sources.add(source)
+                self._assigned[source] = query
+                if watch.changed >= since:
+                    self._triggers.source_seen(source)
+
+    def unwatched(self, sources: Iterable[Source]) -> list[Source]:
+        """The sources whose watch is refused, or that are beyond the limit."""
+        return [source for source, query in self._choose(sources).items() if query is None or self._refused(query)]
+
+    def _choose(self, sources: Iterable[Source]) -> dict[Source, Source | None]:
+        """What to watch for each source. If the shared watch is refused, a source tries its own while the limit allows."""
+        chosen = {source: self._assigned.get(source) for source in sources}
+        if unserved := [one for one, query in chosen.items() if query is None or (query != one and self._refused(query))]:
+            queries = set(self._watches)
+            alike = Counter(map(_everywhere, queries))
+            for source in unserved:
+                shared = _everywhere(source)
+                query = shared if alike[shared] >= OWN_WATCHES and not self._refused(shared) else source
+                if query not in queries and len(queries) < self._limit:
+                    queries.add(query)
+                    alike[shared] += 1
+                if query in queries:
+                    chosen[source] = query
+        return chosen
+
+    def _refused(self, query: Source) -> bool:
+        return query in self._watches and self._watches[query].stream.refused
+
+    def _leave(self, source: Source) -> None:
+        if (query := self._assigned.pop(source, None)) is not None:
+            self._watches[query].sources.remove(source)
+            if not self._watches[query].sources:
+                del self._watches[query]
+                self._end(("source", query))
+
+    def _start(self, query: Source) -> _Watch:
+        def handle(event: Event) -> None:
+            if watch.listed:
+                watch.changed, namespace = monotonic(), namespace_of(event.object)
+                names = ("", event.object["metadata"]["name"])
+                matching = {Source(query.resource, space, name, query.selector) for space in ("", namespace) for name in names}
+                for source in matching & watch.sources:
+                    self._triggers.source(source, namespace)
+
+        def seen() -> None:
+            watch.listed, watch.reported, watch.changed = True, False, monotonic()
+            for source in watch.sources:
+                self._triggers.source_seen(source)
+
+        def lost() -> None:
+            if watch.stream.refused and not watch.reported:  # the readers report it in their status
+                watch.reported = True
+                for source in watch.sources:
+                    self._triggers.source_seen(source)
+
+        fields = f"metadata.name={query.name}" if query.name else ""
+        selection = {"namespace": query.namespace, "labels": query.selector, "fields": fields}
+        stream = self._follow(
+            ("source", query), query.resource, handle, metadata=True, paged=True, seen=seen, lost=lost, **selection
+        )
+        watch = self._watches[query] = _Watch(stream)
+        return watch
+
+
+def _everywhere(source: Source) -> Source:
+    return replace(source, namespace="", name="")

@@ -1,0 +1,191 @@
+"""The indexes behind the triggers find what a scan of all parents finds, after any sequence of events."""
+
+import asyncio
+from types import SimpleNamespace
+from unittest.mock import patch
+
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from apis.problems import Blocked
+from manager.controller import source_watches
+from manager.controller.cache import Cache
+from manager.controller.source_watches import SourceWatches
+from manager.controller.triggers import Triggers
+from manager.kube.interfaces import Event, Resource
+from manager.reconcile.packed import packed, unpacked
+from manager.reconcile.plan_context import NO_UNIT
+from manager.reconcile.sources import Source
+from policy.plan.hints import scope_hints
+from policy.tenancy import select
+from tests.manager.controller.test_triggers import ALL, EVERY, GOLD, READY, local, scene, selecting, space, tenant
+from tests.support.build import parent, record, want
+
+SPACES = st.sampled_from(["solar-dev", "solar-prod", "lunar-dev", "free", "kube-x"])
+TENANTS = st.sampled_from(["solar", "lunar", "polar"])
+PLACE_EVENTS = st.tuples(
+    st.dictionaries(SPACES, TENANTS | st.sampled_from(["", None]), max_size=2),
+    st.dictionaries(TENANTS, st.sampled_from(["gold", "silver", None]), max_size=1),
+    SPACES,
+)
+SECRETS = Resource("", "v1", "Secret", "secrets", namespaced=True)
+
+
+def reconciled(there, one, stray: str = "") -> dict:
+    """Give a parent the state after a full reconcile, and return what each of its units was rendered from."""
+    world, intent = there.state.tenancy, there.state.intent(one)
+    records = [record(want(namespace=stray, unit="stray"))] if stray else []
+    try:
+        selection = select(intent, world)
+    except Blocked:
+        there.parent_state(one, *records)
+        return {}
+    hints = scope_hints(intent, world, selection, frozenset())
+    there.parent_state(one, *records, units=frozenset(selection.units), tenants=selection.tenants, hints=hints, covered=1)
+    inputs = {
+        key: (world.tenants.get(unit.tenant), world.namespaces.get(unit.namespace)) for key, unit in selection.units.items()
+    }
+    return inputs | {NO_UNIT: (selection.tenants, hints)}
+
+
+@settings(max_examples=40)
+@given(st.lists(PLACE_EVENTS, min_size=4, max_size=8))
+def test_a_change_of_namespaces_and_tenants_queues_every_unit_whose_inputs_differ(events) -> None:
+    """It also queues exactly what a visit of every parent would."""
+    indexed, plain = scene(*EVERY), scene(*EVERY)
+    plain.triggers.states = indexed.triggers.states
+    for spaces, tenants, stray in events:
+        before = {one.uid: reconciled(indexed, one, stray) for one in EVERY}
+        changes = {
+            "spaces": {name: None if owner is None else space(name, owner) for name, owner in spaces.items()},
+            "tenants": {name: plan and tenant(name, plan=plan) for name, plan in tenants.items()},
+        }
+        indexed.places(**changes)
+        with patch.object(Triggers, "_candidates", lambda self, _change: self.cache.parents):
+            plain.places(**changes)
+        queued = asyncio.run(indexed.woken())
+        assert queued == asyncio.run(plain.woken())
+        for one in EVERY:
+            old, new, units = before[one.uid], reconciled(indexed, one), queued.get(one.uid, set())
+            differing = {key for key in old | new if old.get(key) != new.get(key)}
+            assert units == {ALL} or differing <= (units and units | {NO_UNIT})
+            assert units == {ALL} or stray not in spaces or "stray" in units
+
+
+async def test_a_new_tenant_queues_its_units_and_visits_no_unrelated_parent() -> None:
+    """A full reconcile of each GlobalTenantResource would grow with the cluster."""
+    parents = selecting("every"), selecting("tenants", scope="Tenant"), selecting("gold", **GOLD), local("sun", "solar-dev")
+    there = scene(*parents)
+    for one in parents:
+        reconciled(there, one)
+    with patch.object(Triggers, "_units", autospec=True, side_effect=Triggers._units) as visits:
+        there.places(tenants={"polar": tenant("polar")}, spaces={"ice": space("ice", "polar")})
+    assert await there.woken() == {"every": {"ice"}, "tenants": {"polar"}}
+    assert visits.call_count == 2
+
+
+async def test_a_namespace_that_leaves_during_the_first_plan_is_queued() -> None:
+    """The parent has no record of it yet, but is about to apply its targets."""
+    there = scene(selecting("every"))
+    there.queue.add("every")
+    await there.queue.take()
+    there.places(spaces={"solar-prod": space("solar-prod")})
+    there.queue.done("every")
+    assert await there.woken() == {"every": {"solar-prod"}}
+
+
+def test_a_younger_tenant_reports_a_new_namespace_that_it_does_not_get() -> None:
+    """Its status lists the namespaces that an older Tenant has."""
+    there = scene()
+    there.places(
+        tenants={"young": tenant("young") | {"spec": {"namespaceSelector": {"matchLabels": {"copyhold.dev/tenant": "solar"}}}}}
+    )
+    there.told.clear()
+    there.places(spaces={"new": space("new", "solar")})
+    assert sorted(there.told) == ["solar", "young"]
+
+
+NAMES = st.sampled_from("abcd")
+
+
+@given(st.lists(st.tuples(st.sampled_from("xy"), NAMES, st.none() | st.sets(NAMES, max_size=2)), min_size=12))
+def test_dependants_and_dependencies_equal_a_scan_of_the_siblings(events) -> None:
+    """Parents are created, edited and deleted in two namespaces."""
+    cache = Cache()
+    for generation, (namespace, name, needs) in enumerate(events, 1):
+        spec = {"dependsOn": [{"name": other} for other in sorted(needs or ()) if other != name]}
+        one = parent(name, kind="TenantResource", namespace=namespace, uid=namespace + name, generation=generation, spec=spec)
+        if needs is None:
+            cache.forget(one.uid)
+        else:
+            cache.parents[one.uid] = packed(one)
+        for each in cache.parents.values():
+            graph = {other.name: cache.intent(other).depends_on for other in cache.siblings(each)}
+            assert {other.name for other in cache.dependants(each)} == {key for key in graph if each.name in graph[key]}
+            reached = {each.name}
+            for _ in graph:
+                reached = reached.union(*(graph.get(key, ()) for key in reached))
+            assert cache.dependencies(each)[0] == {key: graph[key] for key in reached & graph.keys()}
+
+
+def test_a_packed_parent_reads_like_the_plain_one() -> None:
+    """The cache hands out packed parents."""
+    plain = parent(status=READY, labels={"a": "b"})
+    small = packed(plain)
+    assert plain == small == unpacked(small)
+    assert (small.uid, small.generation, small.labels, small.intent()) == (plain.uid, 1, {"a": "b"}, plain.intent())
+
+
+class Watching:
+    """The source watches of a controller, without a server."""
+
+    def __init__(self, limit: int) -> None:
+        self.streams, self.queued = {}, set()
+        triggers = scene().triggers
+        triggers.queue = SimpleNamespace(follow=lambda uid, unit=None: self.queued.add((uid, unit)), add=lambda *_: None)
+        self.watches = SourceWatches(triggers, self._follow, self.streams.pop, limit)
+
+    def _follow(self, name, _resource, handle, **options):
+        return self.streams.setdefault(name, SimpleNamespace(handle=handle, refused=False, **options))
+
+    def change(self, namespace: str, name: str) -> set:
+        """The parents and units that a change of this Secret queues."""
+        self.queued.clear()
+        for stream in self.streams.values():
+            stream.seen()
+            if not stream.refused and stream.namespace in ("", namespace) and stream.fields in ("", f"metadata.name={name}"):
+                stream.handle(Event("MODIFIED", {"metadata": {"namespace": namespace, "name": name}}))
+        return self.queued
+
+
+WHERE = st.sampled_from(["", "a", "b"])
+SOURCES = st.builds(Source, st.just(SECRETS), WHERE, st.sampled_from(["", "x", "y"]), st.just(""))
+
+
+@given(st.lists(st.tuples(NAMES, st.dictionaries(SOURCES, st.frozensets(WHERE, min_size=1), max_size=3)), min_size=8))
+def test_a_changed_source_queues_exactly_its_readers(events) -> None:
+    """It does not matter whether the source has its own watch. No watch outlives its readers."""
+    it, readers = Watching(limit=3), {}
+    with patch.object(source_watches, "OWN_WATCHES", 2):
+        for uid, sources in events:
+            readers[uid] = sources
+            it.watches.put(uid, sources, float("inf"))
+            assert it.change("a", "x") == {
+                (reader, None if "" in units else "a")
+                for reader, read in readers.items()
+                for source, units in read.items()
+                if source.namespace in ("", "a") and source.name in ("", "x") and units & {"", "a"}
+            }
+        for uid in readers:
+            it.watches.put(uid, {}, float("inf"))
+    assert not it.streams
+
+
+def test_sources_get_their_own_watches_if_the_shared_one_is_refused() -> None:
+    """The controller may be allowed to watch only some namespaces. The sources beyond the limit are then reported."""
+    it, sources = Watching(limit=40), {Source(SECRETS, f"n{number}", "x", ""): frozenset({""}) for number in range(50)}
+    it.watches.put("uid", sources, float("inf"))
+    assert (len(it.streams), it.watches.unwatched(sources), it.change("n49", "x")) == (33, [], {("uid", None)})
+    it.streams["source", Source(SECRETS, "", "", "")].refused = True
+    it.watches.put("uid", sources, float("inf"))
+    assert (len(it.streams), len(it.watches.unwatched(sources)), it.change("n35", "x")) == (40, 11, {("uid", None)})
