@@ -22,10 +22,11 @@ Say = Callable[[str], None]
 SAMPLES = 7
 """How often each event is measured. The median counts."""
 
-BASELINE = 2000
+BASELINE = 4000
 """The maximum number of applies in one run of the bare loop."""
 
 MEMORY = "peak memory with workers, MB"
+EMPTY = "the same before the first parent, MB"
 
 
 class Run:
@@ -129,7 +130,7 @@ async def measure(shape: Shape, say: Say) -> dict[str, float]:
     async with _prepared(shape, say) as run:
         async with run.stand.manager() as process:  # it installs the admission policies, which the bare loop must pass too
             await process.quiet(2)
-            bare = [await run.bare()]
+            empty, bare = process.peak(), [await run.bare()]
             own, server, written = process.cpu(), run.server_cpu(), process.written()
             rate = shape.size / await run.fan_out(shape.parents())
             await process.quiet()
@@ -137,6 +138,7 @@ async def measure(shape: Shape, say: Say) -> dict[str, float]:
             say(f"  CPU for each target: controller and workers {own:.2f} ms, control plane {server:.2f} ms")
             say(f"  writes: {dict(process.written() - written)}")
             run.note(MEMORY, process.peak())
+            run.note(EMPTY, empty)
             if not shape.protect:
                 await run.cost(process, "a new namespace", run.new_namespace)
                 await run.cost(process, "a repair", run.repair)
@@ -149,7 +151,7 @@ async def measure(shape: Shape, say: Say) -> dict[str, float]:
                 await run.cost(process, "a source change", run.change_source)
             if reconciled:
                 targets = [target(number, "bare") for number in range(shape.targets)]
-                limit = await replay(run.stand, reconciled[SAMPLES:][: BASELINE // 10], targets, protect=False)
+                limit = await replay(run.stand, reconciled[: BASELINE // 20], targets, protect=False)
                 say(f"  the same writes without a controller: {limit:.0f}/s, ratio {limit / mean(bare):.2f}")
         return run.figures
 
@@ -159,7 +161,8 @@ async def compare(small: Shape, large: Shape, say: Say) -> None:
     before, after = await measure(small, say), await measure(large, say)
     say("ten times the size")
     noun, further = ("target", large.size - small.size) if small.wide else ("parent", large.tenants - small.tenants)
-    say(f"  memory for each further {noun}: {1024 * (after.pop(MEMORY) - before[MEMORY]) / further:.1f} kB")
+    total, places = (1024 * (after.pop(name) - before[name]) / further for name in (MEMORY, EMPTY))
+    say(f"  memory for each further {noun}: {total:.1f} kB, of which {places:.1f} kB for Tenants and namespaces")
     for name, value in after.items():
         say(f"  {name.rpartition(',')[0]}: {value / before[name]:.2f} times")
     for shape in (small, large):

@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 MIB = 1 << 20
 
 CONTROLLER = 256 * MIB
-"""The least that is reserved for the controller: twice what it uses with 8,000 targets. It gets an eighth of a larger limit."""
+"""The least that is reserved for the controller: what it uses with about 100,000 targets. It gets an eighth of a larger limit."""
 
 
 @dataclass(frozen=True, slots=True)

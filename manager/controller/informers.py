@@ -121,7 +121,11 @@ class Informers:
         """Watch Copyhold's kinds and namespaces, and wait until they are listed."""
         served = [self._own(kind) for kind in kinds(self._families) if kind.status]
         others = [self._other(kind) for kind in parents(EVERY - self._families)]
-        streams = [*served, *others, self._follow("namespaces", NAMESPACES, self._namespace, metadata=True, core=True)]
+        streams = [
+            *served,
+            *others,
+            self._follow("namespaces", NAMESPACES, self._namespace, metadata=True, core=True, atomic=True),
+        ]
         self._follow("crds", CRDS, self._crd, metadata=True)
         if self._keep_policies is not None:
             for name, resource in (("policies", POLICIES), ("bindings", BINDINGS)):
@@ -194,7 +198,7 @@ class Informers:
         listed: Callable[[Listing], None] = lambda _listing: None,
         optional: bool = False,
         core: bool = False,
-        paged: bool = False,
+        atomic: bool = False,
     ) -> Informer:
         known = self._streams.get(name)
         if known is not None:
@@ -247,7 +251,8 @@ class Informers:
             on_list=listed,
             again=again,
             optional=optional,
-            paged=paged,
+            paged=True,
+            atomic=atomic,
             on_error=on_error,
         )
         task: asyncio.Task[None] = asyncio.create_task(coroutine, name=f"watch {resource.plural}")
@@ -263,9 +268,7 @@ class Informers:
     # Copyhold's kinds.
 
     def _own(self, kind: Kind) -> Informer:
-        return self._follow(
-            kind.crd_name, resource_of(kind), self._handlers.handler(kind), core=True, paged=kind.lower is not None
-        )
+        return self._follow(kind.crd_name, resource_of(kind), self._handlers.handler(kind), core=True, atomic=kind.lower is None)
 
     def _other(self, kind: Kind) -> Informer:
         """Watch the parents of a disabled API group, so that their targets are not taken for orphans."""
@@ -349,7 +352,6 @@ class Informers:
             metadata=True,
             seen=seen,
             lost=lost,
-            paged=True,
             listed=partial(self._listed, group, kind),
         )
 
@@ -373,9 +375,6 @@ class Informers:
         """The sources whose watch is refused, or that are beyond the watch limit."""
         return self._sources.unwatched(sources)
 
-    def _count(self, word: str) -> int:
-        return sum(1 for name in self._streams if isinstance(name, tuple) and name[0] == word)
-
     # Unmanaged objects.
 
     def wait_for(self, uid: str, waits: set[Wait], *, keep: bool) -> None:
@@ -387,7 +386,7 @@ class Informers:
             self._waits[uid] = now
         for wait in before - now:
             self._end(("wait", uid, wait))
-        room = self._waits_bound - self._count("wait")
+        room = self._waits_bound - sum(isinstance(name, tuple) and name[0] == "wait" for name in self._streams)
         for wait in islice((wait for wait in now if ("wait", uid, wait) not in self._streams), max(room, 0)):
             self._wait(uid, wait)
 

@@ -112,9 +112,7 @@ class SourceWatches:
 
         fields = f"metadata.name={query.name}" if query.name else ""
         selection = {"namespace": query.namespace, "labels": query.selector, "fields": fields}
-        stream = self._follow(
-            ("source", query), query.resource, handle, metadata=True, paged=True, seen=seen, lost=lost, **selection
-        )
+        stream = self._follow(("source", query), query.resource, handle, metadata=True, seen=seen, lost=lost, **selection)
         watch = self._watches[query] = _Watch(stream)
         return watch
 

@@ -180,6 +180,7 @@ class ApiCluster:
                 return
             following = asyncio.create_task(send(query=urlencode({**selected, "limit": size, "continue": metadata["continue"]})))
             try:
+                await asyncio.sleep(0)  # sends that request
                 yield listing
                 del page, items, listing  # their memory is needed for the next page
                 response = await following
@@ -484,13 +485,13 @@ def _selected(labels: str, fields: str) -> dict[str, str]:
     return {key: value for key, value in (("labelSelector", labels), ("fieldSelector", fields)) if value}
 
 
-@lru_cache(maxsize=4096)
+@lru_cache(maxsize=128)
 def _patch_query(manager: str, force: str, *, dry_run: bool) -> str:
     wanted = {"fieldManager": manager, "force": force, "dryRun": "All" if dry_run else ""}
     return urlencode({key: value for key, value in wanted.items() if value}, safe="/")
 
 
-@lru_cache(maxsize=4096)
+@lru_cache(maxsize=128)
 def _impersonating(user: str, parent: str) -> str:
     if not (user + parent).isascii() or not (user + parent).isprintable():
         raise Invalid(Reason.INVALID, f"{user[:80]!r} cannot be the name of a ServiceAccount")

@@ -112,6 +112,7 @@ async def follow(
     again: asyncio.Event | None = None,
     optional: bool = False,
     paged: bool = False,
+    atomic: bool = False,
     on_error: Callable[[Exception], None] | None = None,
     clock: Callable[[], float] = time.monotonic,
     sleep: Callable[[float], Awaitable[None]] = asyncio.sleep,
@@ -121,6 +122,7 @@ async def follow(
 
     `on_list` sees every list before the handler does: for who knows of objects in other ways, too.
     With `paged`, a `Pager` delivers each list as events while its pages arrive, and `on_list` then gets it without items.
+    `atomic` limits that to the first list, for objects whose mixed versions would mislead the handler.
     `start` replaces the first list, so that no change after its resourceVersion is missed.
     Setting `again` cuts any pause short; it is cleared when it was seen. An `optional` kind that is not served is retried rarely.
     An unexpected exception ends `follow`. With `on_error`, it is passed to that function and retried like a problem.
@@ -134,7 +136,7 @@ async def follow(
     while True:
         attempt = _Attempt(told, clock)
         try:
-            if since is None and paged and isinstance(cluster, Pager):
+            if since is None and paged and not (atomic and view.known) and isinstance(cluster, Pager):
                 since = await view.turn(cluster.pages(resource, namespace, labels=labels, fields=fields, metadata=metadata))
             if since is None:
                 # No name for the list: it would be held for as long as the watch lasts.

@@ -14,7 +14,7 @@ from dataclasses import replace
 from functools import partial
 from itertools import islice
 
-from apis.intent import Family, Intent
+from apis.intent import Family, Intent, ScopeKind
 from apis.meta import Key
 from apis.problems import Problem
 from apis.reasons import Reason
@@ -45,7 +45,8 @@ class Batches:
         self, ctx: ReconcileContext, state: ParentState, intent: Intent, units: frozenset[str] | None, save: Save
     ) -> None:
         self._ctx, self._state, self._intent, self._requested, self._save = ctx, state, intent, units, save
-        self._units = (self._all_units() if units is None else units) if intent.family is Family.NATIVE else frozenset()
+        divisible = intent.family is Family.NATIVE and intent.scope.kind != ScopeKind.NONE
+        self._units = (self._all_units() if units is None else units) if divisible else frozenset()
         self._waiting: dict[str, None] = {}  # the units of the current step, in order
         self._growing: set[str] = set()  # the units of step 3
         self._busy: set[str] = set()

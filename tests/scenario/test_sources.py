@@ -188,3 +188,18 @@ def test_a_reference_may_follow_tenant_and_namespace(stage: Stage) -> None:
     stage.api.merge_patch(config_map(f"for-{two}", namespace=stage.home), {"data": {"is": "changed"}}).expect(200)
     stage.becomes(config_map("x", namespace=two), lambda live: live["data"] == {"is": "changed"})
     assert stage.read(config_map("x", namespace=one))["data"] == {"is": one}
+
+
+@pytest.mark.soak
+def test_more_sources_than_watches_are_all_followed(stage: Stage, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Three sources and two watches: the second watch covers all namespaces."""
+    monkeypatch.setattr("manager.controller.source_watches.OWN_WATCHES", 1)
+    manager = stage.manager(streams=2)
+    space = stage.namespace("a", stage.tenant("solar", of=stage.mark))
+    sources = [stage.create(config_map(name, {"v": "1"}, stage.home)) for name in "xyz"]
+    items = [{"apiVersion": "v1", "kind": "ConfigMap", "namespace": stage.home, "name": name} for name in "xyz"]
+    stage.ready(stage.global_resource("copies", {"namespacedItems": items}, tenantSelector={"matchLabels": {"of": stage.mark}}))
+    for name, source in zip("xyz", sources, strict=True):
+        manager.idle()
+        stage.api.merge_patch(source, {"data": {"v": "2"}}).expect(200)
+        stage.becomes(config_map(name, namespace=space), lambda copy: copy["data"] == {"v": "2"})
