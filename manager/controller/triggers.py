@@ -152,6 +152,8 @@ class Triggers:
         tenants.update(name for world in worlds for name in change.tenants if _sees_tenant(scope, world, name))
         if tenants and (scope.home or state is None or not (last.covered or uid in self.queue.running)):
             return None
+        if uid in self.queue.running and change.before.tenants.keys() & tenants:
+            return None  # that reconcile would prune unit by unit, but the delete budget must see all removals together
         namespaces = change.touched if tenants else change.namespaces
         units = _units_in(state, namespaces)
         units.update(name for world in worlds for name in namespaces if covers(intent, world, name, reserved=self.reserved))

@@ -94,6 +94,17 @@ async def test_a_namespace_that_leaves_during_the_first_plan_is_queued() -> None
     assert await there.woken() == {"every": {"solar-prod"}}
 
 
+async def test_an_edited_tenant_is_not_interleaved_with_a_running_reconcile() -> None:
+    """A part of its removals could fit the delete budget, although all of them exceed it."""
+    there = scene(one := selecting("gold", **GOLD))
+    reconciled(there, one)
+    there.queue.add("gold")
+    await there.queue.take()
+    there.places(tenants={"solar": tenant("solar")})
+    there.queue.done("gold")
+    assert await there.woken() == {"gold": {ALL}}
+
+
 def test_a_younger_tenant_reports_a_new_namespace_that_it_does_not_get() -> None:
     """Its status lists the namespaces that an older Tenant has."""
     there = scene()
