@@ -1,13 +1,13 @@
 """Measures how the controller's costs grow with the cluster. Each measurement gets a new control plane."""
 
 import asyncio
-import http.client
-import threading
+import sys
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from functools import partial
 from statistics import mean, median
+from subprocess import PIPE
 from time import perf_counter
 
 from apis.meta import Manifest
@@ -171,25 +171,14 @@ async def compare(small: Shape, large: Shape, say: Say) -> None:
 
 @asynccontextmanager
 async def _probing(process: Process, title: str, bare: float, say: Say) -> AsyncIterator[None]:
-    """Print the slowest response of /healthz. The event loop serves it, so that is an upper bound of the longest stall."""
-    stop = threading.Event()
-
-    def probe() -> float:
-        connection, longest = http.client.HTTPConnection("127.0.0.1", process.port), 0.0
-        while not stop.wait(0.01):
-            started = perf_counter()
-            connection.request("GET", "/healthz")
-            connection.getresponse().read()
-            longest = max(longest, perf_counter() - started)
-        connection.close()
-        return longest
-
-    probing = asyncio.create_task(asyncio.to_thread(probe))
+    """Print the slowest response of /healthz. The event loop serves it, so it shows the longest stall."""
+    probe = await asyncio.create_subprocess_exec(sys.executable, "-m", "bench.probe", str(process.port), stdin=PIPE, stdout=PIPE)
+    await asyncio.sleep(1)  # its start
     try:
         yield
     finally:
-        stop.set()
-    say(f"  longest stall during {title}: {1000 * await probing:.0f} ms, the time of {bare * await probing:.0f} applies")
+        output, _ = await probe.communicate(b"stop")
+    say(f"  longest stall during {title}: {1000 * float(output):.0f} ms, the time of {bare * float(output):.0f} applies")
 
 
 async def stall(say: Say) -> None:

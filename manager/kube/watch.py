@@ -39,6 +39,9 @@ NOT_INSTALLED = 300.0
 SHORT = 1.0
 """A watch that ends in fewer seconds than this counts as a failure, so that a server that ends each at once is not hammered."""
 
+BURST = 0.02
+"""Seconds for which buffered events are handled before other tasks get a turn."""
+
 
 class WatchState(StrEnum):
     """What `on_state` is told, once for each change."""
@@ -143,7 +146,7 @@ async def follow(
                 since = view.replace(await cluster.list(resource, namespace, labels=labels, fields=fields, metadata=metadata))
             if told.last is None:  # after a failure, only an accepted watch request counts
                 told.state(WatchState.SYNCED, None)
-            began = clock()
+            began = rested = clock()
             events = cluster.watch(
                 resource, namespace, labels=labels, fields=fields, since=since, metadata=metadata, accepted=attempt.accept
             )
@@ -152,6 +155,9 @@ async def follow(
                     told.state(WatchState.SYNCED, None)
                     failures = 0
                     since = view.event(event) or since
+                    if clock() - rested > BURST:
+                        await asyncio.sleep(0)
+                        rested = clock()
             finally:
                 if attempt.established:
                     failures = 0

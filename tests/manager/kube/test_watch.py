@@ -425,3 +425,13 @@ async def test_a_paged_list_reports_deletions_only_when_it_is_complete() -> None
     await script.run(paged=True, on_list=lambda whole: listed.append(sorted(places_of(whole))))
     assert script.events[4:] == [("DELETED", "b"), ("ADDED", "b"), ("MODIFIED", "c"), ("DELETED", "a")]
     assert (listed, script.since) == ([["team/b", "team/c", "team/d"]], ["9"])
+
+
+async def test_other_tasks_run_during_a_burst_of_events() -> None:
+    """Buffered events never wait for the network, so a thousand new parents would delay the end of a permit."""
+    script = Script(
+        [listing(5)], [[Event("ADDED", item("a", 6)), 1.0, Event("ADDED", item("b", 7)), Event("ADDED", item("c", 8))]]
+    )
+    seen: list[int] = []
+    await script.run(on_list=lambda _: asyncio.get_running_loop().call_soon(lambda: seen.append(len(script.events))))
+    assert (seen, len(script.events)) == ([2], 3)
