@@ -64,7 +64,7 @@ nav:
       - reference/python.md
       - reference/files.md
       - reference/embedded-cluster.md
-      - reference/performance.md
+      - performance.md
       - reference/glossary.md
   - Design:
       - architecture.md
