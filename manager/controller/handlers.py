@@ -10,7 +10,7 @@ from apis.meta import Manifest, Ref
 from manager.controller.cache import Cache
 from manager.controller.triggers import Triggers
 from manager.kube.interfaces import Event, Resource
-from manager.reconcile.packed import PackedParent, packed
+from manager.reconcile.packed import packed
 from policy.plan.deletion import lacks_finalizer
 
 V2_FINALIZER_DELAY = 1.0
@@ -51,8 +51,7 @@ class EventHandlers:
             self._cache.forget(parent.uid)
         else:
             state = self._triggers.states.get(parent.uid)
-            written = state is not None and isinstance(state.parent, PackedParent) and state.parent == parent
-            self._cache.parents[parent.uid] = state.parent if state is not None and written else packed(parent)
+            self._cache.parents[parent.uid] = packed(parent, state.parent if state else None)
             self._triggers.parent(before, parent)
 
     def _guard(self, before: Parent | None, parent: Parent, *, deleted: bool) -> None:

@@ -50,7 +50,7 @@ async def load(cluster: Cluster, schemas: Schemas, parent: Parent) -> tuple[Plan
         optimistic=False,
         recheck=partial(skip_refused, cluster),
     )
-    records = await _recovered(cluster, plan_ctx, parent) if is_lost(parent) else dict(inventory.records)
+    records = await _recovered(cluster, plan_ctx, parent) if is_lost(parent) else inventory.records
     return plan_ctx, ParentState(parent, inventory, RecordIndex(records))
 
 

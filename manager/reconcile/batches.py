@@ -17,7 +17,6 @@ from itertools import islice
 from apis.intent import Family, Intent, ScopeKind
 from apis.meta import Key
 from apis.problems import Problem
-from apis.reasons import Reason
 from apis.record import SHARED
 from manager.pacing import paced
 from manager.reconcile.apply import Save, Turns, unit_of
@@ -64,8 +63,8 @@ class Batches:
 
     @property
     def needed(self) -> bool:
-        """Whether there are too many units for one plan. Only one plan of all units shows whether a duplicate is resolved."""
-        return len(self._units) > LANES * self._size and not any(self._state.records.with_reason(Reason.DUPLICATE_TARGET))
+        """Whether there are too many units for one plan, and they can be planned separately."""
+        return len(self._units) > LANES * self._size and not self._state.has_duplicate
 
     @property
     def _size(self) -> int:

@@ -85,7 +85,7 @@ class Inventory:
 
     def pack(self, other: Parent) -> None:
         """Reduce the memory of the parent. The `other`, packed one is shared if it is equal."""
-        self._parent = other if other == self._parent else packed(self._parent)
+        self._parent = packed(self._parent, other)
 
     @property
     def layout(self) -> Layout:

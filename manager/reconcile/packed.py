@@ -41,8 +41,13 @@ def _decoded(data: bytes) -> Manifest:
     return manifest
 
 
-def packed(parent: Parent) -> Parent:
-    """The parent in the form for a cache. A permit stays as it is, because the queue keeps reading its status."""
+def packed(parent: Parent, known: Parent | None = None) -> Parent:
+    """The parent in the form for a cache. That is `known` itself if it is packed and equal, so that the two share their memory.
+
+    A permit stays as it is, because the queue keeps reading its status.
+    """
+    if isinstance(known, PackedParent) and known == parent:
+        return known
     if parent.kind.gated or isinstance(parent, PackedParent):
         return parent
     try:

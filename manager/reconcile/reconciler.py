@@ -145,7 +145,7 @@ async def _blocked(ctx: ReconcileContext, state: ParentState, hooks: Hooks, prob
 
 async def _plan_units(ctx: ReconcileContext, state: ParentState, intent: Intent, units: frozenset[str] | None) -> Proposal | None:
     """Plan only these units. Returns None if they affect other units, so that a full reconcile is needed."""
-    if units is not None and (state.shared if intent.instance else any(state.records.with_reason(Reason.DUPLICATE_TARGET))):
+    if units is not None and (state.shared if intent.instance else state.has_duplicate):
         return None
     proposal = await plan_targets(ctx, state, units=units, intent=intent)
     return None if proposal.narrow else proposal

@@ -150,14 +150,19 @@ class ParentState:
 
     def pack(self, cached: Parent | None) -> None:
         """Reduce the memory of the parent until its next reconcile. The `cached` one is shared if it is equal."""
-        self.parent = cached if cached is not None and cached == self.parent else packed(self.parent)
+        self.parent = packed(self.parent, cached)
         self.inventory.pack(self.parent)
         self.in_flight.clear()  # it is empty, but has kept its memory
 
     @property
     def shared(self) -> bool:
-        """Whether several units render the same target. Only a full reconcile can decide about such a target."""
-        return SHARED in self.records.units or any(self.records.with_reason(Reason.DUPLICATE_TARGET))
+        """Whether several units render the same target."""
+        return SHARED in self.records.units or self.has_duplicate
+
+    @property
+    def has_duplicate(self) -> bool:
+        """Whether a target is rendered in two different ways. Only one plan of all units shows whether that is resolved."""
+        return any(self.records.with_reason(Reason.DUPLICATE_TARGET))
 
     def use(self, parent: Parent) -> None:
         """Continue with this version of the parent."""
