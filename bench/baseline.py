@@ -1,6 +1,5 @@
 """The bare loop: it sends the same applies as the controller, and does nothing else."""
 
-import asyncio
 from collections.abc import Iterator
 from functools import partial
 from time import perf_counter
@@ -9,7 +8,7 @@ import orjson
 
 from apis.intent import Policy
 from apis.meta import FINALIZER, Manifest, Ref
-from bench.stand import CONFIG_MAPS, RUNNER, TENANT, WIDTH, Stand, concurrently, manifest_of
+from bench.stand import CONFIG_MAPS, RUNNER, TENANT, Stand, concurrently, manifest_of
 from manager.kube.interfaces import Actor
 from policy.ssa.payload import Desired, payload
 
@@ -19,16 +18,11 @@ PARENT = "00000000-0000-4000-8000-000000000001"
 async def plain(stand: Stand, names: list[str], targets: list[Manifest], *, protect: bool) -> float:
     """The same PATCHes, from one loop that knows nothing else; answers requests per second."""
     bodies = list(_bodies(names, targets, protect=protect))
-    waiting = iter(bodies)
     actor = Actor(RUNNER, PARENT)
     manager = f"copyhold.dev/globaltenantresource/{PARENT}"
 
-    async def send() -> None:
-        for namespace, name, body in waiting:
-            await stand.cluster.apply(CONFIG_MAPS, namespace, name, body, manager=manager, actor=actor)
-
     started = perf_counter()
-    await asyncio.gather(*(send() for _ in range(WIDTH)))
+    await concurrently(lambda one: stand.cluster.apply(CONFIG_MAPS, *one, manager=manager, actor=actor), bodies)
     rate = len(bodies) / (perf_counter() - started)
     await _delete(stand, names, targets)
     return rate
@@ -37,7 +31,7 @@ async def plain(stand: Stand, names: list[str], targets: list[Manifest], *, prot
 async def replay(stand: Stand, parents: list[Manifest], targets: list[Manifest], *, protect: bool) -> float:
     """Targets per second of a loop that creates copies of these Ready parents, and sends the controller's writes for them.
 
-    No controller can be faster while it adds a finalizer, records the targets before it creates them, and reports the result.
+    It estimates the API server's limit. Its first status is a little larger than the controller's, and it writes no Event.
     """
     cluster, actor = stand.cluster, Actor(RUNNER, PARENT)
     resource = await cluster.resource(parents[0]["apiVersion"], parents[0]["kind"])
@@ -82,11 +76,6 @@ def _bodies(names: list[str], targets: list[Manifest], *, protect: bool) -> Iter
 
 
 async def _delete(stand: Stand, names: list[str], targets: list[Manifest]) -> None:
-    waiting = iter([(namespace, manifest["metadata"]["name"]) for namespace in names for manifest in targets])
-    actor = Actor(RUNNER, PARENT)
-
-    async def send() -> None:
-        for namespace, name in waiting:
-            await stand.cluster.delete(CONFIG_MAPS, namespace, name, uid="", resource_version="", actor=actor)
-
-    await asyncio.gather(*(send() for _ in range(WIDTH)))
+    delete = partial(stand.cluster.delete, CONFIG_MAPS, uid="", resource_version="", actor=Actor(RUNNER, PARENT))
+    places = [(namespace, manifest["metadata"]["name"]) for namespace in names for manifest in targets]
+    await concurrently(lambda place: delete(*place), places)

@@ -51,10 +51,6 @@ class Process:
         """The controller and its render workers."""
         return [self.pid, *map(int, Path(f"/proc/{self.pid}/task/{self.pid}/children").read_text().split())]
 
-    def workers(self) -> list[float]:
-        """Megabytes that each of its render workers holds."""
-        return [resident(child) for child in self.pids[1:]]
-
     def peak(self) -> float:
         """The highest resident memory of the controller and of its workers so far, in megabytes."""
         return sum(resident(pid, "VmHWM") for pid in self.pids)
