@@ -7,7 +7,7 @@ replace all values of one object, and the `forget` methods remove them, so a del
 
 import platform
 from collections import Counter as Sums
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from importlib.metadata import PackageNotFoundError, version
 
@@ -21,6 +21,8 @@ from prometheus_client import (
     ProcessCollector,
     generate_latest,
 )
+from prometheus_client.core import GaugeMetricFamily
+from prometheus_client.registry import Collector
 
 from apis.meta import GROUP, Ref
 from manager.telemetry.notifications import NotificationMetrics
@@ -51,6 +53,27 @@ class Share:
     targets: Mapping[tuple[str, str], int] = field(default_factory=dict)
     contested: int = 0
     blocked: int = 0
+
+
+class _Conditions(Collector):
+    """Computes `copyhold_parent_condition` at each scrape. A Gauge would keep locks for each series, which fragment the heap."""
+
+    def __init__(self, shares: dict[Ref, Share]) -> None:
+        self._shares = shares
+
+    def describe(self) -> Iterator[GaugeMetricFamily]:
+        return self.collect()
+
+    def collect(self) -> Iterator[GaugeMetricFamily]:
+        gauge = GaugeMetricFamily(
+            "copyhold_parent_condition",
+            "1 if the condition of the parent is True, otherwise 0",
+            labels=["kind", "namespace", "name", "condition"],
+        )
+        for parent, share in self._shares.copy().items():  # a scrape runs in another thread
+            for condition, value in share.conditions.items():
+                gauge.add_metric([kind_word(parent), parent.namespace, parent.name, condition], float(value))
+        yield gauge
 
 
 class Metrics:
@@ -92,12 +115,7 @@ class Metrics:
         self._targets = Gauge(
             "copyhold_targets", "Targets in the inventories, by kind and state", ["kind", "state"], registry=registry
         )
-        self._conditions = Gauge(
-            "copyhold_parent_condition",
-            "1 if the condition of the parent is True, otherwise 0",
-            ["kind", "namespace", "name", "condition"],
-            registry=registry,
-        )
+        registry.register(_Conditions(self._shares))
         self._contested = Gauge(
             "copyhold_contested_targets",
             "Targets that another client keeps changing or deleting, by kind of parent",
@@ -189,12 +207,7 @@ class Metrics:
     def parent(self, parent: Ref, share: Share) -> None:
         """Replace what this parent adds to the sums."""
         share = Share(share.conditions, self._bounded(share.targets), share.contested, share.blocked)
-        before = self._shares.get(parent, Share())
-        self._move(parent, before, share)
-        for condition in before.conditions.keys() - share.conditions.keys():
-            self._conditions.remove(kind_word(parent), parent.namespace, parent.name, condition)
-        for condition, holds in share.conditions.items():
-            self._conditions.labels(kind_word(parent), parent.namespace, parent.name, condition).set(holds)
+        self._move(parent, self._shares.get(parent, Share()), share)
         self._shares[parent] = share
 
     def forget(self, parent: Ref) -> None:

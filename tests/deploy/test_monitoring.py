@@ -4,12 +4,12 @@ import json
 import re
 
 import pytest
-from prometheus_client.metrics import MetricWrapperBase
 
 from apis.intent import Family
+from apis.meta import GROUP, Ref
 from manager.app.leases import SHARDS
 from manager.stakater.metrics import TemplateMetrics
-from manager.telemetry.metrics import Metrics
+from manager.telemetry.metrics import Metrics, Share
 from tests.deploy.values import EVERYTHING
 from tests.docs.pages import DOCS, table
 from tests.support.helm import CHART, Helm, Manifest, named
@@ -20,17 +20,15 @@ DASHBOARD = json.loads((CHART / "dashboards/copyhold.json").read_text())
 
 def _metrics() -> dict[str, tuple[str, list[str]]]:
     """The type and the labels of each metric, by the name under which it is served."""
-    registry = Metrics().registry
-    TemplateMetrics(registry, {Family.V1, Family.V2})
+    metrics = Metrics()
+    metrics.parent(Ref(GROUP, "v1alpha1", "TenantResource", "dev", "quota"), Share({"Ready": True}))
+    TemplateMetrics(metrics.registry, {Family.V1, Family.V2})
     found = {}
-    for collector in registry._collector_to_names:  # a metric without samples has no public list of labels
-        if isinstance(collector, MetricWrapperBase):
-            [family] = collector.collect()
-            labels = list(collector._labelnames)
-            if family.type == "info":
-                found[f"{family.name}_info"] = ("gauge", list(family.samples[0].labels))
-            else:
-                found[family.name + ("_total" if family.type == "counter" else "")] = (family.type, labels)
+    for collector in metrics.registry._collector_to_names:  # a metric without samples has no public list of labels
+        for family in (each for each in collector.collect() if not each.name.startswith("process_")):
+            labels = list(family.samples[-1].labels if family.samples else collector._labelnames)
+            suffix = {"counter": "_total", "info": "_info"}.get(family.type, "")
+            found[family.name + suffix] = ("gauge" if family.type == "info" else family.type, labels)
     return found
 
 
