@@ -66,12 +66,14 @@ class Policy:
     protection: Protection = Protection.OBJECT
     merge_lists: tuple[str, ...] = ()  # paths such as `.imagePullSecrets`
     recreate: bool = False
+    wait: bool = False  # also True if there is a `ready_expr`
+    ready_expr: str | None = None
 
     @property
     def kept(self) -> "Policy":
         """The policy as the inventory stores it: without the fields that matter only to an apply."""
         plain = self.condition is None and self.protection is Protection.OBJECT and not self.merge_lists and not self.recreate
-        return self if plain else Policy(self.creation, self.protect, self.force, self.deletion)
+        return self if plain and not self.wait else Policy(self.creation, self.protect, self.force, self.deletion)
 
 
 @dataclass(frozen=True, slots=True)

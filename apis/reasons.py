@@ -27,6 +27,7 @@ class Reason(StrEnum):
     RESTORED = "Restored"  # an earlier parent with the same kind, namespace and name managed the object
     AWAITING_RESTORE = "AwaitingRestore"  # the target is missing, but a restore from a backup may still create it
     CLUSTER_OBJECT = "ClusterObject"  # the cluster or Copyhold needs the object, so it is released instead of deleted
+    UNHEALTHY = "Unhealthy"  # the target is applied, and its status reports a failure
 
     # Failures, ordered by who must act.
     INVALID = "Invalid"

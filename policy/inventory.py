@@ -513,6 +513,6 @@ def _index_status(stored: StoredInventory, count: int, failed: Records, room: in
 
 
 def _failed_items(records: Records, room: int) -> list[Manifest]:
-    first = nsmallest(FAILED, (key for key, record in records.items() if _verdict(record) == "False"))
-    items = status_items(records[key] for key in first)
+    ranked = ((record.reason == Reason.PROGRESSING, key) for key, record in records.items() if _verdict(record) == "False")
+    items = status_items(records[key] for _, key in nsmallest(FAILED, ranked))
     return [item for item, size in zip(items, accumulate(map(stored_size, items)), strict=True) if size <= room]

@@ -107,8 +107,9 @@ class PermitTemplateSpec(Ruled):
         ),
         Rule(
             "self.resources.all(one, (!has(one.policy.protection) || one.policy.protection == 'Object')"
-            " && (!has(one.policy.recreate) || !one.policy.recreate) && !has(one.policy.mergeLists))",
-            "a permit template cannot use protection: Fields, recreate or mergeLists: remove them from the policy",
+            " && (!has(one.policy.recreate) || !one.policy.recreate) && !has(one.policy.mergeLists)"
+            " && (!has(one.policy.wait) || !one.policy.wait) && !has(one.policy.readyExpr))",
+            "a permit template cannot use protection: Fields, recreate or mergeLists, nor wait or readyExpr: remove them",
             lambda self: all(
                 replace(group.policy.lower(), condition=None) == group.policy.lower().kept for group in self.resources
             ),

@@ -29,6 +29,12 @@ class ResourcePolicy(Ruled):
             lambda self: self.condition is None or bool(self.condition.strip()),
             ("condition",),
         ),
+        Rule(
+            r"!has(self.readyExpr) || self.readyExpr.matches('\\S')",
+            "readyExpr is empty: write a CEL expression, or omit the field",
+            lambda self: self.ready_expr is None or bool(self.ready_expr.strip()),
+            ("readyExpr",),
+        ),
     )
 
     creation: Creation = Creation.OWNER
@@ -54,10 +60,15 @@ class ResourcePolicy(Ruled):
     recreate: Annotated[bool, Strict(), UNSTORED_DEFAULT] = False
     """Deletes a target and creates it again if a change concerns an immutable field. This applies only to objects that Copyhold
     created, and only if the API server accepts the new object in a dry run. Defaults to false."""
+    wait: Annotated[bool, Strict(), UNSTORED_DEFAULT] = False
+    """Reports Ready only while the targets are healthy, such as a Deployment whose Pods are available, or a Job that is
+    complete. Defaults to false. A permit template cannot use it."""
+    ready_expr: Annotated[str, Field(max_length=4096)] | None = None
+    """A CEL expression that is true if a target is healthy, such as `object.status.phase == 'Bound'`. It can use `object` and
+    `now`, and it implies `wait`. If it reads a field that does not exist, the target is not healthy yet."""
 
     def lower(self) -> Policy:
         """Convert to the planner's Policy."""
         lists = tuple(sorted(set(self.merge_lists or ())))
-        return Policy(
-            self.creation, self.protect, self.force, self.deletion, self.condition, self.protection, lists, self.recreate
-        )
+        applying = self.creation, self.protect, self.force, self.deletion, self.condition, self.protection, lists, self.recreate
+        return Policy(*applying, wait=self.wait or self.ready_expr is not None, ready_expr=self.ready_expr)

@@ -196,7 +196,8 @@ class Triggers:
             return
         mine = live.held_by(state.parent.manager) if live is not None else None
         as_recorded = live is not None and mine is not None and live.uid == record.uid and mine.fields == record.fields
-        if not as_recorded or (live is not None and live.terminating) or record.reason in ANY_CHANGE_MATTERS:
+        unchecked = live is not None and key in state.health and state.health[key].version != live.version
+        if not as_recorded or unchecked or (live is not None and live.terminating) or record.reason in ANY_CHANGE_MATTERS:
             self.queue.add(state.parent.uid, (record.unit,))
 
     def kind_seen(self, group: str, kind: str) -> None:

@@ -18,6 +18,7 @@ from manager.kube.interfaces import WRITE_TIMEOUT, Cluster
 from manager.pacing import paced
 from manager.reconcile.context import ReconcileContext, Result, Wait
 from manager.reconcile.executor import Between, ExecuteOptions, Outcome, execute
+from manager.reconcile.health import HealthChecks
 from manager.reconcile.live import resource_of
 from manager.reconcile.plan_context import PlanRequest
 from manager.reconcile.planner import Proposal, propose, propose_nothing
@@ -141,6 +142,7 @@ async def _execute(
     exists, holds = ctx.scheduler.plan_context(state.parent).exists, partial(ctx.scheduler.holds, state.parent.uid)
     options = ExecuteOptions(ctx.cluster, ctx.clock.now, exists, holds, hooks.between, hooks.until, hooks.whole, ctx.width)
     before = {decision.key: state.records.get(decision.key) for decision in plan.decisions}
+    checks = HealthChecks(ctx, state, plan.owner)
     await hooks.turns.writing.acquire()
     try:
         state.in_flight.update(decision.key for decision in plan.writes)
@@ -149,6 +151,7 @@ async def _execute(
             # Keep a record that a nested reconcile has changed, unless this write came after it.
             if outcome.wrote or state.records.get(decision.key) is before[decision.key]:
                 result.merge(settle_outcome(ctx, state, outcome))
+                checks.add(outcome)
             pruned += outcome.wrote and decision.verb in PRUNES
             if outcome.stale and not last:
                 stale.add(decision.key)
@@ -160,6 +163,8 @@ async def _execute(
         hooks.turns.writing.release()
         state.in_flight.difference_update(decision.key for decision in plan.writes)
     state.count_pruned(pruned, ctx.clock.now().timestamp())
+    for unit, problem in await checks.run():
+        failed.setdefault(unit, []).append(problem)
     for unit in {unit_of(decision) for decision in plan.decisions} - failed.keys():
         state.retries.reset(unit)
     for unit, problems in failed.items():

@@ -245,7 +245,7 @@ def _within_budget(plan: Plan, parent: Parent, records: Mapping[Key, Record], re
 
 
 def _looks_at_the_clock(intent: Intent) -> bool:
-    return any(group.policy.condition and uses_now(group.policy.condition) for group in intent.groups)
+    return any(text and uses_now(text) for group in intent.groups for text in (group.policy.condition, group.policy.ready_expr))
 
 
 async def _items(

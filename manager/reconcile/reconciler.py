@@ -29,12 +29,13 @@ from manager.reconcile.apply import (
 from manager.reconcile.batches import Batches
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.finalize import finalize
+from manager.reconcile.health import poll_delay
 from manager.reconcile.hooks import NATIVE, Hooks
 from manager.reconcile.plan_context import Dependencies, PlanContext, PlanRequest
 from manager.reconcile.planner import Proposal, check_templates, propose_outside
 from manager.reconcile.proposals import accept_proposal, execute_proposal
 from manager.reconcile.state import WHOLE, ParentState
-from manager.reconcile.status import StatusInput, listing
+from manager.reconcile.status import StatusInput, is_waiting, listing
 from policy.account import account
 from policy.kube.timestamps import format_time
 from policy.plan.dependencies import check_dependencies
@@ -79,6 +80,7 @@ async def reconcile(
     result = await _reconcile_units(ctx, state, hooks, intent, units if partial_ok else None)
     if isinstance(result, Problem):
         return await _blocked(ctx, state, hooks, result)
+    result.requeue_after(WHOLE, poll_delay(ctx, state))
     await _save(ctx, state, hooks, working=bool(state.retries.unwanted))
     state.last_plan = replace(state.last_plan, covered=parent.generation)
     state.use(state.inventory.after(state.parent))  # the next reconcile sees this status even if the watch lags
@@ -238,6 +240,8 @@ async def _save(
     status = hooks.report(facts)
     await state.save(status, keep_generation=True)
     announce_ready(ctx, state, status)
+    if is_waiting(facts) and status["conditions"][0]["status"] == "Unknown":
+        state.note_ready("Unknown", "")  # a wait can be long, so the metrics must not keep showing Ready
 
 
 def _warnings(ctx: ReconcileContext, state: ParentState) -> tuple[tuple[Reason, str], ...]:

@@ -18,6 +18,7 @@ from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Source
 from policy.plan.backoff import FIGHT_CAP, FIGHT_WINDOW
 from policy.plan.decide import Decision, Verb
+from policy.plan.health import Health
 from policy.plan.hints import Finding, ScopeHints
 from policy.plan.prune_budget import WINDOW, Pruned
 from policy.record_index import RecordIndex, indexed
@@ -107,6 +108,15 @@ class Retries:
         return since + delay - now
 
 
+@dataclass(frozen=True, slots=True)
+class Checked:
+    """The last health check of a target."""
+
+    version: str  # the resourceVersion that was judged; "" if the target must be read again
+    expression: str | None
+    health: Health
+
+
 class InFlight(set[Key]):
     """The targets that are being written. Their watch events are ignored until the response arrives."""
 
@@ -138,6 +148,7 @@ class ParentState:
     in_flight: InFlight = field(default_factory=InFlight)
     missing_accounts: dict[str, datetime] = field(default_factory=dict)  # since when, while the parent is finalized
     unguarded: Parent | None = None  # the last version of the parent, if it was deleted while it had no finalizer
+    health: dict[Key, Checked] = field(default_factory=dict)  # every change of these targets triggers a reconcile
 
     def __post_init__(self) -> None:
         self.records = indexed(self.records)

@@ -15,6 +15,7 @@ from manager.reconcile.rendered import RenderedInstance
 from policy.kube.conditions import condition as told_so
 from policy.plan.failures import counted, located, summary, target_causes, unit_causes
 from policy.plan.failures import line as line
+from policy.plan.health import is_awaited
 from policy.plan.prune_budget import Pruned
 from policy.plan.records import MESSAGE_LIMIT
 from policy.record_index import indexed
@@ -90,9 +91,10 @@ def conditions(status_input: StatusInput, before: Iterable[Mapping[str, Any]]) -
     known = {condition["type"]: condition for condition in before}
     ready, reason, message = _ready(status_input)
     stalled = _stalled(status_input)
+    busy = status_input.working or (is_waiting(status_input) and status_input.hold is None and not status_input.cordoned)
     told: list[tuple[str, str, Reason, str]] = [
         ("Ready", ready, reason, message),
-        ("Reconciling", _word(status_input.working), Reason.PROGRESSING if status_input.working else Reason.SUCCEEDED, ""),
+        ("Reconciling", _word(busy), Reason.PROGRESSING if busy else Reason.SUCCEEDED, ""),
         ("Stalled", _word(stalled is not None), stalled[0] if stalled else Reason.SUCCEEDED, stalled[1] if stalled else ""),
         (
             "Cordoned",
@@ -124,17 +126,35 @@ def _ready(status_input: StatusInput) -> tuple[str, Reason, str]:
         return _kept(status_input)
     if status_input.working and not _fails_still(status_input):
         return "Unknown", Reason.PROGRESSING, "processing"
-    texts = _failures(status_input)
-    if texts:
-        return "False", Reason.FAILED, "; ".join(texts)
+    texts, unhealthy = _failures(status_input), _unhealthy(status_input)
+    if texts or unhealthy:
+        return "False", Reason.FAILED if texts else Reason.UNHEALTHY, "; ".join(texts + unhealthy)
+    if is_waiting(status_input):
+        return "Unknown", Reason.PROGRESSING, _waiting(status_input)
     done = f"reconciled {counted(len(status_input.records), 'target')}"
     return "True", Reason.SUCCEEDED, f"{done}; {listing(status_input.hints)}" if status_input.hints else done
+
+
+def is_waiting(status_input: StatusInput) -> bool:
+    """Whether the parent waits for the health of a target."""
+    return any(tally.reason == Reason.PROGRESSING and tally.exists for tally in indexed(status_input.records).counts)
+
+
+def _waiting(status_input: StatusInput) -> str:
+    records = list(filter(is_awaited, indexed(status_input.records).failed.values()))
+    return summarize(f"waiting for {counted(len(records), 'target')}", target_causes(records))
+
+
+def _unhealthy(status_input: StatusInput) -> list[str]:
+    records = list(indexed(status_input.records).with_reason(Reason.UNHEALTHY))
+    return [summarize(counted(len(records), "unhealthy target"), target_causes(records))] if records else []
 
 
 def _fails_still(status_input: StatusInput) -> bool:
     """Whether this generation has failed and a target still fails. Ready then stays False during the retry."""
     status = status_input.parent.status
-    told = any((one["type"], one.get("reason")) == ("Ready", Reason.FAILED) for one in status.get("conditions") or ())
+    failures = Reason.FAILED, Reason.UNHEALTHY
+    told = any(one["type"] == "Ready" and one.get("reason") in failures for one in status.get("conditions") or ())
     unmended = (record.reason != Reason.PROGRESSING for record in indexed(status_input.records).failed.values())
     return told and status.get("observedGeneration") == status_input.parent.generation and any(unmended)
 
@@ -144,6 +164,8 @@ def _kept(status_input: StatusInput) -> tuple[str, Reason, str]:
     for condition in status_input.parent.status.get("conditions") or ():
         if condition["type"] == "Ready" and condition["status"] in ("True", "False"):
             return condition["status"], Reason(condition["reason"]), condition["message"]
+    if is_waiting(status_input):
+        return "Unknown", Reason.CORDONED, f"paused by spec.cordoned: {_waiting(status_input)}"
     return "True", Reason.SUCCEEDED, "reconciled"
 
 
@@ -153,7 +175,11 @@ def _failures(status_input: StatusInput) -> list[str]:
     failures = [(each.unit, names.get(each.source.partition("]")[0], ""), _located(each)) for each in status_input.problems]
     rendering = listing(unit_causes(failures, "tenant" if spec.get("scope") == ScopeKind.TENANT else "namespace"))
     reported = {str(each.problem)[:MESSAGE_LIMIT] for each in status_input.problems}
-    failed = [record for _, record in sorted(indexed(status_input.records).failed.items()) if record.message not in reported]
+    failed = [
+        record
+        for record in indexed(status_input.records).failed.values()
+        if record.message not in reported and record.reason != Reason.UNHEALTHY and not is_awaited(record)
+    ]
     pruning = [record for record in failed if record.key in status_input.leaving]
     applying = [record for record in failed if record.key not in status_input.leaving]
     return [*filter(None, [rendering]), *_failed("prune", pruning), *_failed("apply", applying)]

@@ -269,7 +269,9 @@ def check_group(group: Tree) -> list[Invalid]:
     """All that can be said about a group before there are variables, with field paths from `spec`."""
     problems = list(_literal_problems(group)) if group.get("literal") else _template_problems(group)
     problems = [_without_literals(problem, group) for problem in problems]
-    return problems + _condition_problems(group["condition"], f"{group['path']}.policy.condition")
+    for name in ("condition", "readyExpr"):
+        problems += _condition_problems(group.get(name), f"{group['path']}.policy.{name}")
+    return problems
 
 
 def _literal_problems(group: Tree) -> Iterator[Invalid]:

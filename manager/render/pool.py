@@ -97,7 +97,7 @@ class Renderer:
             described,
             lambda batch: {"op": "check", "groups": [group_to_check(index, group) for index, group in batch]},
             lambda item: item[1],
-            needs=wire.CEL if any(group.policy.condition is not None for group in groups) else "",
+            needs=wire.CEL if any(group.policy.condition is not None or group.policy.ready_expr for group in groups) else "",
         )
         found: list[Invalid] = []
         for (index, _), answer in zip(described, answers, strict=True):
@@ -123,11 +123,17 @@ class Renderer:
 
     async def conditions(self, items: Sequence[tuple[str, Manifest | None]], now: datetime) -> list[bool | Problem]:
         """The verdict of each (condition, live object or None)."""
+        return await self._verdicts("conditions", items, now)
 
+    async def readiness(self, items: Sequence[tuple[str, Manifest]], now: datetime) -> list[bool | Problem]:
+        """The verdict of each (readyExpr, live object)."""
+        return await self._verdicts("readiness", items, now)
+
+    async def _verdicts(self, op: str, items: Sequence[tuple[str, Manifest | None]], now: datetime) -> list[bool | Problem]:
         def request(batch: Sequence[tuple[str, Manifest | None]]) -> Manifest:
             shared = BatchObjects()
             entries = [(text, None if live is None else shared.number(live)) for text, live in batch]
-            return {"op": "conditions", "now": now.isoformat(), "objects": shared.values, "items": entries}
+            return {"op": op, "now": now.isoformat(), "objects": shared.values, "items": entries}
 
         return [_verdict(answer) for answer in await self._answers(items, request, lambda item: item[0], needs=wire.CEL)]
 

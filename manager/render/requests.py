@@ -71,7 +71,8 @@ def group_to_check(index: int, group: Group) -> Manifest:
         for text in query_texts(query, f"{root}.{where}[{position}]")
     ]
     indexes = [query.index for query in group.context]
-    return {**group_as_sent(group), "path": root, "queries": texts, "indexes": indexes, "condition": group.policy.condition}
+    expressions = {"condition": group.policy.condition, "readyExpr": group.policy.ready_expr}
+    return {**group_as_sent(group), "path": root, "queries": texts, "indexes": indexes, **expressions}
 
 
 def gojob_as_sent(job: GoJob) -> Manifest:

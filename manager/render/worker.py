@@ -3,7 +3,7 @@
     request   {"op": "render", "now", "groups": [...], "objects": [...], "jobs": [{"group", "variables", "copies"}]}
               {"op": "gotemplates", "now", "long", "jobs": [{"name", "text", "data", "missing_error", "secret"}]}
               {"op": "substitute" | "charts", "templates": [...], "jobs": [{"template", "values"}]}
-              {"op": "check" | "queries" | "conditions" | "goparse" | "manifests" | "mappings" | "prepare", ...}
+              {"op": "check" | "queries" | "conditions" | "readiness" | "goparse" | "manifests" | "mappings" | "prepare", ...}
     answer    {"answers": [...], "worn": bool}; an answer is a value or {"problem": [class, reason, message]}
 
 A full frame has fewer answers than the request has items, and the pool sends the remaining items again.
@@ -63,12 +63,13 @@ def queries(request: Tree, limits: wire.WorkerLimits) -> Iterator[Any]:
 
 def conditions(request: Tree, _: wire.WorkerLimits) -> Iterator[Any]:
     """One answer per (text, object): true or false."""
-    from policy.plan.apply_condition import holds
+    from policy.plan.apply_condition import holds, is_ready
 
+    evaluate = is_ready if request["op"] == "readiness" else holds
     now = datetime.fromisoformat(request["now"])
     for source, index in request["items"]:
         live = None if index is None else request["objects"][index]
-        yield _attempt(lambda source=source, live=live: holds(source, live, now))  # type: ignore[misc]
+        yield _attempt(lambda source=source, live=live: evaluate(source, live, now))  # type: ignore[misc]
 
 
 def check(request: Tree, _: wire.WorkerLimits) -> Iterator[Any]:
@@ -145,6 +146,7 @@ OPERATIONS: dict[str, Callable[[Tree, wire.WorkerLimits], Iterator[Any]]] = {
     "render": render,
     "queries": queries,
     "conditions": conditions,
+    "readiness": conditions,
     "check": check,
     "gotemplates": gotemplates,
     "goparse": goparse,

@@ -1,4 +1,4 @@
-"""Evaluates `policy.condition`: a CEL expression whose only variables are the live `object` (null if absent) and `now`."""
+"""Evaluates `policy.condition` and `policy.readyExpr`: CEL expressions over the live `object` (null if absent) and `now`."""
 
 import re
 from datetime import datetime
@@ -7,6 +7,8 @@ from typing import TYPE_CHECKING
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from policy import cel
+from policy.cel.operators import ABSENT_KEY, OUTSIDE
+from policy.kube.nulls import without_nulls
 
 if TYPE_CHECKING:  # importing the models would cost each render worker 12 MB
     from apis.meta import Manifest
@@ -47,13 +49,30 @@ def holds(text: str, object: "Manifest | None", now: datetime) -> bool:
     message has the position and the kind of error, and nothing of the object.
     Raises Invalid if `check` fails or the cost limit is exceeded.
     """
+    try:
+        return _evaluate(text, object, now)
+    except cel.CelError as error:
+        raise Blocked(Reason.CONDITION_FAILED, _explained(error, absent=object is None)) from None
+
+
+def is_ready(text: str, object: "Manifest | None", now: datetime) -> bool:
+    """Evaluate a `readyExpr`. It raises like `holds`, but Blocked(Progressing) for a field or list entry that is not there yet.
+
+    A null field counts as absent, because some kinds start with `conditions: null`.
+    """
+    try:
+        return _evaluate(text, without_nulls(object), now)
+    except cel.CelError as error:
+        early = error.message.startswith((ABSENT_KEY, OUTSIDE))
+        raise Blocked(Reason.PROGRESSING if early else Reason.CONDITION_FAILED, str(error)) from None
+
+
+def _evaluate(text: str, object: "Manifest | None", now: datetime) -> bool:
     check(text)
     try:
         result = cel.compile(text.strip(), VARIABLES).evaluate({"object": object, "now": now})
     except cel.Exhausted:
         raise Invalid(Reason.CONDITION_FAILED, TOO_MUCH) from None
-    except cel.CelError as error:
-        raise Blocked(Reason.CONDITION_FAILED, _explained(error, absent=object is None)) from None
     if not isinstance(result, bool):
         raise Blocked(Reason.CONDITION_FAILED, "the result is not a boolean: compare it with something")
     return result
@@ -63,7 +82,7 @@ def _explained(error: "cel.CelError", *, absent: bool) -> str:
     if absent and error.message.startswith("no such overload"):
         remedy = "start with `object == null ||` or `object != null &&`"
         return str(cel.CelError(f"`object` is null until the target exists: {remedy}", error.line, error.column))
-    return f"{error}: test for the key with has() or `in`" if error.message.startswith("no such key") else str(error)
+    return f"{error}: test for the key with has() or `in`" if error.message.startswith(ABSENT_KEY) else str(error)
 
 
 def uses_now(text: str) -> bool:

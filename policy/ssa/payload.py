@@ -27,6 +27,7 @@ from apis.meta import (
     Ref,
 )
 from policy.kube.cluster_objects import belongs_to_cluster
+from policy.kube.nulls import without_nulls
 from policy.ssa.origin import origin_value
 
 # What only the server may set, or what says nothing when it is applied.
@@ -125,7 +126,7 @@ def normalise(manifest: Manifest, nullable: Collection[tuple[str | int, ...]] = 
 
     Empty maps and lists stay: `ingress: [{}]` and `selector: {}` mean something. So do the nulls at the paths in `nullable`.
     """
-    clean: Manifest = _without_nulls(manifest)
+    clean: Manifest = without_nulls(manifest)
     for *steps, last in nullable:
         holder: Any = clean
         for step in steps:
@@ -141,14 +142,6 @@ def normalise(manifest: Manifest, nullable: Collection[tuple[str | int, ...]] = 
         text = {key: base64.b64encode(str(value).encode()).decode() for key, value in clean.pop("stringData").items()}
         clean["data"] = {**(clean.get("data") or {}), **text}
     return clean
-
-
-def _without_nulls(value: Any) -> Any:
-    if isinstance(value, dict):
-        return {key: _without_nulls(inner) for key, inner in value.items() if inner is not None}
-    if isinstance(value, list):
-        return [_without_nulls(inner) for inner in value]
-    return value
 
 
 def itself(ref: Ref) -> str:

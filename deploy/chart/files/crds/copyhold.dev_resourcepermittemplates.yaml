@@ -366,11 +366,25 @@ spec:
                             applies only to objects that Copyhold created, and only if the API server accepts the new object
                             in a dry run. Defaults to false.
                           type: boolean
+                        wait:
+                          description: Reports Ready only while the targets are healthy, such as a Deployment whose Pods are
+                            available, or a Job that is complete. Defaults to false. A permit template cannot use it.
+                          type: boolean
+                        readyExpr:
+                          description: A CEL expression that is true if a target is healthy, such as `object.status.phase
+                            == 'Bound'`. It can use `object` and `now`, and it implies `wait`. If it reads a field that does
+                            not exist, the target is not healthy yet.
+                          type: string
+                          maxLength: 4096
                       x-kubernetes-validations:
                       - fieldPath: .condition
                         message: 'the condition is empty: write a CEL expression, or omit the field to always apply the targets'
                         reason: FieldValueInvalid
                         rule: '!has(self.condition) || self.condition.matches(''\\S'')'
+                      - fieldPath: .readyExpr
+                        message: 'readyExpr is empty: write a CEL expression, or omit the field'
+                        reason: FieldValueInvalid
+                        rule: '!has(self.readyExpr) || self.readyExpr.matches(''\\S'')'
                     namespaceSelector:
                       description: Restricts the group to the namespaces in the scope that match this selector. Defaults to
                         all of them.
@@ -753,10 +767,12 @@ spec:
               reason: FieldValueForbidden
               rule: self.resources.all(one, !has(one.namespacedItems))
             - fieldPath: .resources
-              message: 'a permit template cannot use protection: Fields, recreate or mergeLists: remove them from the policy'
+              message: 'a permit template cannot use protection: Fields, recreate or mergeLists, nor wait or readyExpr: remove
+                them'
               reason: FieldValueForbidden
               rule: self.resources.all(one, (!has(one.policy.protection) || one.policy.protection == 'Object') && (!has(one.policy.recreate)
-                || !one.policy.recreate) && !has(one.policy.mergeLists))
+                || !one.policy.recreate) && !has(one.policy.mergeLists) && (!has(one.policy.wait) || !one.policy.wait) &&
+                !has(one.policy.readyExpr))
             - fieldPath: .resources
               message: 'a permit template cannot use namespaceSelector in a group, because a permit is rendered once: remove
                 it'

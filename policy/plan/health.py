@@ -1,0 +1,232 @@
+"""Judges the health of a live object for `policy.wait`. The rules follow kstatus; docs/concepts/health.md has the differences."""
+
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass, replace
+from itertools import chain
+from typing import Any
+
+from apis.meta import Key, Manifest
+from apis.problems import Problem
+from apis.reasons import Reason
+from apis.record import Record
+from policy.kube.conditions import cut
+from policy.plan.order import RBAC
+from policy.plan.records import MESSAGE_LIMIT
+from policy.ssa.payload import Desired
+
+
+@dataclass(frozen=True, slots=True)
+class Health:
+    """A verdict. `cause` is the object's own reason or Copyhold's words, and `detail` is the object's own message."""
+
+    reason: Reason
+    cause: str = ""
+    detail: str = ""
+
+
+HEALTHY = Health(Reason.SUCCEEDED)
+UNCHECKED = Health(Reason.PROGRESSING, "its health has not been checked yet")
+
+Rule = Callable[[Manifest], Iterator[Health]]
+"""Yields the objections to an object. The first one is the verdict, and an object without any is healthy."""
+
+
+def _at(value: Any, path: str, default: Any = None) -> Any:
+    """The value at a dot path. The default replaces one that is missing or has another type."""
+    for name in path.split("."):
+        value = value.get(name) if isinstance(value, dict) else None
+    return value if default is None or isinstance(value, type(default)) else default
+
+
+def _condition(live: Manifest, type_: str) -> Manifest:
+    return next((one for one in _at(live, "status.conditions", []) if _at(one, "type") == type_), {})
+
+
+def _quoting(reason: Reason, source: Any, fallback: str) -> Health:
+    return Health(reason, _at(source, "reason", "") or fallback, _at(source, "message", ""))
+
+
+def _when(type_: str, status: str, reason: Reason, *, because: str = "") -> Rule:
+    """A condition must not have this status. `because` limits the rule to one reason of the condition."""
+
+    def rule(live: Manifest) -> Iterator[Health]:
+        found = _condition(live, type_)
+        if found.get("status") == status and because in ("", found.get("reason")):
+            yield _quoting(reason, found, f"{type_} is {status}")
+
+    return rule
+
+
+def _until(*types: str) -> Rule:
+    """One of these conditions must be True."""
+
+    def rule(live: Manifest) -> Iterator[Health]:
+        if not any(_condition(live, type_).get("status") == "True" for type_ in types):
+            yield _quoting(Reason.PROGRESSING, _condition(live, types[0]), f"it is not {types[0]} yet")
+
+    return rule
+
+
+def _needs(test: Callable[[Manifest], object], cause: str) -> Rule:
+    return lambda live: iter(() if test(live) else (Health(Reason.PROGRESSING, cause),))
+
+
+def _pods(wanted: Callable[[Manifest], int], **fields: str) -> Rule:
+    """Each of these status fields must count the wanted number of Pods. A keyword is the word for its field in the message."""
+
+    def rule(live: Manifest) -> Iterator[Health]:
+        for word, field in fields.items():
+            if (count := _at(live, f"status.{field}", 0)) < wanted(live):
+                yield Health(Reason.PROGRESSING, f"{count} of {wanted(live)} Pods are {word}")
+
+    return rule
+
+
+def _only(test: Callable[[Manifest], bool], *rules: Rule) -> Rule:
+    return lambda live: chain.from_iterable(rule(live) for rule in rules if test(live))
+
+
+def _replicas(live: Manifest) -> int:
+    return int(_at(live, "spec.replicas", 1))
+
+
+def _pod_failure(live: Manifest) -> Iterator[Health]:
+    if _at(live, "status.phase") == "Failed":
+        yield _quoting(Reason.UNHEALTHY, live["status"], "the Pod has failed")
+    containers = chain(_at(live, "status.initContainerStatuses", []), _at(live, "status.containerStatuses", []))
+    waiting = [state for one in containers if (state := _at(one, "state.waiting", {}))]
+    yield from (_quoting(Reason.UNHEALTHY, one, "") for one in waiting if one.get("reason") == "CrashLoopBackOff")
+    yield from (_quoting(Reason.PROGRESSING, one, "a container is waiting") for one in waiting)
+
+
+def _is_observed(live: Manifest) -> bool:
+    """Some controllers state the observed generation only in their Ready condition."""
+    generation = _at(live, "metadata.generation", 0)
+    observed = _at(live, "status.observedGeneration", _at(_condition(live, "Ready"), "observedGeneration", generation))
+    return not generation or bool(observed == generation)
+
+
+_PARTITION = "spec.updateStrategy.rollingUpdate.partition"
+_NO_DEADLINE = 2**31 - 1
+_UNOBSERVED = "its controller has not seen the current generation yet"
+_HAS_STATUS = _needs(lambda live: _at(live, "status.observedGeneration"), _UNOBSERVED)
+_NO_SURPLUS = _needs(lambda live: _at(live, "status.replicas", 0) <= _replicas(live), "surplus Pods are still running")
+_CREATES_PODS = _when("ReplicaFailure", "True", Reason.PROGRESSING)
+
+CURRENT = (
+    _needs(lambda live: not _at(live, "metadata.deletionTimestamp"), "it is being deleted"),
+    _needs(_is_observed, _UNOBSERVED),
+)
+"""The status says nothing unless these rules hold, so they also precede a `readyExpr`."""
+
+EVERY_KIND = (_when("Stalled", "True", Reason.UNHEALTHY), _when("Reconciling", "True", Reason.PROGRESSING))
+OTHER_KINDS = (_when("Ready", "False", Reason.PROGRESSING), _when("Ready", "Unknown", Reason.PROGRESSING))
+
+RULES: Mapping[tuple[str, str], tuple[Rule, ...]] = {
+    ("apps", "Deployment"): (
+        _when("Progressing", "False", Reason.UNHEALTHY, because="ProgressDeadlineExceeded"),
+        _CREATES_PODS,
+        _pods(_replicas, created="replicas", updated="updatedReplicas", available="availableReplicas", ready="readyReplicas"),
+        _NO_SURPLUS,
+        _until("Available"),
+        _only(
+            lambda live: _at(live, "spec.progressDeadlineSeconds", _NO_DEADLINE) != _NO_DEADLINE,
+            _needs(
+                lambda live: _condition(live, "Progressing").get("reason") == "NewReplicaSetAvailable",
+                "the new ReplicaSet is not available yet",
+            ),
+        ),
+    ),
+    ("apps", "StatefulSet"): (
+        _only(
+            lambda live: _at(live, "spec.updateStrategy.type") != "OnDelete",
+            _pods(_replicas, created="replicas", ready="readyReplicas"),
+            _NO_SURPLUS,
+            _pods(lambda live: _replicas(live) - _at(live, _PARTITION, _replicas(live)), updated="updatedReplicas"),
+            _only(
+                lambda live: _at(live, _PARTITION) is None,
+                _pods(_replicas, current="currentReplicas"),
+                _needs(
+                    lambda live: _at(live, "status.currentRevision") == _at(live, "status.updateRevision"),
+                    "the Pods do not have the new revision yet",
+                ),
+            ),
+        ),
+    ),
+    ("apps", "DaemonSet"): (
+        _HAS_STATUS,
+        _pods(
+            lambda live: _at(live, "status.desiredNumberScheduled", 0),
+            scheduled="currentNumberScheduled",
+            updated="updatedNumberScheduled",
+            available="numberAvailable",
+            ready="numberReady",
+        ),
+    ),
+    ("apps", "ReplicaSet"): (_CREATES_PODS, _pods(_replicas, available="availableReplicas", ready="readyReplicas"), _NO_SURPLUS),
+    ("batch", "Job"): (_when("Failed", "True", Reason.UNHEALTHY), _until("Complete", "Suspended")),
+    ("", "Pod"): (
+        _only(
+            lambda live: _at(live, "status.phase") != "Succeeded",
+            _pod_failure,
+            _when("PodScheduled", "False", Reason.PROGRESSING),
+            _until("Ready"),
+        ),
+    ),
+    ("", "PersistentVolumeClaim"): (_needs(lambda live: _at(live, "status.phase") == "Bound", "it is not Bound yet"),),
+    ("", "Service"): (
+        _needs(lambda live: _at(live, "spec.type") != "LoadBalancer" or _at(live, "spec.clusterIP"), "it has no cluster IP yet"),
+    ),
+    ("apiextensions.k8s.io", "CustomResourceDefinition"): (
+        _when("NamesAccepted", "False", Reason.UNHEALTHY),
+        _when("Established", "False", Reason.PROGRESSING, because="Installing"),
+        _when("Established", "False", Reason.UNHEALTHY),
+        _until("Established"),
+    ),
+    # These kinds report no health, so they are not read.
+    ("networking.k8s.io", "NetworkPolicy"): (),
+    **{("", kind): () for kind in ("ConfigMap", "LimitRange", "ResourceQuota", "Secret", "ServiceAccount")},
+    **{(RBAC, kind): () for kind in ("ClusterRole", "ClusterRoleBinding", "Role", "RoleBinding")},
+}
+
+
+def _rules(key: Key) -> tuple[Rule, ...]:
+    return RULES.get((key.group, key.kind), OTHER_KINDS)
+
+
+def _first(rules: tuple[Rule, ...], live: Manifest) -> Health:
+    return next(chain.from_iterable(rule(live) for rule in rules), HEALTHY)
+
+
+def judge(key: Key, live: Manifest | None, ready: bool | Problem | None = None) -> Health:
+    """The health of an object. `ready` is the result of `readyExpr`: until it is true, the rules only detect a failure."""
+    if live is None:
+        return Health(Reason.PROGRESSING, "it does not exist")
+    if (outdated := _first(CURRENT, live)) is not HEALTHY or ready is True:
+        return outdated
+    health = _first(EVERY_KIND + _rules(key), live)
+    if ready is None or health.reason == Reason.UNHEALTHY:
+        return health
+    if isinstance(ready, Problem):
+        return Health(ready.reason, f"policy.readyExpr: {ready}")
+    return Health(Reason.PROGRESSING, "policy.readyExpr is false")
+
+
+def needs_check(desired: Desired, record: Record) -> bool:
+    """Whether the readiness of a target depends on its health now: it is in place, and its policy waits."""
+    if not desired.policy.wait or not record.uid or record.reason not in (Reason.SUCCEEDED, Reason.CONDITION_NOT_MET):
+        return False
+    return bool(desired.policy.ready_expr or _rules(desired.key))
+
+
+def with_health(record: Record, health: Health, *, secret: bool) -> Record:
+    """The record of an applied target with this health. The object's message could quote `secret` content."""
+    if health == HEALTHY:
+        return record
+    message = f"{health.cause}: {health.detail}" if health.detail and not secret else health.cause
+    return replace(record, ok=False, reason=health.reason, message=cut(message, MESSAGE_LIMIT))
+
+
+def is_awaited(record: Record) -> bool:
+    """Whether a target is applied, and may still become healthy."""
+    return record.reason == Reason.PROGRESSING and bool(record.uid)

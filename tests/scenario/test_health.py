@@ -1,0 +1,92 @@
+"""`policy.wait` and `policy.readyExpr` on a running controller."""
+
+import pytest
+
+from tests.support.api import ref
+from tests.support.stage import config_map, group
+from tests.support.workloads import deployment, report, shows
+
+
+def waiting(stage, *targets, spec=None, **policy):
+    """A parent that renders its targets once."""
+    return stage.global_resource("app", group(*targets, policy=policy or {"wait": True}), scope="None", **spec or {})
+
+
+@pytest.mark.essential
+def test_ready_and_dependants_follow_the_health_of_a_deployment(stage):
+    """Watch events drive it, and a reconcile of unchanged targets sends no request."""
+    manager, after = stage.manager(), config_map("after", namespace=stage.home)
+    parent = waiting(stage, deployment(namespace=stage.home), config_map("plain", namespace=stage.home))
+    dependant = stage.global_resource("after", group(after), scope="None", dependsOn=[{"name": stage.name("app")}])
+    shows(stage, parent, "Progressing", "0 of 1 Pods are created")
+    shows(stage, dependant, "DependencyNotReady")
+    assert stage.condition(parent, "Reconciling")["status"] == "True"
+    assert [item["status"]["reason"] for item in stage.items(parent).values()] == ["Succeeded", "Progressing"]
+
+    report(stage, stage.home)
+    stage.ready(dependant)
+    report(stage, stage.home, healthy=False)
+    shows(stage, parent, "Unhealthy", "ProgressDeadlineExceeded")
+    shows(stage, dependant, "DependencyNotReady")
+
+    manager.watches("", "ConfigMap")
+    mark = manager.so_far()
+    stage.nudge(parent)
+    assert not [sent for sent in manager.since(mark) if f"/{stage.home}/" in sent.path]
+
+    manager.stop()
+    report(stage, stage.home)
+    manager.start()
+    stage.ready(parent)
+    stage.edit(parent, resources=[group(deployment("web:2", stage.home), policy={"wait": True})])
+    shows(stage, parent, "Progressing", "current generation")
+    stage.edit(parent, cordoned=True)
+    shows(stage, parent, "Cordoned", "waiting for 1 target")
+    stage.edit(parent, cordoned=False, resources=[group(deployment("web:2", stage.home))])
+    stage.ready(parent)
+
+
+def test_a_ready_expression_waits_for_a_missing_field(stage):
+    """It implies `wait`, and an edit of the expression takes effect without a change of the target."""
+    stage.manager()
+    target = config_map("bundle", {"a": "b"}, stage.home)
+    parent = waiting(stage, target, readyExpr="object.data.ca != ''", protect=False)
+    shows(stage, parent, "Progressing", "no such key: `ca`")
+    stage.api.merge_patch(target, {"data": {"ca": "pem"}}).expect(200)
+    stage.ready(parent)
+    stage.edit(parent, resources=[group(target, policy={"readyExpr": "object.data.ca == ''", "protect": False})])
+    shows(stage, parent, "Progressing", "readyExpr is false")
+    stage.edit(parent, resources=[group(target, policy={"readyExpr": "object.data.ca =="})])
+    shows(stage, parent, "Invalid", "spec.resources[0].policy.readyExpr")
+    stage.delete(parent)
+    stage.gone(target)
+
+
+def test_a_target_that_is_created_once_is_still_checked(stage):
+    """Its condition is false from the second reconcile on."""
+    stage.manager()
+    parent = waiting(stage, deployment(namespace=stage.home), wait=True, condition="object == null")
+    report(stage, stage.home, healthy=False)
+    shows(stage, parent, "Unhealthy")
+    report(stage, stage.home)
+    stage.ready(parent)
+
+
+def test_the_health_is_read_as_the_service_account(stage):
+    """The controller itself may read Deployments."""
+    account = stage.service_account("writer")
+    stage.grant(account, [{"apiGroups": ["apps"], "resources": ["deployments"], "verbs": ["create", "patch", "delete"]}])
+    stage.manager()
+    spec = {"serviceAccount": {"namespace": account.namespace, "name": account.name}}
+    shows(stage, waiting(stage, deployment(namespace=stage.home), spec=spec), "Failed", "policy.wait reads the target")
+
+
+def test_a_kind_that_cannot_be_watched_is_polled(stage, monkeypatch):
+    """By default, the controller may not watch Pods."""
+    monkeypatch.setattr("manager.reconcile.health.POLL_PERIOD", 0.05)
+    stage.manager()
+    pod = ref("v1", "Pod", "task", stage.home) | {"spec": {"containers": [{"name": "task", "image": "task:1"}]}}
+    parent = waiting(stage, pod)
+    stage.becomes(parent, lambda live: "WatchForbidden" in str(live.get("status")))
+    stage.api.merge_patch(pod, {"status": {"phase": "Succeeded"}}, subresource="status").expect(200)
+    stage.ready(parent)
