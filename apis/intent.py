@@ -222,6 +222,17 @@ class Gate:
 
 
 @dataclass(frozen=True, slots=True)
+class Rollout:
+    """How a change reaches the units in waves. Durations are in seconds."""
+
+    canary: Selector | None
+    batch_size: int | str  # a number of units, or a percentage such as "10%"
+    interval: float
+    timeout: float
+    max_failures: int
+
+
+@dataclass(frozen=True, slots=True)
 class Intent:
     """What one parent wants to apply."""
 
@@ -233,6 +244,7 @@ class Intent:
     cordoned: bool = False
     gate: Gate | None = None  # targets are wanted only while the gate is open (`policy.plan.gate`)
     family: Family = Family.NATIVE
+    rollout: Rollout | None = None
 
     @property
     def instance(self) -> Instance | None:

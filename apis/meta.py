@@ -25,6 +25,7 @@ ORPHAN_PREFIX = f"orphan.{GROUP}/"
 FINALIZER = f"{GROUP}/cleanup"
 TENANT_LABEL = f"{GROUP}/tenant"
 CONFIRM_PRUNE = f"{GROUP}/confirm-prune"
+RESUME_ROLLOUT = f"{GROUP}/resume-rollout"
 PARENT_EXTRA = f"{GROUP}/parent"
 
 

@@ -28,6 +28,7 @@ class Reason(StrEnum):
     AWAITING_RESTORE = "AwaitingRestore"  # the target is missing, but a restore from a backup may still create it
     CLUSTER_OBJECT = "ClusterObject"  # the cluster or Copyhold needs the object, so it is released instead of deleted
     UNHEALTHY = "Unhealthy"  # the target is applied, and its status reports a failure
+    ROLLOUT_PENDING = "RolloutPending"  # the change of the target waits for a later wave
 
     # Failures, ordered by who must act.
     INVALID = "Invalid"
@@ -100,7 +101,13 @@ class Reason(StrEnum):
     TAKEN_OVER = "TakenOver"  # another existing instance manages the object
     ORIGINAL_ALIVE = "OriginalAlive"  # Stakater's Template Operator is running, and the two would undo each other's work
 
+    # Events of a rollout.
+    WAVE_STARTED = "RolloutWaveStarted"
+    ROLLOUT_RESUMED = "RolloutResumed"
+    ROLLOUT_COMPLETED = "RolloutCompleted"
+
     # Conditions of a parent.
+    ROLLOUT_HALTED = "RolloutHalted"  # more namespaces have failed than `spec.rollout.maxFailures` allows
     SUCCEEDED = "Succeeded"
     FAILED = "Failed"
     PROGRESSING = "Progressing"

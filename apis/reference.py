@@ -146,6 +146,8 @@ def _type(schema: Schema, shared: dict[_TypeId, Schema]) -> str:
             return f"{word} of {_type(schema[key], shared)}"
     if "enum" in schema:
         return " or ".join(f"`{value}`" for value in schema["enum"])
+    if schema.get("x-kubernetes-int-or-string"):
+        return "integer or string"
     return str(schema.get("type") or "string, number or boolean")
 
 

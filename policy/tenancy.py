@@ -241,6 +241,12 @@ def serves(group: Group, unit: Unit, world: Tenancy) -> bool:
     return matches(group, world.namespaces[unit.namespace]) and (not unit.by_name or unit.namespace in exact_names(group))
 
 
+def served_labels(intent: Intent, units: Iterable[Unit], world: Tenancy) -> dict[str, Mapping[str, str]]:
+    """For each unit that a group is rendered for: the labels of its namespace, or else of its Tenant."""
+    served = (unit for unit in units if any(serves(group, unit, world) for group in intent.groups))
+    return {unit.key: labels_of((world.namespaces if unit.namespace else world.tenants)[unit.key]) for unit in served}
+
+
 def is_outside(intent: Intent, world: Tenancy, namespace: str) -> bool:
     """Whether a namespace is certainly outside the tenant of a TenantResource. If its home has no tenant, every namespace is."""
     home = intent.scope.home

@@ -7,6 +7,7 @@ from pydantic import AfterValidator, Field, Strict
 
 from apis.copyhold.duration import PATTERN, seconds, validate_duration
 from apis.copyhold.group import ResourceGroup
+from apis.copyhold.rollout import RolloutSpec
 from apis.intent import Identity, Intent, Scope
 from apis.kind import AGE, MESSAGE, Column, condition_column
 from apis.rule import Rule, Ruled
@@ -19,6 +20,7 @@ COLUMNS = (
     condition_column("Ready", "status"),
     Column("Status", ".status.summary"),
     AGE,
+    Column("Rollout", ".status.rollout.summary"),
     MESSAGE,
 )
 
@@ -83,6 +85,9 @@ class CommonSpec(Ruled):
     """Suspends reconciliation: no targets are applied or pruned. Deleting this object still cleans up its targets."""
     resources: Annotated[tuple[ResourceGroup, ...], Field(min_length=1, max_length=100)]
     """Groups of targets (the objects to manage). Each group is rendered once for every namespace or tenant in the scope."""
+    rollout: RolloutSpec | None = None
+    """Applies a change of the spec or of a shared source in waves, and halts if it fails. By default, a change reaches all
+    namespaces at once."""
 
     def lowered(self, scope: Scope, identity: Identity | None) -> Intent:
         """Convert the spec to an Intent. If `identity` is None, the configured default ServiceAccount is used."""
@@ -93,4 +98,5 @@ class CommonSpec(Ruled):
             depends_on=tuple(dependency.name for dependency in self.depends_on),
             resync=seconds(self.resync_period),
             cordoned=self.cordoned,
+            rollout=None if self.rollout is None else self.rollout.lower(),
         )

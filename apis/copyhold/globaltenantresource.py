@@ -61,6 +61,13 @@ class GlobalTenantResourceSpec(CommonSpec):
             ("resources",),
             "FieldValueForbidden",
         ),
+        Rule(
+            "!has(self.rollout) || self.scope != 'None'",
+            "scope None renders once, so it has no waves: remove rollout, or change the scope",
+            lambda self: self.rollout is None or self.scope != ScopeKind.NONE,
+            ("rollout",),
+            "FieldValueForbidden",
+        ),
     )
 
     scope: ScopeKind = ScopeKind.NAMESPACE

@@ -4,6 +4,7 @@ from typing import Annotated
 
 from pydantic import ConfigDict, Field
 
+from apis.copyhold.rollout import RolloutStatus
 from apis.meta import Condition
 from apis.rule import Ruled
 
@@ -182,6 +183,8 @@ class ResourceStatus(Status):
     """The removals of the last hour. They count against the delete budget, which blocks unexpectedly large removals."""
     expired_confirmation: str | None = None
     """The value of the annotation `copyhold.dev/confirm-prune` that has been used. It cannot confirm further removals."""
+    rollout: RolloutStatus | None = None
+    """The progress of the latest rollout, if `spec.rollout` is set. With scope `Tenant`, it counts and lists Tenants."""
 
 
 class GlobalResourceStatus(ResourceStatus):

@@ -3,6 +3,7 @@
 import contextlib
 import time
 from collections.abc import Callable
+from dataclasses import replace
 
 import structlog
 
@@ -15,6 +16,7 @@ from manager.reconcile.state import ParentState
 from manager.stakater.metrics import TemplateMetrics
 from manager.telemetry.events import EventType, Notice, Recorder
 from manager.telemetry.metrics import Metrics, Share, kind_word
+from policy.plan.rollout import Phase, Progress
 
 log = structlog.get_logger("copyhold")
 
@@ -64,7 +66,15 @@ def _share(state: ParentState) -> Share:
         contested += count * (tally.reason == Reason.CONTESTED)
         blocked += count * (tally.reason == Reason.PRUNE_BLOCKED)
     said = state.ready
-    return Share({"Ready": said[0] == "True"} if said[0] else {}, targets, contested, blocked)
+    share = Share({"Ready": said[0] == "True"} if said[0] else {}, targets, contested, blocked)
+    if "rollout" not in state.parent.status:
+        return share
+    rollout = Progress.of(state.parent.status)
+    if rollout.phase is Phase.PROGRESSING and said[0] == "Unknown":
+        share = replace(share, conditions={})  # a slow, healthy rollout must not fire CopyholdParentNotReady
+    counts = {"updated": rollout.updated, "failed": len(rollout.failures), "pending": len(rollout.pending)}
+    counts["progressing"] = rollout.total - sum(counts.values())
+    return replace(share, rollout=counts, halted=rollout.phase is Phase.HALTED)
 
 
 def request_observer(metrics: Metrics) -> Callable[[str, str, int, float], None]:

@@ -45,6 +45,7 @@ from manager.cli.init import init
 from manager.cli.permit.main import permit
 from manager.cli.plan import plan
 from manager.cli.render import render
+from manager.cli.rollout import rollout
 from manager.cli.run import run
 from manager.cli.uninstall import uninstall
 
@@ -418,5 +419,5 @@ def cel(expression: str, assignments: tuple[str, ...], declarations: tuple[str, 
     return 0
 
 
-for command in (completion, explain, init, permit, plan, render, run, uninstall):
+for command in (completion, explain, init, permit, plan, render, rollout, run, uninstall):
     main.add_command(command)

@@ -14,6 +14,7 @@ Within `plan.copyhold.dev/v1`, fields are only ever added. Empty fields are omit
       account: NAMESPACE/NAME          # the impersonated ServiceAccount
       problem: {reason, message}       # what blocks the parent
       notes: [text]
+      waves: [{wave, units}]           # with spec.rollout: the number and the namespaces or tenants of each wave
       troubles: [{unit, source, reason, message}]
       targets:                         # in execution order
       - verb: Create | Adopt | Apply | Skip | Conflict | Remove | Release | Orphan
@@ -42,7 +43,7 @@ from manager.inspect.inputs import InputErrors
 from manager.inspect.plan_report import COUNTS, PlannedTarget, PlanReport, PlanState, exit_code, summary
 from manager.reconcile.plan_context import UnitProblem
 from policy.plan.decide import Verb
-from policy.plan.failures import counted
+from policy.plan.failures import counted, some
 
 API_VERSION = "plan.copyhold.dev/v1"
 
@@ -70,6 +71,8 @@ STYLES = {
 }
 STATES = {PlanState.DELETING: "deleting", PlanState.CORDONED: "cordoned", PlanState.HELD: "blocked"}
 WORDS = {word: f"to {word}" for word in COUNTS[:6]} | {"conflict": "in conflict"}
+WAVE_NAMES = 10
+"""Namespaces of a wave that are shown."""
 VALUE = 60
 """Characters of a value that are shown."""
 
@@ -88,9 +91,11 @@ def lines(reports: Sequence[PlanReport]) -> Iterator[PlanLine]:
             yield PlanLine(f"  failed    {unit}{_titled(unit_problem)} ({unit_problem.problem.reason})", "bold red")
         for target in shown:
             yield from _target_lines(target)
+        for number, units in report.waves:
+            yield PlanLine(f"  wave {number:<4} {some(units, WAVE_NAMES)}", "cyan")
         for note in report.notes:
             yield PlanLine(f"  note      {note}", "dim")
-        if not shown and not report.problem and not report.problems and not report.notes:
+        if not shown and not report.problem and not report.problems and not report.notes and not report.waves:
             yield PlanLine("  nothing to do", "dim")
     yield PlanLine(_total(reports), "bold")
 
@@ -179,6 +184,7 @@ def _parent(report: PlanReport) -> Manifest:
         account=report.account,
         problem=_problem(report.problem),
         notes=list(report.notes),
+        waves=[{"wave": number, "units": list(units)} for number, units in report.waves],
         troubles=[
             _filled(unit=one.unit, source=one.source, reason=str(one.problem.reason), message=str(one.problem))
             for one in report.problems

@@ -25,6 +25,7 @@ from manager.reconcile.plan_context import PlanContext, PlanRequest
 from manager.reconcile.planner import Proposal, check_templates, propose, propose_nothing, propose_outside
 from manager.reconcile.reconciler import check_parent
 from manager.reconcile.state import pruned_of
+from manager.reconcile.survey import Survey
 from manager.render.coercion import Schemas
 from manager.render.helm.charts import Charts
 from manager.render.pool import Renderer
@@ -32,6 +33,7 @@ from manager.stakater.rendering import TemplateSource
 from policy.account import Accounts, with_recorded
 from policy.plan.decide import Decision
 from policy.plan.hints import source_hints
+from policy.plan.rollout import Phase, Progress
 from policy.stakater.v1deletion import leave
 
 MAX_CONCURRENT_PREVIEWS = 16
@@ -163,7 +165,9 @@ async def _report(planner: Planner, cache: Cache, inventory: Inventories, parent
             return PlanReport(parent, PlanState.CORDONED, notes=("cordoned: nothing is applied or deleted",))
         notes += unknown_template_fields(parent, cache)
         await _check(plan_ctx, cache, parent, notes)
-        proposal = await propose(plan_ctx, parent, records, request)
+        intent = parent.intent()
+        survey = Survey(intent, intent.rollout) if intent.rollout else None
+        proposal = await propose(plan_ctx, parent, records, replace(request, pinned=survey.pinned if survey else None))
     except Problem as problem:
         proposal = await propose_outside(plan_ctx, parent, records, request)
         if not proposal.plan.decisions:
@@ -172,7 +176,19 @@ async def _report(planner: Planner, cache: Cache, inventory: Inventories, parent
     unreported = (each for found in proposal.findings.values() for each in found if not each.missing)  # those have a note
     notes += [*proposal.hints.unexpected, *proposal.hints.unmatched, *source_hints(unreported)]
     notes += [f"the objects in {unit} stay unchanged: the Template is not rendered again" for unit in sorted(proposal.frozen)]
-    return await _build_report(planner, parent, PlanState.PLANNED, proposal, notes)
+    report = await _build_report(planner, parent, PlanState.PLANNED, proposal, notes)
+    return _with_waves(report, survey, proposal) if survey else report
+
+
+def _with_waves(report: PlanReport, survey: Survey, proposal: Proposal) -> PlanReport:
+    survey.add(proposal)
+    progress = survey.begin(Progress.of(report.parent.status))
+    waves = enumerate((progress.current, *survey.fleet.waves(progress.pending)), progress.wave)
+    halted = (
+        (f"the rollout is halted in wave {progress.wave}: see the Ready condition",) if progress.phase is Phase.HALTED else ()
+    )
+    notes = (*report.notes, *survey.fleet.hints, *halted)
+    return replace(report, notes=notes, waves=tuple((number, tuple(sorted(units))) for number, units in waves if units))
 
 
 def acting(planner: Planner, parent: Parent, records: Mapping[Key, Record]) -> Planner:

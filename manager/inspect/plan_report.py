@@ -89,6 +89,7 @@ class PlanReport:
     problems: tuple[UnitProblem, ...] = ()
     targets: tuple[PlannedTarget, ...] = ()
     reads_secrets: bool = False
+    waves: tuple[tuple[int, tuple[str, ...]], ...] = ()  # the number and the units of each wave that has not ended
 
 
 COUNTS = ("create", "adopt", "apply", "remove", "release", "orphan", "conflict", "failed", "unchanged", "skipped")

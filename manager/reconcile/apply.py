@@ -67,7 +67,7 @@ async def plan_targets(
     intent: Intent | None = None,
 ) -> Proposal:
     """Plan the parent or some of its units. With `stale`, read only these targets again and plan only them."""
-    request = PlanRequest(ctx.clock.now(), units, stale or frozenset(), state.pruned, only=stale)
+    request = PlanRequest(ctx.clock.now(), units, stale or frozenset(), state.pruned, only=stale, pinned=state.pinned)
     plan_ctx = ctx.scheduler.plan_context(state.parent)
     proposal = await propose(plan_ctx, state.parent, state.records, request, intent)
     return proposal if plan_ctx.recheck is None else replace(proposal, plan=await plan_ctx.recheck(proposal.plan))

@@ -130,7 +130,7 @@ class Batches:
 
     async def _plan(self, units: frozenset[str], stale: frozenset[Key] | None = None) -> Proposal:
         ctx, state = self._ctx, self._state
-        request = PlanRequest(ctx.clock.now(), units, stale or frozenset(), only=stale, batch=self._reads)
+        request = PlanRequest(ctx.clock.now(), units, stale or frozenset(), only=stale, batch=self._reads, pinned=state.pinned)
         return await propose(ctx.scheduler.plan_context(state.parent), state.parent, state.records, request, self._intent)
 
     async def _batch(self, units: frozenset[str], turns: Turns, *, urgent: bool = False) -> None:

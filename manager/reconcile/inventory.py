@@ -129,6 +129,13 @@ class Inventory:
         if older(self._version, parent.resource_version) and parent.status == self._parent.status:
             self._parent = parent
 
+    async def confirm(self) -> None:
+        """After a write of the status that got no response, read whether it was stored. Raises like `write`."""
+        if self._unconfirmed:
+            await self._look_again()
+            if self._parent.status == self._unconfirmed[-1]:
+                self._unconfirmed = []
+
     async def write(self, records: dict[Key, Record], status: Manifest) -> bool:
         """Save the records, and the status without the inventory's fields. Returns False if nothing changed."""
         self.failure = None

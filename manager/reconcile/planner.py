@@ -31,7 +31,7 @@ from policy.plan.succession import extends, succeeds
 from policy.record_index import RecordIndex, indexed
 from policy.ssa.ownership import Live, observe
 from policy.ssa.payload import Desired
-from policy.tenancy import WITH_TENANTS, Selection, Tenancy, Unit, is_outside, select, terminating
+from policy.tenancy import WITH_TENANTS, Selection, Tenancy, Unit, is_outside, select, served_labels, terminating
 
 CONDITION_PERIOD = 60.0
 """Seconds after which a condition that uses `now` is evaluated again."""
@@ -58,6 +58,8 @@ class Proposal:
     hints: ScopeHints = field(default_factory=ScopeHints)
     findings: Mapping[str, Sequence[Finding]] = field(default_factory=dict)  # by unit
     tenancy: Tenancy | None = None  # what the selection was made from
+    served: Mapping[str, Mapping[str, str]] = field(default_factory=dict)  # for a rollout: the rendered units, and their labels
+    readers: Mapping[Source, int] = field(default_factory=dict)  # how many units have read each common source
 
     @property
     def wanted(self) -> frozenset[Key]:
@@ -81,13 +83,15 @@ async def propose(
     owner = replace(owner_of(parent, identity, plan_ctx.accounts), final=final)
     selection = select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved)
     actor = Actor(identity, parent.uid)
-    inputs = Inputs(
-        plan_ctx.reader, plan_ctx.renderer, parent, intent, plan_ctx.tenancy, actor, plan_ctx.note, common=request.batch
-    )
+    common = request.pinned.reads if request.pinned else request.batch
+    inputs = Inputs(plan_ctx.reader, plan_ctx.renderer, parent, intent, plan_ctx.tenancy, actor, plan_ctx.note, common=common)
     if templates is not None and _wanted(selection, request.units, frozen_units(plan_ctx, parent, intent)):
         await templates.sync(parent, intent)
     frozen = frozenset(unit for unit in frozen_units(plan_ctx, parent, intent) if unit in selection.units)
-    rendering = await render(plan_ctx, inputs, intent, owner, _wanted(selection, request.units, frozen), records, request.now)
+    units = _wanted(selection, request.units, frozen)
+    rendering = await render(plan_ctx, inputs, intent, owner, units, records, request.now)
+    if request.pinned and not await request.pinned.admits(parent, inputs.readers):
+        return Proposal(Plan(owner, ()), narrow=True)
     rendering.desired = _as_shared(rendering.desired, records, frozen, whole=request.units is None)
     last_chance = rendering.desired.keys() & records.keys() if final else set()
     request = replace(request, frozen=frozen, fresh=request.fresh | last_chance)
@@ -113,6 +117,8 @@ async def propose(
         hints=scope_hints(intent, plan_ctx.tenancy, selection, plan_ctx.reserved, records.units),
         findings=inputs.findings,
         tenancy=plan_ctx.tenancy,
+        served=served_labels(intent, units, plan_ctx.tenancy) if request.pinned else {},
+        readers={source: len(names) for source, names in inputs.readers.items()},
         narrow=_concerns_budget(limited, records, request) or _concerns_others(rendering, records, request.units),
     )
 

@@ -12,6 +12,7 @@ from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.executor import Between
 from manager.reconcile.plan_context import NO_UNIT
 from manager.reconcile.planner import Proposal
+from manager.reconcile.rollout import withhold
 from manager.reconcile.state import WHOLE, AllExcept, LastPlan, ParentState
 from policy.plan.order import Plan
 
@@ -24,6 +25,8 @@ def accept_proposal(ctx: ReconcileContext, state: ParentState, proposal: Proposa
     first_hints = proposal.hints.unmatched and not state.last_plan.hints.unmatched
     outdated = first_hints and proposal.tenancy is not ctx.scheduler.plan_context(state.parent).tenancy
     state.last_plan = _updated(state, proposal, units)
+    if state.rollout is not None:
+        state.rollout.survey.update(proposal, units)
     state.put_all(proposal.noted)
     state.retries.reset(WHOLE)
     ctx.scheduler.watch(proposal)
@@ -39,14 +42,14 @@ async def execute_proposal(
     interleave: Callable[[Plan], Between] | None = None,
     turns: Turns | None = None,
 ) -> Result:
-    """Execute the plan of a proposal, within the throttles and the delete budget."""
+    """Execute the plan of a proposal, within the rollout, the throttles and the delete budget."""
     state.put_all(proposal.budgeted)
-    plan, result = throttle_repairs(ctx, state, proposal.plan)
+    plan, result = throttle_repairs(ctx, state, withhold(state, proposal.plan))
     plan, delayed = delay_pruning(ctx, state, plan)
     counted = {decision.key for decision in plan.removals}
 
     async def again(stale: frozenset[Key]) -> Plan:
-        fresh = (await replan(stale)).plan
+        fresh = withhold(state, (await replan(stale)).plan)
         uncounted = {decision.key for decision in fresh.removals} - counted
         if not uncounted or not state.parent.kind.prune_budget:
             return fresh

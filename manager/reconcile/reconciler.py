@@ -6,7 +6,8 @@
 4. Execute the plan. Targets that changed concurrently are read and planned again.
 5. Write the records and conditions together, if they changed.
 
-For a large parent, `batches.py` repeats the steps 2 to 4 for some units at a time.
+For a large parent, `batches.py` repeats the steps 2 to 4 for some units at a time. With `spec.rollout`, `rollout.py` limits
+step 4 to the waves that have started.
 """
 
 from collections.abc import Callable
@@ -34,6 +35,7 @@ from manager.reconcile.hooks import NATIVE, Hooks
 from manager.reconcile.plan_context import Dependencies, PlanContext, PlanRequest
 from manager.reconcile.planner import Proposal, check_templates, propose_outside
 from manager.reconcile.proposals import accept_proposal, execute_proposal
+from manager.reconcile.rollout import advance_and_save, store_start, survey_units
 from manager.reconcile.state import WHOLE, ParentState
 from manager.reconcile.status import StatusInput, is_waiting, listing
 from policy.account import account
@@ -41,6 +43,7 @@ from policy.kube.timestamps import format_time
 from policy.plan.dependencies import check_dependencies
 from policy.plan.hints import ScopeHints, source_hints
 from policy.plan.order import Plan
+from policy.plan.rollout import Progress
 
 
 class ResourceReconciler:
@@ -67,6 +70,10 @@ async def reconcile(
     Raises the problems of saving the inventory, and Stale if another replica has saved it.
     """
     parent = state.parent
+    if state.rollout is not None:
+        await state.inventory.confirm()
+        state.rollout.progress = Progress.of(state.inventory.status)  # a wave whose save failed has not started
+        units = None if units is None else units | state.rollout.progress.due
     if parent.deleting:
         return await finalize(ctx, state, hooks, partial(_save, ctx, state, hooks))
     if parent.cordoned:
@@ -81,7 +88,7 @@ async def reconcile(
     if isinstance(result, Problem):
         return await _blocked(ctx, state, hooks, result)
     result.requeue_after(WHOLE, poll_delay(ctx, state))
-    await _save(ctx, state, hooks, working=bool(state.retries.unwanted))
+    result.merge(await advance_and_save(ctx, state, partial(_save, ctx, state, hooks, working=bool(state.retries.unwanted))))
     state.last_plan = replace(state.last_plan, covered=parent.generation)
     state.use(state.inventory.after(state.parent))  # the next reconcile sees this status even if the watch lags
     return result
@@ -91,12 +98,15 @@ async def _reconcile_units(
     ctx: ReconcileContext, state: ParentState, hooks: Hooks, intent: Intent, units: frozenset[str] | None
 ) -> Result | Problem:
     """Plan and apply these units, or all if they affect others. Returns a problem that blocks the whole parent."""
-    if units is None:
-        state.last_plan = replace(state.last_plan, covered=0)
+    save = partial(_save, ctx, state, hooks, working=True)
     try:
-        batches = Batches(ctx, state, intent, units, partial(_save, ctx, state, hooks, working=True))
+        if units is None:
+            state.last_plan = replace(state.last_plan, covered=0)
+            state.rollout = await survey_units(ctx, state, intent, intent.rollout) if intent.rollout else None
+        batches = Batches(ctx, state, intent, units, save)
     except Problem as problem:
         return problem
+    await store_start(ctx, state, save)
     if batches.needed:
         if await batches.run(partial(_Interleaver, ctx, state, hooks, batches.result)) or batches.problem:
             return batches.problem or batches.result
@@ -136,7 +146,7 @@ async def _blocked(ctx: ReconcileContext, state: ParentState, hooks: Hooks, prob
         request = PlanRequest(ctx.clock.now(), fresh=stale or frozenset(), recent=state.pruned, only=stale)
         return await propose_outside(ctx.scheduler.plan_context(state.parent), state.parent, state.records, request)
 
-    proposal = await plan_outside(None)
+    proposal, state.rollout = await plan_outside(None), None
     state.last_plan = replace(state.last_plan, problems={}, covered=0, blocked=proposal.prune_message, hints=ScopeHints())
     save = partial(_save, ctx, state, hooks, hold=problem, outside=frozenset(each.key for each in proposal.plan.decisions))
     result = retry(state, WHOLE, [problem])
@@ -236,12 +246,22 @@ async def _save(
         units=last.units,
         instances=last.instances,
         spaces=ctx.scheduler.plan_context(state.parent).tenancy.namespaces,
+        rollout=_rollout(state),
+        rollout_hints=state.rollout.survey.fleet.hints if state.rollout else (),
     )
     status = hooks.report(facts)
     await state.save(status, keep_generation=True)
     announce_ready(ctx, state, status)
     if is_waiting(facts) and status["conditions"][0]["status"] == "Unknown":
         state.note_ready("Unknown", "")  # a wait can be long, so the metrics must not keep showing Ready
+
+
+def _rollout(state: ParentState) -> Progress | None:
+    """A parent that is blocked or cordoned keeps its stored rollout."""
+    parent, stored = state.parent, state.inventory.status
+    if parent.deleting or "rollout" not in (parent.object.get("spec") or {}):
+        return None
+    return state.rollout.progress if state.rollout else Progress.of(stored) if "rollout" in stored else None
 
 
 def _warnings(ctx: ReconcileContext, state: ParentState) -> tuple[tuple[Reason, str], ...]:

@@ -15,12 +15,14 @@ from manager.reconcile.inventory import Inventory
 from manager.reconcile.packed import packed
 from manager.reconcile.plan_context import UnitProblem
 from manager.reconcile.rendered import RenderedInstance
-from manager.reconcile.sources import Source
+from manager.reconcile.sources import Pinned, Source
+from manager.reconcile.survey import Survey
 from policy.plan.backoff import FIGHT_CAP, FIGHT_WINDOW
 from policy.plan.decide import Decision, Verb
 from policy.plan.health import Health
 from policy.plan.hints import Finding, ScopeHints
 from policy.plan.prune_budget import WINDOW, Pruned
+from policy.plan.rollout import Progress
 from policy.record_index import RecordIndex, indexed
 
 WHOLE = "*"
@@ -117,6 +119,14 @@ class Checked:
     health: Health
 
 
+@dataclass(slots=True)
+class RolloutState:
+    """The rollout of a parent with `spec.rollout`. Each reconcile reads `progress` from the stored status."""
+
+    progress: Progress
+    survey: Survey
+
+
 class InFlight(set[Key]):
     """The targets that are being written. Their watch events are ignored until the response arrives."""
 
@@ -149,6 +159,7 @@ class ParentState:
     missing_accounts: dict[str, datetime] = field(default_factory=dict)  # since when, while the parent is finalized
     unguarded: Parent | None = None  # the last version of the parent, if it was deleted while it had no finalizer
     health: dict[Key, Checked] = field(default_factory=dict)  # every change of these targets triggers a reconcile
+    rollout: RolloutState | None = None
 
     def __post_init__(self) -> None:
         self.records = indexed(self.records)
@@ -164,6 +175,13 @@ class ParentState:
         self.parent = packed(self.parent, cached)
         self.inventory.pack(self.parent)
         self.in_flight.clear()  # it is empty, but has kept its memory
+        if self.pinned is not None:
+            self.pinned.reads.clear()
+
+    @property
+    def pinned(self) -> Pinned | None:
+        """The inputs that every plan must use, if the parent has a rollout."""
+        return self.rollout.survey.pinned if self.rollout else None
 
     @property
     def shared(self) -> bool:

@@ -1,27 +1,32 @@
 """Builds the status of a native parent. For kstatus, Stalled=True means that an edit is needed, and Reconciling=True progress."""
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from apis.intent import Family, Identity, ScopeKind
 from apis.kind import Parent
-from apis.meta import CONFIRM_PRUNE, Key, Manifest
+from apis.meta import CONFIRM_PRUNE, RESUME_ROLLOUT, Key, Manifest
 from apis.problems import Invalid, Problem
 from apis.reasons import AUTHOR, Reason
-from apis.record import Record
+from apis.record import SHARED, Record
 from manager.reconcile.plan_context import UnitProblem
 from manager.reconcile.rendered import RenderedInstance
 from policy.kube.conditions import condition as told_so
-from policy.plan.failures import counted, located, summary, target_causes, unit_causes
+from policy.kube.conditions import cut
+from policy.plan.failures import counted, located, some, summary, target_causes, unit_causes
 from policy.plan.failures import line as line
 from policy.plan.health import is_awaited
 from policy.plan.prune_budget import Pruned
 from policy.plan.records import MESSAGE_LIMIT
+from policy.plan.rollout import Phase, Progress
 from policy.record_index import indexed
 
 MAX_LISTED_FAILURES = 3
 """How many failures a message lists."""
+
+MAX_FAILED_UNITS = 10
+"""How many failed namespaces the message of a halted rollout names."""
 
 MAX_CONFIRMATION = 64
 """How many characters of a confirmation the status stores. A digest is shorter."""
@@ -48,6 +53,17 @@ class StatusInput:
     spaces: Mapping[str, Manifest] = field(default_factory=dict)  # all namespaces
     outside: frozenset[Key] = frozenset()  # the targets that are pruned in spite of `hold`
     hints: tuple[str, ...] = ()  # why there may be fewer targets than expected
+    rollout: Progress | None = None
+    rollout_hints: tuple[str, ...] = ()
+
+    def rollout_in(self, phase: Phase) -> Progress | None:
+        """The rollout, if it is in this phase."""
+        return self.rollout if self.rollout and self.rollout.phase is phase else None
+
+    @property
+    def noun(self) -> str:
+        """What the parent's units are."""
+        return "tenant" if (self.parent.object.get("spec") or {}).get("scope") == ScopeKind.TENANT else "namespace"
 
 
 def report(status_input: StatusInput) -> Manifest:
@@ -68,6 +84,8 @@ def report(status_input: StatusInput) -> Manifest:
         status["pruned"] = [{"at": int(entry.at), "count": entry.count} for entry in status_input.pruned]
     if expired := _expired_confirmation(status_input):
         status["expiredConfirmation"] = expired
+    if status_input.rollout is not None:
+        status["rollout"] = status_input.rollout.stored()
     return status
 
 
@@ -90,7 +108,7 @@ def conditions(status_input: StatusInput, before: Iterable[Mapping[str, Any]]) -
     """Ready, Reconciling, Stalled, Cordoned, and the warnings."""
     known = {condition["type"]: condition for condition in before}
     ready, reason, message = _ready(status_input)
-    stalled = _stalled(status_input)
+    stalled = (reason, message) if reason == Reason.ROLLOUT_HALTED else _stalled(status_input)
     busy = status_input.working or (is_waiting(status_input) and status_input.hold is None and not status_input.cordoned)
     told: list[tuple[str, str, Reason, str]] = [
         ("Ready", ready, reason, message),
@@ -124,6 +142,8 @@ def _ready(status_input: StatusInput) -> tuple[str, Reason, str]:
         return "False", status_input.hold.reason, "; ".join([str(status_input.hold), *_failed("prune", kept)])
     if status_input.cordoned:
         return _kept(status_input)
+    if halted := status_input.rollout_in(Phase.HALTED):
+        return "False", Reason.ROLLOUT_HALTED, _halted(status_input, halted)
     if status_input.working and not _fails_still(status_input):
         return "Unknown", Reason.PROGRESSING, "processing"
     texts, unhealthy = _failures(status_input), _unhealthy(status_input)
@@ -132,22 +152,51 @@ def _ready(status_input: StatusInput) -> tuple[str, Reason, str]:
     if is_waiting(status_input):
         return "Unknown", Reason.PROGRESSING, _waiting(status_input)
     done = f"reconciled {counted(len(status_input.records), 'target')}"
-    return "True", Reason.SUCCEEDED, f"{done}; {listing(status_input.hints)}" if status_input.hints else done
+    hints = status_input.hints + status_input.rollout_hints
+    return "True", Reason.SUCCEEDED, f"{done}; {listing(hints)}" if hints else done
 
 
 def is_waiting(status_input: StatusInput) -> bool:
-    """Whether the parent waits for the health of a target."""
+    """Whether the parent waits for the health of a target, or for its next wave."""
+    if status_input.rollout and (status_input.rollout.phase is not Phase.COMPLETE or status_input.rollout.failures):
+        return status_input.rollout.phase is Phase.PROGRESSING
     return any(tally.reason == Reason.PROGRESSING and tally.exists for tally in indexed(status_input.records).counts)
 
 
 def _waiting(status_input: StatusInput) -> str:
-    records = list(filter(is_awaited, indexed(status_input.records).failed.values()))
-    return summarize(f"waiting for {counted(len(records), 'target')}", target_causes(records))
+    texts = []
+    if rollout := status_input.rollout_in(Phase.PROGRESSING):
+        texts += [f"wave {rollout.wave} of {rollout.waves}", *status_input.rollout_hints]
+        texts += ["waiting for spec.rollout.interval"] if rollout.healthy_since else []
+    if records := list(filter(is_awaited, indexed(status_input.records).failed.values())):
+        texts.append(summarize(f"waiting for {counted(len(records), 'target')}", target_causes(records)))
+    return "; ".join(texts)
 
 
 def _unhealthy(status_input: StatusInput) -> list[str]:
-    records = list(indexed(status_input.records).with_reason(Reason.UNHEALTHY))
-    return [summarize(counted(len(records), "unhealthy target"), target_causes(records))] if records else []
+    """The targets that report a failure, and those that a rollout has stopped waiting for."""
+    records, rollout = indexed(status_input.records), status_input.rollout
+    broken = list(records.with_reason(Reason.UNHEALTHY))
+    failures = rollout.failures | {SHARED} if rollout and rollout.failures else frozenset()
+    # In a unit with another failure, the timeout may not have passed.
+    failures -= {one.unit for one in records.failed.values() if not is_awaited(one)} if failures else set()
+    late = [records[key] for key in records.of(failures) if is_awaited(records[key])]
+    heads = counted(len(broken), "unhealthy target"), f"{counted(len(late), 'target')} not healthy within spec.rollout.timeout"
+    return [summarize(head, target_causes(found)) for head, found in zip(heads, (broken, late), strict=True) if found]
+
+
+def _halted(status_input: StatusInput, rollout: Progress) -> str:
+    units, records = rollout.failures - rollout.accepted, indexed(status_input.records)
+    problems = [each for each in status_input.problems if each.unit in units]
+    failed = replace(
+        status_input, records=indexed({key: records[key] for key in records.of(units | {SHARED})}), problems=problems
+    )
+    causes = "; ".join(_failures(failed) + _unhealthy(failed)) or "the targets have recovered since"
+    names = f"{counted(len(units), status_input.noun)} failed ({some(sorted(units), MAX_FAILED_UNITS)})"
+    remedy = f"correct or revert the change, or continue with the annotation {RESUME_ROLLOUT}={rollout.token}"
+    if units <= rollout.forbidden:
+        remedy = "the rollout continues when the permission is granted"
+    return f"rollout halted in wave {rollout.wave} of {rollout.waves}: {names}: {cut(causes, 3 * MESSAGE_LIMIT)}; {remedy}"
 
 
 def _fails_still(status_input: StatusInput) -> bool:
@@ -173,12 +222,14 @@ def _failures(status_input: StatusInput) -> list[str]:
     spec = status_input.parent.object.get("spec") or {}
     names = {f"spec.resources[{index}": group.get("name", "") for index, group in enumerate(spec.get("resources") or ())}
     failures = [(each.unit, names.get(each.source.partition("]")[0], ""), _located(each)) for each in status_input.problems]
-    rendering = listing(unit_causes(failures, "tenant" if spec.get("scope") == ScopeKind.TENANT else "namespace"))
+    rendering = listing(unit_causes(failures, status_input.noun))
     reported = {str(each.problem)[:MESSAGE_LIMIT] for each in status_input.problems}
     failed = [
         record
         for record in indexed(status_input.records).failed.values()
-        if record.message not in reported and record.reason != Reason.UNHEALTHY and not is_awaited(record)
+        if record.message not in reported
+        and record.reason not in (Reason.UNHEALTHY, Reason.ROLLOUT_PENDING)
+        and not is_awaited(record)
     ]
     pruning = [record for record in failed if record.key in status_input.leaving]
     applying = [record for record in failed if record.key not in status_input.leaving]

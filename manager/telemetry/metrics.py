@@ -1,14 +1,14 @@
 """The controller's Prometheus metrics, in one object without global state.
 
 Label values are limited to Copyhold's kinds, the verbs and `KINDS_BOUND` target kinds. Only `copyhold_parent_condition`,
-`copyhold_permit_phase` and `copyhold_permit_template_ready` have series per object. `parent()`, `permit()` and `template()`
-replace all values of one object, and the `forget` methods remove them, so a deleted object leaves no series behind.
+`copyhold_rollout_*`, `copyhold_permit_phase` and `copyhold_permit_template_ready` have series per object. `parent()`, `permit()`
+and `template()` replace all values of one object, and the `forget` methods remove them, so a deleted object leaves no series.
 """
 
 import platform
 from collections import Counter as Sums
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from importlib.metadata import PackageNotFoundError, version
 
 from prometheus_client import (
@@ -53,10 +53,12 @@ class Share:
     targets: Mapping[tuple[str, str], int] = field(default_factory=dict)
     contested: int = 0
     blocked: int = 0
+    rollout: Mapping[str, int] | None = None  # the number of namespaces in each state
+    halted: bool = False
 
 
-class _Conditions(Collector):
-    """Computes `copyhold_parent_condition` at each scrape. A Gauge would keep locks for each series, which fragment the heap."""
+class _Parents(Collector):
+    """Computes the series of single parents at each scrape. A Gauge would keep locks for each series, which fragment the heap."""
 
     def __init__(self, shares: dict[Ref, Share]) -> None:
         self._shares = shares
@@ -65,15 +67,23 @@ class _Conditions(Collector):
         return self.collect()
 
     def collect(self) -> Iterator[GaugeMetricFamily]:
-        gauge = GaugeMetricFamily(
-            "copyhold_parent_condition",
-            "1 if the condition of the parent is True, otherwise 0",
-            labels=["kind", "namespace", "name", "condition"],
+        labels = ["kind", "namespace", "name"]
+        conditions = GaugeMetricFamily(
+            "copyhold_parent_condition", "1 if the condition of the parent is True, otherwise 0", labels=[*labels, "condition"]
         )
+        namespaces = GaugeMetricFamily(
+            "copyhold_rollout_namespaces", "Namespaces in the parent's latest rollout, by state", labels=[*labels, "state"]
+        )
+        halted = GaugeMetricFamily("copyhold_rollout_halted", "1 if the parent's rollout is halted, otherwise 0", labels=labels)
         for parent, share in self._shares.copy().items():  # a scrape runs in another thread
+            names = [kind_word(parent), parent.namespace, parent.name]
             for condition, value in share.conditions.items():
-                gauge.add_metric([kind_word(parent), parent.namespace, parent.name, condition], float(value))
-        yield gauge
+                conditions.add_metric([*names, condition], float(value))
+            if share.rollout is not None:
+                halted.add_metric(names, float(share.halted))
+                for state, count in share.rollout.items():
+                    namespaces.add_metric([*names, state], count)
+        yield from (conditions, namespaces, halted)
 
 
 class Metrics:
@@ -115,7 +125,7 @@ class Metrics:
         self._targets = Gauge(
             "copyhold_targets", "Targets in the inventories, by kind and state", ["kind", "state"], registry=registry
         )
-        registry.register(_Conditions(self._shares))
+        registry.register(_Parents(self._shares))
         self._contested = Gauge(
             "copyhold_contested_targets",
             "Targets that another client keeps changing or deleting, by kind of parent",
@@ -206,7 +216,7 @@ class Metrics:
 
     def parent(self, parent: Ref, share: Share) -> None:
         """Replace what this parent adds to the sums."""
-        share = Share(share.conditions, self._bounded(share.targets), share.contested, share.blocked)
+        share = replace(share, targets=self._bounded(share.targets))
         self._move(parent, self._shares.get(parent, Share()), share)
         self._shares[parent] = share
 

@@ -64,7 +64,7 @@ def target_causes(records: Iterable[Record]) -> list[str]:
     texts = []
     for general, found in causes.items():
         cause = _shared(general, map(_cause, found))
-        texts.append(f"{cause} (for {_some([str(each.ref) for each in found])})" if len(found) > 1 else line(found[0]))
+        texts.append(f"{cause} (for {some([str(each.ref) for each in found])})" if len(found) > 1 else line(found[0]))
     return texts
 
 
@@ -78,7 +78,7 @@ def unit_causes(failures: Iterable[tuple[str, str, str]], noun: str) -> list[str
     texts = []
     for (group, general), found in causes.items():
         units = [unit for unit in found if unit]
-        where = f" for {counted(len(units), noun)} ({_some(units)})" if units else ""
+        where = f" for {counted(len(units), noun)} ({some(units)})" if units else ""
         texts.append(f"failed to render{f' group {group}' if group else ''}{where}: {_shared(general, found.values())}")
     return texts
 
@@ -113,8 +113,9 @@ def _shared(general: str, messages: Iterable[str]) -> str:
     return distinct.pop() if len(distinct) == 1 else general
 
 
-def _some(names: Sequence[str]) -> str:
-    return ", ".join(names[:MAX_NAMES]) + (f" and {len(names) - MAX_NAMES} more" if len(names) > MAX_NAMES else "")
+def some(names: Sequence[str], most: int = MAX_NAMES) -> str:
+    """The first names, and the number of the others."""
+    return ", ".join(names[:most]) + (f" and {len(names) - most} more" if len(names) > most else "")
 
 
 def summary(message: str, title: str, name: str) -> str:

@@ -57,6 +57,15 @@ MISTAKES = (
     Mistake("a period in days", gtr(resyncPeriod="1d"), "spec.resyncPeriod", "hours (24h"),
     Mistake("a period below a second", gtr(resyncPeriod="10ms"), "spec.resyncPeriod", "must be 0s (never) or at least 1s"),
     Mistake("a period that is no text", gtr(resyncPeriod=600), "spec.resyncPeriod", "in quotes"),
+    *(
+        Mistake(f"the batch size {size!r}", gtr(rollout={"batchSize": size}), "spec.rollout.batchSize", "1% to 100%")
+        for size in (0, "0%", "101%", "5", 0.5, True)
+    ),
+    Mistake("an interval in days", tr(rollout={"interval": "1d"}), "spec.rollout.interval", "hours (24h"),
+    Mistake("no time for a wave", gtr(rollout={"timeout": "0s"}), "spec.rollout.timeout", "at least 1s"),
+    Mistake("negative failures", gtr(rollout={"maxFailures": -1}), "spec.rollout.maxFailures", "0 or more"),
+    Mistake("a rollout without units", gtr(scope="None", rollout={}), "spec.rollout", "change the scope"),
+    Mistake("a blank readyExpr", _policy("readyExpr", " "), "spec.resources[0].policy.readyExpr", "omit the field"),
     Mistake("a dependency without name", gtr(dependsOn=[{}]), "spec.dependsOn[0].name", "required: add it"),
     Mistake(
         "a dependency twice",

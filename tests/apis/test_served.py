@@ -227,6 +227,7 @@ def test_the_manager_can_write_its_status(
     assert written["status"] == status
     assert written["metadata"]["generation"] == 1
     assert _columns(api, written) == {
+        "Rollout": None,
         "Name": written["metadata"]["name"],
         "Items": 1,
         "Ready": "True",

@@ -1,6 +1,5 @@
 """Waits for the outcome of a permit. It shows a live view on a terminal, and otherwise prints one line per change."""
 
-import asyncio
 from collections.abc import Callable, Iterator, Mapping
 from datetime import datetime
 
@@ -11,15 +10,14 @@ from rich.text import Text
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
-from apis.problems import Gone, Problem
+from apis.problems import Gone
 from apis.reasons import Reason
-from manager.cli.common import plain, say
+from manager.cli.common import plain
 from manager.cli.permit import client
 from manager.cli.permit.describe import StyledLine, approvers, facts
 from manager.cli.permit.options import DONE, FAILED, OVER, Session
 from manager.cli.permit.trail import describe_transition
-from manager.kube.interfaces import Event, Listing
-from manager.kube.watch import Replace, WatchState, follow
+from manager.cli.watching import first_version
 from manager.permits.status import count_approvals, phase_of, place_of, status_of
 from policy.permits.conditions import ready_of
 
@@ -58,71 +56,20 @@ def _is_decided(permit: Manifest) -> bool:
 async def watch_until(
     connection: Session, permit: Manifest, done: Callable[[Manifest], bool], seen: Callable[[Manifest], None] = lambda _: None
 ) -> Manifest:
-    """The first version of the permit for which `done` is true. Raises Gone if it is deleted before, and Forbidden.
+    """The first version of the permit for which `done` is true. Raises Gone if it is deleted before, and Forbidden."""
 
-    The watch starts at the given version, so it also reports the last phase of a permit that is deleted at once.
-    """
-    metadata, wait = permit["metadata"], _Wait(permit, done, seen)
-    following = asyncio.create_task(
-        follow(
-            connection.cluster,
-            await client.resource(connection),
-            wait.change,
-            wait.state,
-            namespace=metadata["namespace"],
-            fields=f"metadata.name={metadata['name']}",
-            start=Listing([permit], metadata.get("resourceVersion") or ""),
-        )
-    )
-    try:
-        await asyncio.wait((wait.over, following), return_when=asyncio.FIRST_COMPLETED)
-        return wait.over.result() if wait.over.done() else following.result()
-    finally:
-        following.cancel()
-        await asyncio.gather(following, return_exceptions=True)
+    def check(version: Manifest) -> bool:
+        if not phase_of(version):  # a permit that was deleted while the watch was down has no status
+            return False
+        seen(version)
+        return done(version)
 
-
-class _Wait:
-    """Handles the watch of one permit. `over` gets the awaited version of the permit, or a problem."""
-
-    def __init__(self, permit: Manifest, done: Callable[[Manifest], bool], seen: Callable[[Manifest], None]) -> None:
-        self.permit = permit
-        self.over: asyncio.Future[Manifest] = asyncio.get_running_loop().create_future()
-        self._done = done
-        self._seen = seen
-
-    def change(self, change: Replace | Event) -> None:
-        """The permit as the server has it now."""
-        items = change.listing.items if isinstance(change, Replace) else [change.object]
-        ours = [item for item in items if item["metadata"].get("uid") == self.permit["metadata"]["uid"]]
-        for item in ours:
-            self._look(item)
-        if isinstance(change, Event) and change.type == "DELETED" and ours:
-            why = "it was deleted before its outcome could be read"
-            remedy = f"see `kubectl events --for resourcepermit/{self.permit['metadata']['name']}`"
-            self._end(Gone(f"ResourcePermit {place_of(self.permit)} no longer exists: {why}: {remedy}"))
-
-    def state(self, state: WatchState, problem: Problem | None) -> None:
-        """How the watch stands: who may not watch need not wait."""
-        if problem is not None and state == WatchState.UNAVAILABLE:
-            say(f"copyhold: {problem}: trying again")
-        elif problem is not None:
-            self._end(problem)
-
-    def _look(self, permit: Manifest) -> None:
-        # What is left of a permit that vanished during a gap has no status.
-        if phase_of(permit) and not self.over.done():
-            self._seen(permit)
-            if self._done(permit):
-                self._end(permit)
-
-    def _end(self, how: Manifest | Problem) -> None:
-        if self.over.done():
-            return
-        if isinstance(how, Problem):
-            self.over.set_exception(how)
-        else:
-            self.over.set_result(how)
+    found = await first_version(connection.cluster, await client.resource(connection), permit, check)
+    if found is None:
+        why = "it was deleted before its outcome could be read"
+        remedy = f"see `kubectl events --for resourcepermit/{permit['metadata']['name']}`"
+        raise Gone(f"ResourcePermit {place_of(permit)} no longer exists: {why}: {remedy}")
+    return found
 
 
 # What is shown.

@@ -31,6 +31,9 @@ spec:
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
+    - name: Rollout
+      type: string
+      jsonPath: .status.rollout.summary
     - name: Message
       type: string
       jsonPath: .status.conditions[?(@.type=="Ready")].message
@@ -545,6 +548,95 @@ spec:
                     rule: has(self.targets) || has(self.template) || has(self.namespacedItems)
                 maxItems: 100
                 minItems: 1
+              rollout:
+                description: Applies a change of the spec or of a shared source in waves, and halts if it fails. By default,
+                  a change reaches all namespaces at once.
+                type: object
+                properties:
+                  canary:
+                    description: Selects the namespaces that get a change first, all in one wave. With scope `Tenant`, it
+                      selects Tenants.
+                    type: object
+                    properties:
+                      matchLabels:
+                        description: Labels that the object must have, with these values.
+                        type: object
+                        additionalProperties:
+                          type: string
+                          pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                          maxLength: 63
+                        maxProperties: 64
+                      matchExpressions:
+                        description: Label selector requirements. All of them must be met.
+                        type: array
+                        items:
+                          description: A label selector requirement.
+                          type: object
+                          required:
+                          - key
+                          - operator
+                          properties:
+                            key:
+                              description: The label key that the requirement applies to.
+                              type: string
+                              maxLength: 317
+                              minLength: 1
+                            operator:
+                              description: How the value of the key relates to `values`. `NotIn` and `DoesNotExist` also match
+                                objects without the key.
+                              type: string
+                              enum:
+                              - In
+                              - NotIn
+                              - Exists
+                              - DoesNotExist
+                            values:
+                              description: Required for `In` and `NotIn`, and must be empty for `Exists` and `DoesNotExist`.
+                              type: array
+                              items:
+                                type: string
+                                pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                                maxLength: 63
+                              maxItems: 64
+                          x-kubernetes-validations:
+                          - fieldPath: .values
+                            message: 'operators In and NotIn need at least one value, Exists and DoesNotExist allow none:
+                              add or remove `values`'
+                            reason: FieldValueInvalid
+                            rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
+                        maxItems: 32
+                  batchSize:
+                    description: 'The size of each further wave: a number of namespaces, or a percentage of all of them, which
+                      is rounded up.'
+                    default: 10%
+                    x-kubernetes-int-or-string: true
+                  interval:
+                    description: How long a wave must stay healthy before the next one starts, as a Go duration.
+                    type: string
+                    default: 0s
+                    pattern: ^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$
+                    maxLength: 32
+                  timeout:
+                    description: A namespace has failed if it is not healthy this long after its wave was applied.
+                    type: string
+                    default: 10m
+                    pattern: ^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$
+                    maxLength: 32
+                  maxFailures:
+                    description: How many namespaces may fail. One more halts the rollout.
+                    type: integer
+                    format: int64
+                    default: 0
+                    minimum: 0
+                x-kubernetes-validations:
+                - fieldPath: .batchSize
+                  message: must be a number from 1, without quotes, or a percentage from 1% to 100%
+                  reason: FieldValueInvalid
+                  rule: 'type(self.batchSize) == int ? self.batchSize >= 1 : self.batchSize.matches(''^([1-9][0-9]?|100)%$'')'
+                - fieldPath: .timeout
+                  message: timeout must be at least 1s
+                  reason: FieldValueInvalid
+                  rule: duration(self.timeout) >= duration('1s')
               scope:
                 description: 'What each group is rendered for. `Namespace`: each namespace of each selected tenant. `Tenant`:
                   each selected tenant. `AllNamespaces`: each namespace, whether or not it belongs to a tenant. `None`: the
@@ -651,6 +743,10 @@ spec:
               message: 'namespaceNames needs scope Namespace or AllNamespaces: remove it, or change the scope'
               reason: FieldValueForbidden
               rule: self.scope in ['Namespace', 'AllNamespaces'] || self.resources.all(one, !has(one.namespaceNames))
+            - fieldPath: .rollout
+              message: 'scope None renders once, so it has no waves: remove rollout, or change the scope'
+              reason: FieldValueForbidden
+              rule: '!has(self.rollout) || self.scope != ''None'''
           status:
             description: The observed state of this object and its targets.
             type: object
@@ -895,6 +991,87 @@ spec:
                 description: The value of the annotation `copyhold.dev/confirm-prune` that has been used. It cannot confirm
                   further removals.
                 type: string
+              rollout:
+                description: The progress of the latest rollout, if `spec.rollout` is set. With scope `Tenant`, it counts
+                  and lists Tenants.
+                type: object
+                properties:
+                  phase:
+                    description: '`Progressing`, `Halted` or `Complete`.'
+                    type: string
+                  updated:
+                    description: The number of namespaces that have received the change successfully, or that do not need
+                      it.
+                    type: integer
+                    format: int64
+                  total:
+                    description: The number of namespaces that a group is rendered for.
+                    type: integer
+                    format: int64
+                  failed:
+                    description: The number of namespaces in which the change has failed.
+                    type: integer
+                    format: int64
+                  summary:
+                    description: '`updated/total`, for `kubectl get`.'
+                    type: string
+                  wave:
+                    description: The number of the current wave, from 1.
+                    type: integer
+                    format: int64
+                  waves:
+                    description: The expected number of waves.
+                    type: integer
+                    format: int64
+                  earlier:
+                    description: The namespaces of the earlier waves.
+                    type: array
+                    items:
+                      type: string
+                  current:
+                    description: The namespaces of the current wave.
+                    type: array
+                    items:
+                      type: string
+                  pending:
+                    description: The namespaces that wait for their wave.
+                    type: array
+                    items:
+                      type: string
+                  failures:
+                    description: The namespaces in which the change has failed.
+                    type: array
+                    items:
+                      type: string
+                  accepted:
+                    description: The failed namespaces that do not count against `maxFailures`, because the rollout was resumed.
+                    type: array
+                    items:
+                      type: string
+                  forbidden:
+                    description: The failed namespaces that only lack a permission. They stop counting as failures when it
+                      is granted.
+                    type: array
+                    items:
+                      type: string
+                  appliedAt:
+                    description: When the current wave was applied. `timeout` counts from this time.
+                    type: string
+                    format: date-time
+                  healthySince:
+                    description: Since when the current wave is healthy. `interval` counts from this time.
+                    type: string
+                    format: date-time
+                  revision:
+                    description: A digest of the generation and the shared sources that are rolled out.
+                    type: string
+                  rendered:
+                    description: A digest of the targets in `current` and `failures`. A new revision with the same targets
+                      continues the rollout.
+                    type: string
+                  resumed:
+                    description: The value of the annotation `copyhold.dev/resume-rollout` that has been handled.
+                    type: string
               selectedTenants:
                 description: The sorted names of the selected tenants.
                 type: array

@@ -400,6 +400,87 @@ spec:
                 description: The value of the annotation `copyhold.dev/confirm-prune` that has been used. It cannot confirm
                   further removals.
                 type: string
+              rollout:
+                description: The progress of the latest rollout, if `spec.rollout` is set. With scope `Tenant`, it counts
+                  and lists Tenants.
+                type: object
+                properties:
+                  phase:
+                    description: '`Progressing`, `Halted` or `Complete`.'
+                    type: string
+                  updated:
+                    description: The number of namespaces that have received the change successfully, or that do not need
+                      it.
+                    type: integer
+                    format: int64
+                  total:
+                    description: The number of namespaces that a group is rendered for.
+                    type: integer
+                    format: int64
+                  failed:
+                    description: The number of namespaces in which the change has failed.
+                    type: integer
+                    format: int64
+                  summary:
+                    description: '`updated/total`, for `kubectl get`.'
+                    type: string
+                  wave:
+                    description: The number of the current wave, from 1.
+                    type: integer
+                    format: int64
+                  waves:
+                    description: The expected number of waves.
+                    type: integer
+                    format: int64
+                  earlier:
+                    description: The namespaces of the earlier waves.
+                    type: array
+                    items:
+                      type: string
+                  current:
+                    description: The namespaces of the current wave.
+                    type: array
+                    items:
+                      type: string
+                  pending:
+                    description: The namespaces that wait for their wave.
+                    type: array
+                    items:
+                      type: string
+                  failures:
+                    description: The namespaces in which the change has failed.
+                    type: array
+                    items:
+                      type: string
+                  accepted:
+                    description: The failed namespaces that do not count against `maxFailures`, because the rollout was resumed.
+                    type: array
+                    items:
+                      type: string
+                  forbidden:
+                    description: The failed namespaces that only lack a permission. They stop counting as failures when it
+                      is granted.
+                    type: array
+                    items:
+                      type: string
+                  appliedAt:
+                    description: When the current wave was applied. `timeout` counts from this time.
+                    type: string
+                    format: date-time
+                  healthySince:
+                    description: Since when the current wave is healthy. `interval` counts from this time.
+                    type: string
+                    format: date-time
+                  revision:
+                    description: A digest of the generation and the shared sources that are rolled out.
+                    type: string
+                  rendered:
+                    description: A digest of the targets in `current` and `failures`. A new revision with the same targets
+                      continues the rollout.
+                    type: string
+                  resumed:
+                    description: The value of the annotation `copyhold.dev/resume-rollout` that has been handled.
+                    type: string
               phase:
                 description: The current phase. To request a transition, write this field through the `status` subresource.
                 type: string

@@ -1,0 +1,94 @@
+"""Follows a rollout. A terminal shows a live progress bar, and any other output gets one line for each change."""
+
+import asyncio
+from contextlib import nullcontext
+
+import click
+from rich.console import Console
+from rich.live import Live
+from rich.text import Text
+
+from apis.copyhold import globaltenantresource, tenantresource
+from apis.kind import Parent
+from apis.meta import Manifest
+from apis.problems import Gone, Unavailable
+from apis.reasons import Reason
+from manager.cli.common import plain
+from manager.cli.watching import first_version
+from manager.kube.client import ApiCluster
+from policy.permits.conditions import ready_of
+from policy.plan.rollout import Phase, Progress, resume_request
+
+BAR = 20
+"""The width of the progress bar, in characters."""
+
+STYLES = {None: "", 0: "green", 1: "red"}
+KINDS = {
+    word: kind
+    for kind in (globaltenantresource.KIND, tenantresource.KIND)
+    for word in (kind.singular, kind.plural, kind.crd_name, f"{kind.singular}.{kind.group}", *kind.short_names)
+}
+
+
+async def find_parent(cluster: ApiCluster, text: str, namespace: str) -> Parent:
+    """The parent that `[KIND/]NAME` and `-n` name. Raises Gone."""
+    word, _, name = text.rpartition("/")
+    kind = KINDS.get(word.lower() or ("tr" if namespace else "gtr"))
+    if kind is None or not name:
+        raise click.UsageError(f"{text!r} names no GlobalTenantResource or TenantResource: write NAME, gtr/NAME or tr/NAME")
+    namespace = (namespace or cluster.client.endpoint.namespace or "default") if kind.namespaced else ""
+    found = await cluster.get(await cluster.resource(kind.api_version, kind.kind), namespace, name)
+    if found is None:
+        other = "the namespace" if namespace else "add -n NAMESPACE for a TenantResource"
+        raise Gone(f"{kind.kind} {f'{namespace}/{name}'.lstrip('/')} does not exist: correct the name, or {other}")
+    return Parent(kind, found)
+
+
+def outcome(parent: Parent) -> tuple[int | None, str]:
+    """The exit code, or None while the rollout goes on, and the line to show."""
+    ready, progress = ready_of(parent.status), Progress.of(parent.status)
+    if parent.deleting:
+        return 1, f"{parent} is being deleted"
+    if parent.cordoned:
+        return 1, f"{parent} is cordoned: set spec.cordoned to false to continue"
+    resuming = ready.get("reason") == Reason.ROLLOUT_HALTED and resume_request(parent.annotations) not in ("", progress.resumed)
+    if not ready or parent.status.get("observedGeneration") != parent.generation or resuming:
+        return None, "waiting for the controller to observe the change"
+    line = f"{_bar(progress)}: {ready['message']}" if "rollout" in parent.status else ready["message"]
+    tolerated = progress.phase is Phase.PROGRESSING and ready["reason"] in (Reason.FAILED, Reason.UNHEALTHY)
+    if ready["status"] == "Unknown" or tolerated or ready["reason"] in (Reason.DEPENDENCY_NOT_READY, Reason.UNAVAILABLE):
+        return None, line
+    return int(ready["status"] != "True"), line
+
+
+def _bar(progress: Progress) -> str:
+    filled = BAR * progress.updated // progress.total if progress.total else BAR
+    failed = f", {len(progress.failures)} failed" if progress.failures else ""
+    return f"[{'#' * filled:-<{BAR}}] {progress.updated}/{progress.total} updated{failed}"
+
+
+async def follow_rollout(cluster: ApiCluster, parent: Parent, seconds: float | None) -> int:
+    """Show the progress until the rollout ends, and return the exit code. Raises Gone, Forbidden and Unavailable."""
+    console, shown = Console(highlight=False), ""
+    live = Live(console=console, auto_refresh=False) if console.is_terminal else None
+
+    def ended(version: Manifest) -> bool:
+        nonlocal shown
+        code, line = outcome(Parent(parent.kind, version))
+        if live is not None:
+            live.update(Text(plain(line), style=STYLES[code]), refresh=True)
+        elif line != shown:
+            click.echo(plain(line))
+        shown = line
+        return code is not None
+
+    resource = await cluster.resource(parent.kind.api_version, parent.kind.kind)
+    try:
+        with live or nullcontext():
+            async with asyncio.timeout(seconds):
+                last = await first_version(cluster, resource, parent.object, ended)
+    except TimeoutError:
+        raise Unavailable(f"{parent}: the rollout has not ended within {seconds:g}s, and goes on: raise --timeout") from None
+    if last is None:
+        raise Gone(f"{parent} was deleted before its rollout ended")
+    return outcome(Parent(parent.kind, last))[0] or 0

@@ -1,0 +1,58 @@
+"""Finds the units that a change concerns, before a parent with `spec.rollout` writes anything."""
+
+from collections import Counter
+from collections.abc import Collection, Iterable
+from dataclasses import asdict
+
+from apis.intent import Intent, Rollout
+from apis.record import SHARED
+from manager.reconcile.planner import Proposal
+from manager.reconcile.sources import Pinned, Source
+from policy.plan.rollout import Fleet, Progress, begin
+from policy.plan.rollout_targets import is_change
+from policy.ssa.payload import digest_of
+
+
+class Survey:
+    """Collects the plans of all units, which may come in batches. They must be made with `pinned`."""
+
+    def __init__(self, intent: Intent, spec: Rollout) -> None:
+        self.pinned = Pinned()
+        self.fleet = Fleet(spec, frozenset())
+        self.declared = digest_of([asdict(intent.scope), *map(asdict, intent.groups)])
+        self._account = ""
+        self._outdated: set[str] = set()
+        self._rendered: dict[str, str] = {}  # a digest for each unit
+        self._readers: Counter[Source] = Counter()
+
+    def add(self, proposal: Proposal) -> None:
+        """Note what a plan would change."""
+        self.update(proposal, ())
+        self._account = proposal.plan.owner.account
+        self._readers.update(proposal.readers)
+        self._outdated.update(each.unit for each in proposal.problems)
+        self._outdated.update(each.source.unit for each in proposal.plan.decisions if is_change(each))
+
+    def update(self, proposal: Proposal, planned: Collection[str] | None) -> None:
+        """Follow a plan of these units, or of all. Units join, leave and change without a new revision."""
+        self.fleet = self.fleet.updated(self.fleet.units if planned is None else planned, proposal.served)
+        for unit in list(self._rendered) if planned is None else planned:
+            self._rendered.pop(unit, None)
+        digests: dict[str, list[str]] = {}
+        for desired in (each.item.desired for each in proposal.plan.decisions):
+            if desired is not None and not desired.policy.condition:  # with a condition, each rendering may differ
+                digests.setdefault(desired.unit, []).append(desired.digest)
+        self._rendered |= {unit: digest_of(sorted(found)) for unit, found in digests.items()}
+
+    def begin(self, before: Progress, previous: "Survey | None" = None) -> Progress:
+        """The rollout of what was planned. A unit that has joined the same scope since the `previous` survey does not wait."""
+        shared = sorted((str(source), self.pinned.digests[source]) for source, count in self._readers.items() if count > 1)
+        revision = digest_of([self.pinned.digests.get(None), self._account, shared])
+        outdated = frozenset(self._outdated & self.fleet.units)
+        if previous is not None and previous.declared == self.declared:
+            outdated &= previous.fleet.units
+        return begin(before, self.fleet, revision, outdated, self.digest)
+
+    def digest(self, units: Iterable[str]) -> str:
+        """A digest of the groups, and of the targets of these units."""
+        return digest_of([self.declared, [self._rendered.get(unit) for unit in (SHARED, *sorted(units))]])

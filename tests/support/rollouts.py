@@ -1,0 +1,54 @@
+"""A Tenant with numbered namespaces, for the tests of `spec.rollout`."""
+
+from apis.meta import RESUME_ROLLOUT
+from tests.support.api import Manifest
+from tests.support.controller import RunningController
+from tests.support.stage import Stage, config_map, group
+
+CHECKED = {"readyExpr": "object.data.v != 'bad'", "protect": False}
+
+
+def version(value: str, *others: Manifest) -> Manifest:
+    """A group with the ConfigMap `app`. The version `bad` never becomes healthy."""
+    return group(config_map("app", {"v": value}), *others, policy=CHECKED)
+
+
+class Rollouts:
+    """The namespaces, and the parent that `create` makes. The last namespace has the label `stage: dev`."""
+
+    def __init__(self, stage: Stage, count: int) -> None:
+        self.stage, self.tenant = stage, stage.tenant(of=stage.mark)
+        self.spaces = [
+            stage.namespace(f"n{at:02}", self.tenant, stage="prod" if at < count - 1 else "dev") for at in range(count)
+        ]
+
+    def create(self, *groups: Manifest, **rollout: object) -> Manifest:
+        """Create the parent."""
+        selector = {"matchLabels": {"of": self.stage.mark}}
+        self.parent = self.stage.global_resource("app", *groups, tenantSelector=selector, rollout=rollout)
+        return self.parent
+
+    def change(self, *groups: Manifest, **rollout: object) -> None:
+        """Replace the groups, and set some fields of `spec.rollout`."""
+        self.stage.edit(self.parent, resources=list(groups), rollout=rollout)
+
+    def values(self, name: str = "app") -> str:
+        """The version of a ConfigMap in each namespace, or `-` where it is absent."""
+        replies = (self.stage.api.get(config_map(name, namespace=space)) for space in self.spaces)
+        return " ".join(reply.body["data"]["v"] if reply.status == 200 else "-" for reply in replies)
+
+    def annotate(self, value: str, key: str = RESUME_ROLLOUT) -> None:
+        """Set an annotation of the parent."""
+        self.stage.api.merge_patch(self.parent, {"metadata": {"annotations": {key: value}}}).expect(200)
+
+
+def later(manager: RunningController, **by: float) -> None:
+    """Move the controller's clock, and reconcile."""
+
+    async def wake(controller) -> None:
+        controller.triggers.resync()
+
+    manager.idle()
+    manager.clock.forward(**by)
+    manager.call(wake)
+    manager.idle()
