@@ -32,6 +32,7 @@ nav:
       - concepts/overview.md
       - concepts/parents.md
       - concepts/policies.md
+      - concepts/health.md
       - concepts/copies.md
       - concepts/permits.md
       - security.md
@@ -42,6 +43,7 @@ nav:
       - guides/upgrade.md
       - guides/uninstall.md
       - guides/copy-a-secret.md
+      - guides/rollouts.md
       - guides/use-permits.md
       - guides/notifications.md
       - guides/gitops.md
