@@ -31,5 +31,10 @@ def defaults(node: Any, path: tuple[str | int, ...] = ()) -> Iterator[tuple[tupl
 
 @pytest.mark.parametrize("kind", kinds(EVERY), ids=str)
 def test_a_crd_has_the_defaults_of_the_release(kind: Kind, released: dict[str, Any]) -> None:
-    """A new field needs `UNSTORED_DEFAULT`: the release refuses a spec with a field that it does not know."""
-    assert dict(defaults(crd(kind))) == dict(defaults(released[kind.crd_name]))
+    """A new field needs `UNSTORED_DEFAULT`: the release refuses a spec with a field that it does not know.
+
+    The defaults inside `spec.rollout` reach only the objects that set this new field.
+    """
+    assert {path: value for path, value in defaults(crd(kind)) if "rollout" not in path[:-1]} == dict(
+        defaults(released[kind.crd_name])
+    )

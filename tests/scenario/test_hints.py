@@ -93,7 +93,9 @@ def test_a_permit_template_refuses_namespace_names(stage: Stage, kind: str) -> N
     assert "cannot use namespaceNames" in reply.expect(422).body["message"]
 
 
-@pytest.mark.parametrize("policy", [{"protection": "Fields"}, {"recreate": True}, {"mergeLists": [".subjects"]}])
+@pytest.mark.parametrize(
+    "policy", [{"protection": "Fields"}, {"recreate": True}, {"mergeLists": [".subjects"]}, {"wait": True}, {"readyExpr": "true"}]
+)
 def test_a_permit_template_refuses_a_policy_that_its_snapshot_cannot_record(stage: Stage, policy: dict[str, object]) -> None:
     """The field would otherwise be ignored."""
     template = ref(VERSION, "ResourcePermitTemplate", "reader", stage.home)
