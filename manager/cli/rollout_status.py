@@ -1,4 +1,4 @@
-"""Follows a rollout. A terminal shows a live progress bar, and any other output gets one line for each change."""
+"""Follows a rollout. A terminal shows a live progress bar, and any other output gets one line for each step."""
 
 import asyncio
 from contextlib import nullcontext
@@ -77,7 +77,7 @@ async def follow_rollout(cluster: ApiCluster, parent: Parent, seconds: float | N
         code, line = outcome(Parent(parent.kind, version))
         if live is not None:
             live.update(Text(plain(line), style=STYLES[code]), refresh=True)
-        elif line != shown:
+        elif code is not None or line.partition(";")[0] != shown.partition(";")[0]:  # the details change with every Pod
             click.echo(plain(line))
         shown = line
         return code is not None
@@ -88,6 +88,8 @@ async def follow_rollout(cluster: ApiCluster, parent: Parent, seconds: float | N
             async with asyncio.timeout(seconds):
                 last = await first_version(cluster, resource, parent.object, ended)
     except TimeoutError:
+        if live is None:
+            click.echo(plain(shown))
         raise Unavailable(f"{parent}: the rollout has not ended within {seconds:g}s, and goes on: raise --timeout") from None
     if last is None:
         raise Gone(f"{parent} was deleted before its rollout ended")

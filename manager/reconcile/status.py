@@ -145,7 +145,7 @@ def _ready(status_input: StatusInput) -> tuple[str, Reason, str]:
     if halted := status_input.rollout_in(Phase.HALTED):
         return "False", Reason.ROLLOUT_HALTED, _halted(status_input, halted)
     if status_input.working and not _fails_still(status_input):
-        return "Unknown", Reason.PROGRESSING, "processing"
+        return "Unknown", Reason.PROGRESSING, _waiting(status_input) if is_waiting(status_input) else "processing"
     texts, unhealthy = _failures(status_input), _unhealthy(status_input)
     if texts or unhealthy:
         return "False", Reason.FAILED if texts else Reason.UNHEALTHY, "; ".join(texts + unhealthy)
