@@ -90,6 +90,8 @@ class RolloutStatus(Ruled):
     """The failed namespaces that do not count against `maxFailures`, because the rollout was resumed."""
     forbidden: tuple[str, ...] = ()
     """The failed namespaces that only lack a permission. They stop counting as failures when it is granted."""
+    recovering: tuple[str, ...] = ()
+    """The namespaces with an unchanged target that was Unhealthy before the rollout. It may recover until the `timeout`."""
     applied_at: _Time | None = None
     """When the current wave was applied. `timeout` counts from this time."""
     healthy_since: _Time | None = None

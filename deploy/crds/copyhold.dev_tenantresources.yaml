@@ -965,6 +965,12 @@ spec:
                     type: array
                     items:
                       type: string
+                  recovering:
+                    description: The namespaces with an unchanged target that was Unhealthy before the rollout. It may recover
+                      until the `timeout`.
+                    type: array
+                    items:
+                      type: string
                   appliedAt:
                     description: When the current wave was applied. `timeout` counts from this time.
                     type: string

@@ -71,7 +71,7 @@ async def advance_and_save(ctx: ReconcileContext, state: ParentState, save: Save
         await save()
         return result
     before, problems = rollout.progress, ((each.unit, each.problem.reason) for each in state.last_plan.all_problems())
-    unready = unready_units(state.records, state.leaving, problems, state.retries.unwanted.keys())
+    unready = unready_units(state.records, state.leaving, problems, state.retries.unwanted.keys(), before.recovering)
     after = advance(before, rollout.survey.fleet, unready, resume_request(state.parent.annotations), now)
     rollout.progress = replace(after, rendered=rollout.survey.digest(after.unproven))
     await save()

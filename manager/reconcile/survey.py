@@ -9,7 +9,7 @@ from apis.record import SHARED
 from manager.reconcile.planner import Proposal
 from manager.reconcile.sources import Pinned, Source
 from policy.plan.rollout import Fleet, Progress, begin
-from policy.plan.rollout_targets import is_change
+from policy.plan.rollout_targets import is_change, stays_unhealthy
 from policy.ssa.payload import digest_of
 
 
@@ -22,6 +22,7 @@ class Survey:
         self.declared = digest_of([asdict(intent.scope), *map(asdict, intent.groups)])
         self._account = ""
         self._outdated: set[str] = set()
+        self._unhealthy: set[str] = set()
         self._rendered: dict[str, str] = {}  # a digest for each unit
         self._readers: Counter[Source] = Counter()
 
@@ -32,6 +33,7 @@ class Survey:
         self._readers.update(proposal.readers)
         self._outdated.update(each.unit for each in proposal.problems)
         self._outdated.update(each.source.unit for each in proposal.plan.decisions if is_change(each))
+        self._unhealthy.update(each.source.unit for each in proposal.plan.decisions if stays_unhealthy(each))
 
     def update(self, proposal: Proposal, planned: Collection[str] | None) -> None:
         """Follow a plan of these units, or of all. Units join, leave and change without a new revision."""
@@ -51,7 +53,7 @@ class Survey:
         outdated = frozenset(self._outdated & self.fleet.units)
         if previous is not None and previous.declared == self.declared:
             outdated &= previous.fleet.units
-        return begin(before, self.fleet, revision, outdated, self.digest)
+        return begin(before, self.fleet, revision, outdated, self.digest, frozenset(self._unhealthy))
 
     def digest(self, units: Iterable[str]) -> str:
         """A digest of the groups, and of the targets of these units."""

@@ -12,6 +12,7 @@ from apis.record import Record
 from policy.kube.conditions import cut
 from policy.plan.order import RBAC
 from policy.plan.records import MESSAGE_LIMIT
+from policy.ssa.ownership import MANAGER_PREFIX
 from policy.ssa.payload import Desired
 
 
@@ -43,7 +44,7 @@ def _condition(live: Manifest, type_: str) -> Manifest:
 
 
 def _quoting(reason: Reason, source: Any, fallback: str) -> Health:
-    return Health(reason, _at(source, "reason", "") or fallback, _at(source, "message", ""))
+    return Health(reason, _at(source, "reason", "") or fallback, _at(source, "message", "").removesuffix("."))
 
 
 def _when(type_: str, status: str, reason: Reason, *, because: str = "") -> Rule:
@@ -90,6 +91,16 @@ def _replicas(live: Manifest) -> int:
     return int(_at(live, "spec.replicas", 1))
 
 
+def _deadline(live: Manifest) -> Iterator[Health]:
+    """After a revert, the Deployment controller reports the new generation together with the old failure for a moment."""
+    found = _condition(live, "Progressing")
+    if found.get("reason") == "ProgressDeadlineExceeded":
+        applies = (one for one in _at(live, "metadata.managedFields", []) if one.get("manager", "").startswith(MANAGER_PREFIX))
+        applied = max((one.get("time", "") for one in applies), default="")
+        outdated = _at(live, "metadata.creationTimestamp", "") <= _at(found, "lastUpdateTime", "") < applied
+        yield _quoting(Reason.PROGRESSING if outdated else Reason.UNHEALTHY, found, "")
+
+
 def _pod_failure(live: Manifest) -> Iterator[Health]:
     if _at(live, "status.phase") == "Failed":
         yield _quoting(Reason.UNHEALTHY, live["status"], "the Pod has failed")
@@ -110,7 +121,7 @@ _PARTITION = "spec.updateStrategy.rollingUpdate.partition"
 _NO_DEADLINE = 2**31 - 1
 _UNOBSERVED = "its controller has not seen the current generation yet"
 _HAS_STATUS = _needs(lambda live: _at(live, "status.observedGeneration"), _UNOBSERVED)
-_NO_SURPLUS = _needs(lambda live: _at(live, "status.replicas", 0) <= _replicas(live), "surplus Pods are still running")
+_NO_SURPLUS = _needs(lambda live: _at(live, "status.replicas", 0) <= _replicas(live), "old Pods have not been replaced yet")
 _CREATES_PODS = _when("ReplicaFailure", "True", Reason.PROGRESSING)
 
 CURRENT = (
@@ -124,7 +135,7 @@ OTHER_KINDS = (_when("Ready", "False", Reason.PROGRESSING), _when("Ready", "Unkn
 
 RULES: Mapping[tuple[str, str], tuple[Rule, ...]] = {
     ("apps", "Deployment"): (
-        _when("Progressing", "False", Reason.UNHEALTHY, because="ProgressDeadlineExceeded"),
+        _deadline,
         _CREATES_PODS,
         _pods(_replicas, created="replicas", updated="updatedReplicas", available="availableReplicas", ready="readyReplicas"),
         _NO_SURPLUS,

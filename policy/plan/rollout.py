@@ -38,7 +38,7 @@ class Unready(IntEnum):
 
 
 _PLAIN = ("revision", "rendered", "resumed", "wave", "waves", "updated", "total")
-_LISTS = ("earlier", "current", "pending", "failures", "accepted", "forbidden")
+_LISTS = ("earlier", "current", "pending", "failures", "accepted", "forbidden", "recovering")
 _TIMES = {"applied_at": "appliedAt", "healthy_since": "healthySince"}
 
 
@@ -60,6 +60,7 @@ class Progress:
     failures: Units = frozenset()
     accepted: Units = frozenset()
     forbidden: Units = frozenset()
+    recovering: Units = frozenset()
     applied_at: datetime | None = None
     healthy_since: datetime | None = None
 
@@ -130,17 +131,24 @@ def resume_request(annotations: Mapping[str, str]) -> str:
     return value if len(value) <= LONGEST_TOKEN else digest_of(value)
 
 
-def begin(before: Progress, fleet: Fleet, revision: str, outdated: Units, rendered: Callable[[Iterable[str]], str]) -> Progress:
+def begin(
+    before: Progress,
+    fleet: Fleet,
+    revision: str,
+    outdated: Units,
+    rendered: Callable[[Iterable[str]], str],
+    unhealthy: Units = frozenset(),
+) -> Progress:
     """Start a rollout for the `outdated` units if the revision is new. `rendered` gives a digest of the targets of some units.
 
     The first wave has the units that failed before. It also has those of the interrupted wave that need no further change,
-    because they have not passed it yet.
+    because they have not passed it yet. The `unhealthy` units get time to recover, because the change may be their fix.
     """
     same = rendered(before.unproven) == before.rendered and outdated <= before.unproven | before.pending
     progress = _within(before, fleet)
     if revision != before.revision and not same:
         first = progress.failures | (progress.current - outdated)
-        progress = _next_wave(Progress(resumed=before.resumed, pending=outdated), fleet, first)
+        progress = _next_wave(Progress(resumed=before.resumed, pending=outdated, recovering=unhealthy), fleet, first)
         progress = _counted(progress, fleet, progress.current)
     return replace(progress, revision=revision, rendered=rendered(progress.unproven))
 
@@ -204,6 +212,7 @@ def _next_wave(progress: Progress, fleet: Fleet, chosen: Units = frozenset()) ->
         earlier=progress.earlier | progress.current if units else frozenset(),
         current=units,
         pending=progress.pending - units,
+        recovering=progress.recovering & (progress.pending | units),
         applied_at=None,
     )
 

@@ -41,6 +41,12 @@ def is_change(decision: Decision) -> bool:
     return record is None or record.payload != desired.digest or decision.reason == Reason.CHANGED
 
 
+def stays_unhealthy(decision: Decision) -> bool:
+    """Whether a target is Unhealthy, and can only recover through a change of another target."""
+    record = decision.item.record
+    return record is not None and record.reason == Reason.UNHEALTHY and not is_change(decision)
+
+
 def pending_record(decision: Decision, owner: Owner) -> Record | None:
     """The record of a target whose change waits. A new `deletion` policy counts at once, because pruning may not wait."""
     desired, live, record = decision.item.desired, decision.item.live, decision.item.record
@@ -59,7 +65,7 @@ def pending_record(decision: Decision, owner: Owner) -> Record | None:
 
 
 def unready_units(
-    records: RecordIndex, leaving: Iterable[Key], problems: Iterable[tuple[str, Reason]], delayed: Set[Key]
+    records: RecordIndex, leaving: Iterable[Key], problems: Iterable[tuple[str, Reason]], delayed: Set[Key], recovering: Set[str]
 ) -> dict[str, Unready]:
     """The units that are not Ready, and why. `problems` are those of rendering, by unit.
 
@@ -67,7 +73,7 @@ def unready_units(
     """
     unready = {one.unit: Unready.NOT_YET for key in leaving if (one := records[key]).reason not in _PRUNED and one.unit != SHARED}
     failed = (
-        (one.unit, one.reason)
+        (one.unit, Reason.PROGRESSING if one.reason == Reason.UNHEALTHY and one.unit in recovering else one.reason)
         for key, one in records.failed.items()
         if key not in delayed and one.reason != Reason.ROLLOUT_PENDING
     )

@@ -224,3 +224,17 @@ def test_scope_tenant_rolls_out_tenant_by_tenant(stage):
     selector = {"matchLabels": {"of": stage.mark}}
     parent = stage.global_resource("app", broken, scope="Tenant", tenantSelector=selector, rollout={"canary": CANARY})
     shows(stage, parent, "RolloutHalted", f"1 tenant failed ({tenants[1]}): failed to render for 1 tenant")
+
+
+def test_a_target_that_was_unhealthy_before_the_change_has_time_to_recover(stage):
+    """The fix is in a ConfigMap, so the Deployment still reports its failure when the wave starts."""
+    fleet, web = Rollouts(stage, 2), group(deployment(), policy={"wait": True})
+    stage.manager()
+    fleet.create(version("1"), web)
+    report(stage, fleet.spaces[0], healthy=False)
+    shows(stage, fleet.parent, "RolloutHalted", "ProgressDeadlineExceeded")
+    fleet.change(version("2"), web)
+    assert shows(stage, fleet.parent, "Unhealthy")["rollout"]["phase"] == "Progressing"
+    for space in fleet.spaces:
+        report(stage, space)
+    stage.ready(fleet.parent)

@@ -45,7 +45,7 @@ CASES = [
     ("Deployment", TWO, ROLLED | {"observedGeneration": 1}, WAIT, "current generation"),
     ("Deployment", TWO, ROLLED | {"updatedReplicas": 1}, WAIT, "1 of 2 Pods are updated"),
     ("Deployment", TWO, ROLLED | {"availableReplicas": 1}, WAIT, "1 of 2 Pods are available"),
-    ("Deployment", TWO, ROLLED | {"replicas": 3}, WAIT, "surplus"),
+    ("Deployment", TWO, ROLLED | {"replicas": 3}, WAIT, "old Pods"),
     ("Deployment", TWO, PODS | having("Available True", "Progressing True ReplicaSetUpdated"), WAIT, "new ReplicaSet"),
     ("Deployment", TWO | {"progressDeadlineSeconds": 2**31 - 1}, PODS | having("Available True"), OK, ""),
     ("Deployment", {"replicas": 0}, having("Available True"), OK, ""),
@@ -128,6 +128,14 @@ def test_a_ready_expression_replaces_the_rules(expression, status, reason, cause
     assert health.reason == reason
     assert cause in health.cause
     assert "s3cret" not in health.cause
+
+
+@pytest.mark.parametrize(("exceeded", "reason"), [("2026-01-02T00:00:00Z", WAIT), ("2026-01-04T00:00:00Z", BAD)])
+def test_a_deadline_that_passed_before_the_last_apply_is_no_failure(exceeded, reason):
+    """Otherwise the revert of a bad image would halt its own rollout."""
+    status = having("Progressing False ProgressDeadlineExceeded", lastUpdateTime=exceeded)
+    entries = [{"manager": "copyhold.dev/tenantresource/1", "time": "2026-01-03T00:00:00Z"}, {"manager": "hpa", "time": "2027"}]
+    assert verdict("Deployment", TWO, status, creationTimestamp="2026-01-01T00:00:00Z", managedFields=entries).reason == reason
 
 
 def test_an_object_that_is_being_deleted_is_not_healthy():
