@@ -1,6 +1,7 @@
 """What a pull does not reach, and whom it does not trust."""
 
 import socket
+import threading
 from collections.abc import Callable
 from ipaddress import ip_network
 from pathlib import Path
@@ -39,11 +40,12 @@ async def test_an_api_server_is_not_reached(start: Start) -> None:
 
 @pytest.fixture
 def dialled(monkeypatch: pytest.MonkeyPatch) -> list[tuple[Any, ...]]:
-    """The addresses that this process tries to connect to. Every attempt fails before a packet is sent."""
-    addresses = []
+    """The addresses that this thread tries to connect to. Every attempt fails before a packet is sent."""
+    addresses, thread = [], threading.current_thread()
 
     def connect(_socket: socket.socket, address: tuple[Any, ...]) -> None:
-        addresses.append(address)
+        if threading.current_thread() is thread:  # the servers of session fixtures run in other threads
+            addresses.append(address)
         raise ConnectionRefusedError
 
     monkeypatch.setattr(socket.socket, "connect", connect)
