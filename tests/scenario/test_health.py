@@ -87,6 +87,7 @@ def test_a_kind_that_cannot_be_watched_is_polled(stage, monkeypatch):
     stage.manager()
     pod = ref("v1", "Pod", "task", stage.home) | {"spec": {"containers": [{"name": "task", "image": "task:1"}]}}
     parent = waiting(stage, pod)
+    shows(stage, parent, "Progressing", "it is not Ready yet")
     stage.becomes(parent, lambda live: "WatchForbidden" in str(live.get("status")))
     stage.api.merge_patch(pod, {"status": {"phase": "Succeeded"}}, subresource="status").expect(200)
     stage.ready(parent)
