@@ -395,13 +395,15 @@ async def test_little_is_kept_for_each_object() -> None:
             follow(script, CONFIG_MAP, script.got.append, lambda state, problem: None)  # type: ignore[arg-type]
         )
         await script.done.wait()
-        kept = sum(trace.size for trace in tracemalloc.take_snapshot().traces)
+        # Servers of other tests allocate in the same process.
+        own = [tracemalloc.Filter(inclusive=True, filename_pattern=name) for name in (__file__, follow.__code__.co_filename)]
+        kept = sum(trace.size for trace in tracemalloc.take_snapshot().filter_traces(own).traces)
     finally:
         tracemalloc.stop()
         following.cancel()
     with contextlib.suppress(asyncio.CancelledError):
         await following
-    assert kept / 5000 < 400
+    assert 100 < kept / 5000 < 400
 
 
 class _Forgetful(list[Any]):

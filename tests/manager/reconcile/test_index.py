@@ -1,6 +1,6 @@
 """What the watches have shown, packed into a line of text per object: nothing gets lost in it, and it is small."""
 
-import tracemalloc
+import sys
 from collections.abc import Iterable
 from uuid import UUID
 
@@ -168,18 +168,21 @@ def _filled(keys: Iterable[Key]) -> TargetIndex:
     return index
 
 
+def _size(value, seen):
+    """The bytes of a value and its parts. tracemalloc would also count a resize of the interpreter's table of interned names."""
+    if id(value) in seen:
+        return 0
+    seen.add(id(value))
+    parts = () if isinstance(value, str | int) else (*value, *value.values()) if isinstance(value, dict) else value
+    return sys.getsizeof(value) + sum(_size(part, seen) for part in parts)
+
+
 def test_an_object_costs_at_most_three_hundred_bytes() -> None:
     """Ten thousand objects in a hundred namespaces; the names are counted, since each is read from its own JSON."""
     count = 10_000
-    tracemalloc.start()
-    try:
-        before = tracemalloc.get_traced_memory()[0]
-        index = _filled(Key("", "ConfigMap", f"namespace-{at % 100}", f"baseline-{at:06}") for at in range(count))
-        cost = (tracemalloc.get_traced_memory()[0] - before) / count
-    finally:
-        tracemalloc.stop()
+    index = _filled(Key("", "ConfigMap", f"namespace-{at % 100}", f"baseline-{at:06}") for at in range(count))
     assert sum(1 for _ in index.keys("", "ConfigMap")) == count
-    assert cost <= 300
+    assert 100 < _size(vars(index), set()) / count <= 300
 
 
 @pytest.mark.parametrize(
