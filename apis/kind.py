@@ -69,6 +69,11 @@ class Kind:
     library: bool = False  # the kind of an owner of the Python library; the controller does not serve it
     origins: bool = True  # False if admission would refuse the origin annotation on its targets
 
+    def is_called(self, word: str) -> bool:
+        """Whether a word on a command line names this kind, such as `gtr` or `globaltenantresources.copyhold.dev`."""
+        names = self.kind.lower(), self.singular, self.plural, str(self).lower(), self.crd_name, *self.short_names
+        return word.lower() in names
+
     @property
     def api_version(self) -> str:
         """`copyhold.dev/v1alpha1`."""

@@ -3,9 +3,9 @@
 from collections import Counter
 from typing import Annotated, ClassVar
 
-from pydantic import AfterValidator, Field, Strict
+from pydantic import Field, Strict
 
-from apis.copyhold.duration import PATTERN, seconds, validate_duration
+from apis.copyhold.duration import GoDuration, seconds
 from apis.copyhold.group import ResourceGroup
 from apis.copyhold.rollout import RolloutSpec
 from apis.intent import Identity, Intent, Scope
@@ -76,9 +76,7 @@ class CommonSpec(Ruled):
         Field(max_length=64, json_schema_extra={"x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["name"]}),
     ] = ()
     """Objects of the same kind (and namespace) that must be Ready before this one is applied."""
-    resync_period: Annotated[
-        str, Field(max_length=32, json_schema_extra={"pattern": PATTERN}), AfterValidator(validate_duration)
-    ] = "10m"
+    resync_period: GoDuration = "10m"
     """The interval between full reconciles, as a Go duration (`10m`, `1h30m`). `0s` disables them. You rarely need to
     change it, because changes to watched objects trigger a reconcile."""
     cordoned: Annotated[bool, Strict()] = False

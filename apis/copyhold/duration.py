@@ -2,6 +2,9 @@
 
 import re
 from collections.abc import Mapping
+from typing import Annotated
+
+from pydantic import AfterValidator, Field
 
 PATTERN = r"^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$"
 """The syntax of Go's `time.ParseDuration` without a sign. It has no days or weeks."""
@@ -56,3 +59,7 @@ def _length(text: str, remedy: str) -> float:
     if length > _LONGEST:
         raise ValueError(f"must be shorter than 292 years, which is the longest Go duration: {remedy}")
     return length
+
+
+GoDuration = Annotated[str, Field(max_length=32, json_schema_extra={"pattern": PATTERN}), AfterValidator(validate_duration)]
+"""The type of a field that contains a Go duration."""

@@ -3,9 +3,9 @@
 import re
 from typing import Annotated, Any, ClassVar
 
-from pydantic import AfterValidator, BeforeValidator, Field, Strict, WithJsonSchema
+from pydantic import BeforeValidator, Field, Strict, WithJsonSchema
 
-from apis.copyhold.duration import PATTERN, seconds, validate_duration
+from apis.copyhold.duration import GoDuration, seconds
 from apis.copyhold.labels import LabelSelector, to_selector
 from apis.intent import Rollout
 from apis.rule import Rule, Ruled
@@ -20,7 +20,6 @@ def _batch_size(value: Any) -> Any:
     raise ValueError(_BATCH_SIZE)
 
 
-_Duration = Annotated[str, Field(max_length=32, json_schema_extra={"pattern": PATTERN}), AfterValidator(validate_duration)]
 _Time = Annotated[str, Field(json_schema_extra={"format": "date-time"})]
 _BatchSize = Annotated[int | str, BeforeValidator(_batch_size), WithJsonSchema({"x-kubernetes-int-or-string": True})]
 
@@ -47,9 +46,9 @@ class RolloutSpec(Ruled):
     """Selects the namespaces that get a change first, all in one wave. With scope `Tenant`, it selects Tenants."""
     batch_size: _BatchSize = "10%"
     """The size of each further wave: a number of namespaces, or a percentage of all of them, which is rounded up."""
-    interval: _Duration = "0s"
+    interval: GoDuration = "0s"
     """How long a wave must stay healthy before the next one starts, as a Go duration."""
-    timeout: _Duration = "10m"
+    timeout: GoDuration = "10m"
     """A namespace has failed if it is not healthy this long after its wave was applied."""
     max_failures: Annotated[int, Strict(), Field(ge=0)] = 0
     """How many namespaces may fail. One more halts the rollout."""

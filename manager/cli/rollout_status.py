@@ -23,17 +23,13 @@ BAR = 20
 """The width of the progress bar, in characters."""
 
 STYLES = {None: "", 0: "green", 1: "red"}
-KINDS = {
-    word: kind
-    for kind in (globaltenantresource.KIND, tenantresource.KIND)
-    for word in (kind.singular, kind.plural, kind.crd_name, f"{kind.singular}.{kind.group}", *kind.short_names)
-}
+KINDS = (globaltenantresource.KIND, tenantresource.KIND)
 
 
 async def find_parent(cluster: ApiCluster, text: str, namespace: str) -> Parent:
     """The parent that `[KIND/]NAME` and `-n` name. Raises Gone."""
     word, _, name = text.rpartition("/")
-    kind = KINDS.get(word.lower() or ("tr" if namespace else "gtr"))
+    kind = next((one for one in KINDS if one.is_called(word or ("tr" if namespace else "gtr"))), None)
     if kind is None or not name:
         raise click.UsageError(f"{text!r} names no GlobalTenantResource or TenantResource: write NAME, gtr/NAME or tr/NAME")
     namespace = (namespace or cluster.client.endpoint.namespace or "default") if kind.namespaced else ""
@@ -51,7 +47,7 @@ def outcome(parent: Parent) -> tuple[int | None, str]:
         return 1, f"{parent} is being deleted"
     if parent.cordoned:
         return 1, f"{parent} is cordoned: set spec.cordoned to false to continue"
-    resuming = ready.get("reason") == Reason.ROLLOUT_HALTED and resume_request(parent.annotations) not in ("", progress.resumed)
+    resuming = ready.get("reason") == Reason.ROLLOUT_HALTED and progress.is_resumed_by(resume_request(parent.annotations))
     if not ready or parent.status.get("observedGeneration") != parent.generation or resuming:
         return None, "waiting for the controller to observe the change"
     line = f"{_bar(progress)}: {ready['message']}" if "rollout" in parent.status else ready["message"]
@@ -67,19 +63,26 @@ def _bar(progress: Progress) -> str:
     return f"[{'#' * filled:-<{BAR}}] {progress.updated}/{progress.total} updated{failed}"
 
 
+def _step(parent: Parent) -> tuple[object, ...]:
+    """The facts whose change is worth a new line. The Ready message changes with every Pod."""
+    status, progress = parent.status, Progress.of(parent.status)
+    return status.get("observedGeneration"), ready_of(status).get("reason"), progress.wave, _bar(progress)
+
+
 async def follow_rollout(cluster: ApiCluster, parent: Parent, seconds: float | None) -> int:
     """Show the progress until the rollout ends, and return the exit code. Raises Gone, Forbidden and Unavailable."""
-    console, shown = Console(highlight=False), ""
+    console, shown, step = Console(highlight=False), "", None
     live = Live(console=console, auto_refresh=False) if console.is_terminal else None
 
     def ended(version: Manifest) -> bool:
-        nonlocal shown
-        code, line = outcome(Parent(parent.kind, version))
+        nonlocal shown, step
+        current = Parent(parent.kind, version)
+        code, line = outcome(current)
         if live is not None:
             live.update(Text(plain(line), style=STYLES[code]), refresh=True)
-        elif code is not None or line.partition(";")[0] != shown.partition(";")[0]:  # the details change with every Pod
+        elif code is not None or _step(current) != step:
             click.echo(plain(line))
-        shown = line
+        shown, step = line, _step(current)
         return code is not None
 
     resource = await cluster.resource(parent.kind.api_version, parent.kind.kind)

@@ -117,9 +117,7 @@ def select_parents(found: Iterable[Parent], names: Sequence[str]) -> list[Parent
 
 def _is_named(parent: Parent, text: str) -> bool:
     word, _, rest = text.partition("/")
-    kind = parent.kind
-    words = {kind.kind.lower(), kind.plural, kind.singular, *kind.short_names, str(kind).lower(), kind.crd_name}
-    return word.lower() in words and rest in (parent.name, f"{parent.namespace}/{parent.name}")
+    return parent.kind.is_called(word) and rest in (parent.name, f"{parent.namespace}/{parent.name}")
 
 
 def _example(ordered: Sequence[Parent]) -> str:

@@ -1,6 +1,7 @@
 """Checks the health of the targets that have `policy.wait`. A target is read again only after a watch event about it."""
 
 from collections.abc import Mapping
+from functools import cached_property
 from itertools import islice
 
 from apis.meta import Key, Manifest, older
@@ -12,6 +13,7 @@ from manager.reconcile.context import ReconcileContext
 from manager.reconcile.denials import Denials
 from manager.reconcile.executor import Outcome
 from manager.reconcile.live import resource_of
+from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.ssa import actor_for
 from manager.reconcile.state import Checked, ParentState
 from policy.plan.apply_condition import uses_now
@@ -37,6 +39,10 @@ class HealthChecks:
         self._due: dict[Key, tuple[Desired, Record, Checked]] = {}
         self._denials = Denials()
 
+    @cached_property
+    def _plan_ctx(self) -> PlanContext:
+        return self._ctx.scheduler.plan_context(self._state.parent)
+
     def add(self, outcome: Outcome) -> None:
         """Give a settled target its known health. If that is outdated, the target is Progressing until `run` has read it."""
         state, key, desired, record = self._state, outcome.decision.key, outcome.decision.item.desired, outcome.record
@@ -51,7 +57,7 @@ class HealthChecks:
         self._put(desired, record, known)
 
     def _is_current(self, known: Checked, desired: Desired) -> bool:
-        key, index = desired.key, self._ctx.scheduler.plan_context(self._state.parent).index
+        key, index = desired.key, self._plan_ctx.index
         live = index.live(key) if index.synced(key.group, key.kind) else None
         same = known.expression == desired.policy.ready_expr and not uses_now(known.expression or "")
         return same and live is not None and (live.version == known.version or older(live.version, known.version))
@@ -96,5 +102,4 @@ class HealthChecks:
         }
         if not asked:
             return {}
-        renderer = self._ctx.scheduler.plan_context(self._state.parent).renderer
-        return dict(zip(asked, await renderer.readiness(list(asked.values()), self._ctx.clock.now()), strict=True))
+        return dict(zip(asked, await self._plan_ctx.renderer.readiness(list(asked.values()), self._ctx.clock.now()), strict=True))

@@ -5,7 +5,6 @@ from dataclasses import replace
 from apis.intent import Intent, Rollout
 from apis.problems import Unavailable
 from apis.reasons import Reason
-from apis.record import SHARED
 from manager.reconcile.apply import Save
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.plan_context import NO_UNIT, PlanRequest
@@ -16,7 +15,7 @@ from policy.plan.batching import batch_size
 from policy.plan.failures import some
 from policy.plan.order import Plan
 from policy.plan.rollout import Phase, Progress, advance, next_check, resume_request
-from policy.plan.rollout_targets import is_change, pending_record, unready_units
+from policy.plan.rollout_targets import must_wait, pending_record, unready_units
 from policy.tenancy import select
 
 
@@ -53,9 +52,7 @@ def withhold(state: ParentState, plan: Plan) -> Plan:
         return plan
     pending, units, decisions = state.rollout.progress.pending, state.rollout.survey.fleet.units, []
     for decision in plan.decisions:
-        unit = decision.source.unit
-        waits = decision.item.desired is None if unit == SHARED else unit in pending and unit in units
-        if waits and decision.writes and is_change(decision):
+        if must_wait(decision, pending, units):
             state.put(decision.key, pending_record(decision, plan.owner))
             state.retries.unwanted.pop(decision.key, None)
             state.health.pop(decision.key, None)

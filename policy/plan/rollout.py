@@ -4,10 +4,11 @@
 that has left `pending`.
 """
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass, replace
 from datetime import datetime
 from enum import IntEnum, StrEnum
+from math import ceil
 
 from apis.intent import Rollout
 from apis.meta import RESUME_ROLLOUT, Manifest
@@ -95,6 +96,10 @@ class Progress:
         """A value for the resume annotation that has not been used yet."""
         return digest_of([self.rendered, self.wave, self.resumed])[:8]
 
+    def is_resumed_by(self, request: str) -> bool:
+        """Whether this value of the resume annotation ends a halt."""
+        return self.phase is Phase.HALTED and request not in ("", self.resumed)
+
 
 @dataclass(frozen=True, slots=True)
 class Fleet:
@@ -104,25 +109,37 @@ class Fleet:
     units: Units
     canaries: Units = frozenset()
 
-    def updated(self, planned: Iterable[str], served: Mapping[str, Mapping[str, str]]) -> "Fleet":
+    def updated(self, planned: Collection[str], served: Mapping[str, Mapping[str, str]]) -> "Fleet":
         """The fleet after a plan of some units. `served` has the labels of those that a group is rendered for."""
-        canaries = (unit for unit, labels in served.items() if self.spec.canary and self.spec.canary.matches(labels))
-        return Fleet(self.spec, self.units.difference(planned).union(served), self.canaries.difference(planned).union(canaries))
+        canaries = [unit for unit, labels in served.items() if self.spec.canary and self.spec.canary.matches(labels)]
+        return Fleet(self.spec, _replaced(self.units, planned, served), _replaced(self.canaries, planned, canaries))
 
     @property
     def hints(self) -> tuple[str, ...]:
         """A warning if the canary selector has no effect."""
         return ("spec.rollout.canary selects nothing",) if self.spec.canary and self.units and not self.canaries else ()
 
+    @property
+    def batch_size(self) -> int:
+        """The number of units in a wave after the canaries."""
+        size = self.spec.batch_size
+        return size if isinstance(size, int) else max(ceil(len(self.units) * int(size.removesuffix("%")) / 100), 1)
+
     def waves(self, pending: Units) -> list[Units]:
         """The canaries, and then the other units in batches by name."""
-        size = self.spec.batch_size
-        if isinstance(size, str):
-            size = max(-(-len(self.units) * int(size.removesuffix("%")) // 100), 1)
-        rest = sorted(pending - self.canaries)
-        return list(
-            filter(None, (pending & self.canaries, *(frozenset(rest[at : at + size]) for at in range(0, len(rest), size))))
-        )
+        rest, size = sorted(pending - self.canaries), self.batch_size
+        batches = (frozenset(rest[at : at + size]) for at in range(0, len(rest), size))
+        return list(filter(None, (pending & self.canaries, *batches)))
+
+    def wave_count(self, pending: Units) -> int:
+        """The number of `waves`, without sorting the units."""
+        canaries = len(pending & self.canaries)
+        return bool(canaries) + ceil((len(pending) - canaries) / self.batch_size)
+
+
+def _replaced(units: Units, old: Collection[str], new: Collection[str]) -> Units:
+    """Copies the set only if a unit joins or leaves it."""
+    return units if units.intersection(old) == set(new) else units.difference(old).union(new)
 
 
 def resume_request(annotations: Mapping[str, str]) -> str:
@@ -159,7 +176,7 @@ def advance(before: Progress, fleet: Fleet, unready: Mapping[str, Unready], resu
     if shared := unready.get(SHARED):
         unready = {**unready, **{unit: max(shared, unready.get(unit, shared)) for unit in progress.current}}
     progress = _with_failures(progress, spec, unready, now)
-    if progress.phase is Phase.HALTED and resume not in ("", progress.resumed):
+    if progress.is_resumed_by(resume):
         progress = replace(progress, accepted=progress.failures, applied_at=now)
     elif progress.phase is Phase.HALTED and progress.pending:
         # A unit that fails and recovers in turns must not let the change through.
@@ -219,4 +236,4 @@ def _next_wave(progress: Progress, fleet: Fleet, chosen: Units = frozenset()) ->
 
 def _counted(progress: Progress, fleet: Fleet, awaited: Units) -> Progress:
     total, behind = len(fleet.units), len(progress.pending | progress.failures | awaited)
-    return replace(progress, total=total, updated=total - behind, waves=progress.wave + len(fleet.waves(progress.pending)))
+    return replace(progress, total=total, updated=total - behind, waves=progress.wave + fleet.wave_count(progress.pending))

@@ -41,6 +41,13 @@ def is_change(decision: Decision) -> bool:
     return record is None or record.payload != desired.digest or decision.reason == Reason.CHANGED
 
 
+def must_wait(decision: Decision, pending: Set[str], served: Set[str]) -> bool:
+    """Whether a write waits for a later wave. A shared target changes with the first wave, and is pruned with the last."""
+    unit = decision.source.unit
+    later = bool(pending) and decision.item.desired is None if unit == SHARED else unit in pending and unit in served
+    return later and decision.writes and is_change(decision)
+
+
 def stays_unhealthy(decision: Decision) -> bool:
     """Whether a target is Unhealthy, and can only recover through a change of another target."""
     record = decision.item.record

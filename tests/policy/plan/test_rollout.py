@@ -145,3 +145,17 @@ def test_units_leave_pending_only_after_a_healthy_wave(steps):
             assert not before.current & (failed | awaited)
             assert not before.earlier & failed
             assert before.healthy_since <= START + timedelta(seconds=now - 30)
+
+
+@pytest.mark.parametrize("size", [1, 2, 10, "1%", "50%"])
+@pytest.mark.parametrize("pending", ["", "z", "a", "abc", "abcdefz"])
+def test_the_wave_count_matches_the_waves(size, pending):
+    """With and without canaries, and with a partial last batch."""
+    sized = fleet(batch_size=size)
+    assert sized.wave_count(frozenset(pending)) == len(sized.waves(frozenset(pending)))
+
+
+def test_a_plan_copies_the_units_only_if_one_joins_or_leaves():
+    """The cost of a repair must not grow with the number of namespaces."""
+    assert FLEET.updated(["a"], {"a": {}}).units is FLEET.units
+    assert FLEET.updated(["a", "g"], {"g": {}}).units == frozenset("bcdefgz")
