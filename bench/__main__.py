@@ -19,7 +19,7 @@ from tests.realserver.assets import find
 from tests.realserver.server import RealServer
 from tests.support.embedded import EmbeddedServer
 
-PARTS = ("wide", "small", "stall", "largest")
+PARTS = ("wide", "small", "rollout", "stall", "largest")
 
 
 def main() -> int:
@@ -68,6 +68,9 @@ async def _measure_controller(arguments: argparse.Namespace) -> None:
         await scale.compare(wide(1, 100), wide(1, 1000), _say)
     if "small" in arguments.only:
         await scale.compare(small(50, 50), small(500, 500), _say)
+    if "rollout" in arguments.only:
+        for namespaces in (100, 1000):
+            await scale.measure(wide(1, namespaces, rollout=True), _say)
     if "stall" in arguments.only:
         await scale.stall(_say)
     if "largest" in arguments.only and arguments.large:

@@ -28,9 +28,11 @@ class Shape:
     namespaces: int
     targets: int = 10  # in each namespace
     protect: bool = False
+    rollout: bool = False  # a wide parent with `policy.wait` and the default `spec.rollout`
 
     def __str__(self) -> str:
         parents = "one wide parent" if self.wide else f"{self.tenants} small parents"
+        parents += " with wait and rollout" if self.rollout else ""
         return f"{parents}, {self.namespaces} namespaces, {self.size} targets, protect: {str(self.protect).lower()}"
 
     @property
@@ -66,9 +68,11 @@ class Shape:
     def parents(self, *groups: Manifest, prefix: str = "settings") -> list[Manifest]:
         """The parents, with these further groups."""
         targets = [target(number, prefix) for number in range(self.targets)]
-        resources = [{"policy": {"protect": self.protect, "force": True}, "targets": targets}, *groups]
+        policy = {"protect": self.protect, "force": True} | ({"wait": True} if self.rollout else {})
+        resources = [{"policy": policy, "targets": targets}, *groups]
         if self.wide:
             spec = {"serviceAccount": {"name": RUNNER.name, "namespace": RUNNER.namespace}, "resources": resources}
+            spec |= {"rollout": {}} if self.rollout else {}
             return [manifest_of(API, "GlobalTenantResource", "bench") | {"spec": spec}]
         spec = {"serviceAccount": {"name": RUNNER.name}, "resources": resources}
         return [manifest_of(API, "TenantResource", "bench", home) | {"spec": spec} for home in self.names[: self.tenants]]
