@@ -20,7 +20,7 @@ CLUSTER = ("make up", ".venv/bin/copyhold up", "copyhold up")
 FOREGROUND = (*CLUSTER, ".venv/bin/copyhold run", "copyhold run")
 """Commands that stay: they are started, and what they print is waited for while the page goes on."""
 
-READS = re.compile(r"kubectl (get|wait|auth) |(\.venv/bin/)?copyhold permit (show|list|verify) ")
+READS = re.compile(r"kubectl (get|wait|auth) |(\.venv/bin/)?copyhold (permit (show|list|verify)|rollout status) ")
 """Commands that may be typed again."""
 
 SECONDS = 60
