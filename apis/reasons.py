@@ -45,6 +45,8 @@ class Reason(StrEnum):
     ACCOUNT_MISSING = "AccountMissing"
     ACCOUNT_REFUSED = "AccountRefused"
     NO_TENANT = "NoTenant"
+    TENANTS_UNKNOWN = "TenantsUnknown"  # Capsule's Tenants cannot be listed
+    NAMESPACE_CORDONED = "NamespaceCordoned"  # Capsule refuses every write in the namespace
     DEPENDENCY_NOT_READY = "DependencyNotReady"
     DEPENDENCY_CYCLE = "DependencyCycle"
     NAMESPACE_CLAIMED = "NamespaceClaimed"

@@ -3,12 +3,14 @@
 from bisect import bisect_left
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
+from enum import StrEnum
 from fnmatch import fnmatchcase
 from itertools import chain
 
+from apis import capsule
 from apis.intent import Group, Intent, ScopeKind
 from apis.meta import TENANT_LABEL, Manifest
-from apis.problems import Blocked, Invalid, Unavailable
+from apis.problems import Blocked, Forbidden, Gone, Invalid, Problem, Unavailable
 from apis.reasons import Reason
 from apis.selector import Selector
 
@@ -24,6 +26,20 @@ KNOWN_SELECTORS = 256
 """For how many tenant selectors the result is kept."""
 
 UNCLEAR = "nothing is pruned while a Tenant has an invalid spec: an administrator must correct it (see kubectl get tenants)"
+
+CAPSULE_CRD = f"tenants.{capsule.GROUP}"
+
+CAPSULE_MEMBER = f"the label {capsule.TENANT_LABEL}=<tenant> and an owner reference to that Tenant"
+"""What a namespace of a Capsule Tenant has."""
+
+USE_CAPSULE = "to use Capsule's Tenants, run Copyhold with --tenants capsule"
+
+
+class TenantSource(StrEnum):
+    """Whose Tenant objects define the tenants."""
+
+    COPYHOLD = "copyhold"
+    CAPSULE = "capsule"
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,6 +65,8 @@ class Tenancy:
     by_tenant: Mapping[str, tuple[str, ...]] | None = field(default=None, compare=False)
     system: frozenset[str] | None = field(default=None, compare=False)
     selected: dict[Selector | None, tuple[str, ...]] | None = field(default=None, compare=False)
+    source: TenantSource = field(default=TenantSource.COPYHOLD, kw_only=True)
+    unknown: str = field(default="", kw_only=True)  # why the Tenants cannot be listed, and the remedy
 
     def members(self, tenant: str) -> tuple[str, ...]:
         """The namespaces of a tenant, sorted."""
@@ -105,6 +123,36 @@ def tenancy(tenants: Iterable[tuple[Manifest, Selector]], namespaces: Iterable[M
     )
 
 
+def owner_reference(tenant: Manifest) -> Manifest:
+    """The owner reference that Capsule sets on the namespaces of a Tenant."""
+    metadata = tenant["metadata"]
+    return {"apiVersion": capsule.API_VERSION, "kind": "Tenant", "name": metadata["name"], "uid": metadata.get("uid")}
+
+
+def is_owned_by(namespace: Manifest, tenant: Manifest) -> bool:
+    """Whether a namespace has an owner reference with the name and the UID of this Tenant."""
+    wanted = tenant["metadata"]["name"], tenant["metadata"]["uid"]
+    return any((one.get("name"), one.get("uid")) == wanted for one in namespace["metadata"].get("ownerReferences") or ())
+
+
+def as_member(namespace: Manifest, tenant: Manifest) -> Manifest:
+    """The namespace with the owner reference that Capsule's admission would add."""
+    references = [*(namespace["metadata"].get("ownerReferences") or ()), owner_reference(tenant)]
+    return namespace | {"metadata": namespace["metadata"] | {"ownerReferences": references}}
+
+
+def why_unknown(problem: Problem | None) -> str:
+    """The message for Capsule's Tenants that cannot be listed. Without a problem, the first list has not arrived yet."""
+    match problem:
+        case Gone():
+            cause = f"{CAPSULE_CRD}/{capsule.VERSION} is not served, or its CRD is being deleted: install Capsule"
+        case Forbidden():
+            cause = f"Copyhold may not read {CAPSULE_CRD}: grant it get, list and watch"
+        case _:
+            cause = f"{CAPSULE_CRD} cannot be listed ({problem or 'no response yet'}): check the API server and Capsule"
+    return f"the tenants are unknown, so nothing is applied or pruned for them: {cause}"
+
+
 def labels_of(manifest: Manifest) -> Mapping[str, str]:
     """The labels of an object, never None."""
     return manifest["metadata"].get("labels") or {}
@@ -128,7 +176,8 @@ def select(intent: Intent, world: Tenancy, *, reserved: frozenset[str] = frozens
 
     No scope reaches a `reserved` namespace (the controller's own). A `kube-*` namespace is a unit only if a group of a
     GlobalTenantResource names it exactly.
-    Raises Blocked(NoTenant) when a TenantResource lives in a namespace of no tenant, Unavailable when its home is not known yet.
+    Raises Blocked(NoTenant) when a TenantResource lives in a namespace of no tenant, Unavailable when its home is not known yet,
+    and Blocked(TenantsUnknown) when the scope needs Tenants that cannot be listed.
     """
     scope = intent.scope
     if scope.kind == ScopeKind.NONE:
@@ -184,16 +233,23 @@ def _matches(intent: Intent, world: Tenancy, name: str) -> bool:
 
 
 def _tenants(intent: Intent, world: Tenancy) -> tuple[str, ...]:
+    if world.unknown:
+        raise Blocked(Reason.TENANTS_UNKNOWN, world.unknown)
     if intent.scope.home:
         tenant = world.owner.get(intent.scope.home)
         if tenant is None:
-            message = (
-                f"namespace {intent.scope.home} belongs to no Tenant: add the labels that a Tenant selects "
-                f"(by default {TENANT_LABEL}: <tenant>)"
-            )
+            message = f"namespace {intent.scope.home} belongs to no Tenant: {_how_to_join(intent.scope.home, world)}"
             raise Blocked(Reason.NO_TENANT, f"{message}; {UNCLEAR}" if world.unclear else message)
         return (tenant,)
     return world.matching(intent.scope.tenants)
+
+
+def _how_to_join(namespace: str, world: Tenancy) -> str:
+    if world.source is TenantSource.CAPSULE:
+        return f"add it to a Capsule Tenant, so that it has {CAPSULE_MEMBER}"
+    if namespace in world.namespaces and capsule.TENANT_LABEL in labels_of(world.namespaces[namespace]):
+        return USE_CAPSULE
+    return f"add the labels that a Tenant selects (by default {TENANT_LABEL}: <tenant>)"
 
 
 def _is_open(intent: Intent, world: Tenancy, name: str, reserved: frozenset[str]) -> bool:
@@ -250,7 +306,7 @@ def served_labels(intent: Intent, units: Iterable[Unit], world: Tenancy) -> dict
 def is_outside(intent: Intent, world: Tenancy, namespace: str) -> bool:
     """Whether a namespace is certainly outside the tenant of a TenantResource. If its home has no tenant, every namespace is."""
     home = intent.scope.home
-    if intent.scope.kind != ScopeKind.NAMESPACE or home not in world.namespaces or world.unclear:
+    if intent.scope.kind != ScopeKind.NAMESPACE or home not in world.namespaces or world.unclear or world.unknown:
         return False
     return home not in world.owner or (namespace in world.namespaces and world.owner.get(namespace) != world.owner[home])
 

@@ -6,13 +6,14 @@ from collections.abc import Iterable
 from apis.meta import Manifest
 from apis.selector import Selector
 from policy.indexes import Index, Label, label_terms, selector_terms
-from policy.tenancy import SYSTEM_PREFIX, Tenancy, age, labels_of, selects_tenant, terminating
+from policy.tenancy import SYSTEM_PREFIX, Tenancy, TenantSource, age, is_owned_by, labels_of, selects_tenant, terminating
 
 
 class TenancyIndex:
     """A change compares only the namespaces and Tenants that have a label in common with the changed object."""
 
-    def __init__(self) -> None:
+    def __init__(self, source: TenantSource = TenantSource.COPYHOLD) -> None:
+        self._source = source
         self._tenants: dict[str, Manifest] = {}
         self._selectors: dict[str, Selector] = {}
         self._unclear: set[str] = set()
@@ -51,7 +52,7 @@ class TenancyIndex:
         after = self._tenants.get(name)
         if not before or not after or (labels_of(before), terminating(before)) != (labels_of(after), terminating(after)):
             self._selected = {one: _reselected(names, name, after, one) for one, names in self._selected.items()}
-        if before and after and (former, age(before)) == (selector, age(after)):
+        if before and after and (former, _identity(before)) == (selector, _identity(after)):
             return
         self._tenants_by_selector.put(name, selector_terms(selector, self._tenants_by_selector) if after else ())
         candidates = self._namespaces_by_label.find(selector_terms(selector, self._namespaces_by_label) if after else ())
@@ -65,6 +66,8 @@ class TenancyIndex:
             self._claimed.remove(loser, namespace)
         candidates = self._tenants_by_selector.find(self._namespaces_by_label.terms(namespace))
         matching = (name for name in candidates if self._selectors[name].matches(labels_of(self._namespaces[namespace])))
+        if self._source is TenantSource.CAPSULE:
+            matching = (name for name in matching if is_owned_by(self._namespaces[namespace], self._tenants[name]))
         for position, name in enumerate(sorted(matching, key=lambda name: age(self._tenants[name]))):
             if position:
                 self._losers.setdefault(namespace, []).append(name)
@@ -73,9 +76,9 @@ class TenancyIndex:
                 self._owner[namespace] = name
                 self._members.add(name, namespace)
 
-    def snapshot(self) -> Tenancy:
+    def snapshot(self, unknown: str = "") -> Tenancy:
         """The current tenancy. It has copies of the tables, because a reconcile keeps using it while events arrive."""
-        if self._snapshot is None:
+        if self._snapshot is None or self._snapshot.unknown != unknown:
             self._snapshot = Tenancy(
                 self._tenants.copy(),
                 self._namespaces.copy(),
@@ -85,8 +88,14 @@ class TenancyIndex:
                 self._members.snapshot(),
                 frozenset(self._system),
                 self._selected,
+                source=self._source,
+                unknown=unknown,
             )
         return self._snapshot
+
+
+def _identity(tenant: Manifest) -> tuple[object, ...]:
+    return age(tenant), tenant["metadata"].get("uid")
 
 
 def _reselected(names: tuple[str, ...], name: str, tenant: Manifest | None, selector: Selector | None) -> tuple[str, ...]:

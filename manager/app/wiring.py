@@ -31,6 +31,7 @@ from manager.render.pool import Renderer
 from manager.stakater.families import DROP_IN, LOOPS, InstanceReconciler, StatusLoops
 from manager.stakater.rendering import TemplateSource
 from manager.stakater.v1.hooks import HOOKS
+from policy.tenancy import TenantSource
 
 
 class WiredController(Controller):
@@ -51,7 +52,7 @@ class WiredController(Controller):
         charts: Charts | None = None,
     ) -> None:
         self.permits = permits
-        cache, elector, observer = Cache(), elector or NoElection(), observer or Observer()
+        cache, elector, observer = Cache(tenant_source=options.tenants), elector or NoElection(), observer or Observer()
         shared = isinstance(elector, ShardedElection)  # any other elector leaves parents out for good
         common = cluster, cache, elector, now
         reconcilers: dict[Kind, Reconciler] = {kind: ResourceReconciler() for kind in parents() if not kind.gated}
@@ -59,14 +60,17 @@ class WiredController(Controller):
         tasks: list[Callable[[], Coroutine[Any, Any, None]]] = [lambda: sweeping(cluster, self.index, cache, elector, permits)]
         listeners = Listeners()
         status_loops: list[StatusLoop[Any]] = []
-        if options.keeps:
+        if options.keeps and options.tenants is TenantSource.COPYHOLD:
             tenants = TenantStatusLoop(*common)
+            status_loops.append(tenants)
+            listeners |= {"tenant_changed": tenants.changed}
+        if options.keeps:
             enabled = options.families & DROP_IN
             loops = StatusLoops(
                 {one: LOOPS[one](*common, lambda: self.scheduler.plan_context(), observer.kept) for one in enabled}
             )
-            status_loops += [tenants, *loops]
-            listeners |= {"tenant_changed": tenants.changed, "library_changed": loops.changed}
+            status_loops += loops
+            listeners |= {"library_changed": loops.changed}
         if permits is not None:
             templates = PermitTemplateLoop(*common, renderer.check, observer.template)
             reconcilers[PERMIT] = PermitReconciler(permits, now)

@@ -3,6 +3,7 @@
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
+from apis import capsule
 from apis.copyhold.tenant import namespaces as selector_of
 from apis.intent import Group, Intent, Scope, ScopeKind
 from apis.kind import Parent
@@ -10,7 +11,7 @@ from apis.meta import Key, Manifest, Ref, text_at
 from apis.problems import Invalid
 from apis.selector import Selector
 from policy.indexes import Index, Label, label_terms, selector_terms, tracked
-from policy.tenancy import WITH_TENANTS, Tenancy, labels_of
+from policy.tenancy import WITH_TENANTS, Tenancy, TenantSource, labels_of
 from policy.tenancy_index import TenancyIndex
 
 
@@ -24,6 +25,8 @@ class Cache:
     library: dict[Key, Manifest] = field(default_factory=dict)  # Template Operator's Templates
     strangers: set[str] = field(default_factory=set)  # the UIDs of parents of disabled API groups
     namespaces: dict[str, Manifest] = field(default_factory=dict)  # by name
+    tenant_source: TenantSource = field(default=TenantSource.COPYHOLD, kw_only=True)
+    tenants_unknown: str = field(default="", kw_only=True)  # see `Tenancy.unknown`
     _intents: dict[str, tuple[int | str, Intent | None]] = field(default_factory=dict)
     _outlines: dict[str, tuple[int | str, Intent | None]] = field(default_factory=dict)
     _tenancy: TenancyIndex = field(default_factory=TenancyIndex)
@@ -32,19 +35,22 @@ class Cache:
     _by_tenant_selector: Index[Label] = field(default_factory=Index)
     _by_namespace_selector: Index[Label] = field(default_factory=Index)
 
+    def __post_init__(self) -> None:
+        self._tenancy = TenancyIndex(self.tenant_source)
+
     def changed(self) -> None:
         """Compute the tenancy anew. That is needed only after `tenants` or `namespaces` was replaced as a whole."""
-        self.tenants, self.namespaces, self._tenancy = dict(self.tenants), dict(self.namespaces), TenancyIndex()
+        self.tenants, self.namespaces, self._tenancy = dict(self.tenants), dict(self.namespaces), TenancyIndex(self.tenant_source)
 
     @property
     def tenancy(self) -> Tenancy:
         """Which Tenant owns which namespace."""
         self.tenants, self.namespaces = tenants, namespaces = tracked(self.tenants), tracked(self.namespaces)
         for name in tenants.drain():
-            self._tenancy.put_tenant(name, tenants.get(name), _selector(tenants.get(name)))
+            self._tenancy.put_tenant(name, tenants.get(name), _selector(tenants.get(name), self.tenant_source))
         for name in namespaces.drain():
             self._tenancy.put_namespace(name, namespaces.get(name))
-        return self._tenancy.snapshot()
+        return self._tenancy.snapshot(self.tenants_unknown)
 
     def _catch_up(self) -> None:
         self.parents = parents = tracked(self.parents)
@@ -145,7 +151,9 @@ class Cache:
         return graph, ready
 
 
-def _selector(tenant: Manifest | None) -> Selector | None:
+def _selector(tenant: Manifest | None, source: TenantSource) -> Selector | None:
+    if tenant and source is TenantSource.CAPSULE:
+        return Selector.of({capsule.TENANT_LABEL: tenant["metadata"]["name"]})
     try:
         return selector_of(tenant) if tenant else None
     except Invalid:

@@ -47,6 +47,7 @@ from policy.inventory import INLINE
 from policy.plan.backoff import ACCOUNT_GRACE
 from policy.plan.deletion import lacks_finalizer
 from policy.record_index import RecordIndex
+from policy.tenancy import TenantSource
 
 log = structlog.get_logger("copyhold")
 
@@ -92,6 +93,7 @@ class Options:
     kinds: frozenset[Kind] | None = None  # reconcile only these kinds; None means all
     keeps: bool = True  # whether this process also reconciles Templates and Tenants
     account_grace: float = ACCOUNT_GRACE  # seconds that a deleted parent waits for a missing ServiceAccount
+    tenants: TenantSource = TenantSource.COPYHOLD
 
 
 @dataclass(frozen=True, slots=True)

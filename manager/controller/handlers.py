@@ -12,6 +12,7 @@ from manager.controller.triggers import Triggers
 from manager.kube.interfaces import Event, Resource
 from manager.reconcile.packed import packed
 from policy.plan.deletion import lacks_finalizer
+from policy.tenancy import TenantSource
 
 V2_FINALIZER_DELAY = 1.0
 """Seconds until a v2 instance gets its finalizer back."""
@@ -100,8 +101,10 @@ class EventHandlers:
         if event.type == "DELETED" or before is None or relevant_fields(before) != relevant_fields(event.object):
             self._tenant_moved(name)
         elif before.get("status") != event.object.get("status"):
-            # The status loop may have compared with an outdated status.
-            self._triggers.tenant_changed(name)
+            if self._cache.tenant_source is TenantSource.CAPSULE:
+                self._tenant_moved(name)  # templates read the status
+            else:
+                self._triggers.tenant_changed(name)  # the status loop may have compared with an outdated status
 
 
 def resource_of(kind: Kind) -> Resource:
@@ -117,7 +120,7 @@ def without_managed_fields(manifest: Manifest) -> Manifest:
 def relevant_fields(manifest: Manifest) -> tuple[object, ...]:
     """The fields of a Tenant or namespace whose change can affect parents."""
     metadata = manifest["metadata"]
-    return metadata.get("labels"), metadata.get("annotations"), manifest.get("spec"), metadata.get("deletionTimestamp")
+    return manifest.get("spec"), *map(metadata.get, ("labels", "annotations", "deletionTimestamp", "ownerReferences"))
 
 
 def _permit_template_fields(template: Manifest) -> tuple[object, ...]:

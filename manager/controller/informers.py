@@ -4,6 +4,7 @@
 | --- | --- | --- |
 | Copyhold's kinds | whole objects | the parent and its dependents; for a Template, its instances |
 | parents of API groups that are not enabled | metadata | nothing; it only shows which parents exist |
+| Capsule's Tenants, in place of Copyhold's | whole objects | the units of these Tenants |
 | namespaces | metadata | the units of these namespaces |
 | targets with the label copyhold.dev/managed, by kind | metadata | the unit of a target that differs from its record |
 | sources, by query | metadata | the units that read them |
@@ -22,21 +23,23 @@ from time import monotonic
 
 import structlog
 
+from apis.copyhold.tenant import KIND as TENANT
 from apis.intent import Family
 from apis.kind import EVERY, NATIVE, Kind, kinds, parents
 from apis.meta import MANAGED, Key, older
-from apis.problems import Problem, Unavailable
+from apis.problems import Gone, Problem, Unavailable
 from manager.controller.cache import Cache
 from manager.controller.handlers import EventHandlers, relevant_fields, resource_of, without_managed_fields
 from manager.controller.source_watches import SourceWatches
 from manager.controller.triggers import Triggers
 from manager.kube.discovery import REFRESH_INTERVAL
 from manager.kube.interfaces import Cluster, Event, Listing, Resource
-from manager.kube.resources import CRDS, NAMESPACES
+from manager.kube.resources import CAPSULE_TENANTS, CRDS, NAMESPACES
 from manager.kube.watch import Outage, Replace, WatchState, follow, places_of
 from manager.reconcile.context import Wait
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.sources import Source
+from policy.tenancy import CAPSULE_CRD, TenantSource, terminating, why_unknown
 
 log = structlog.get_logger("copyhold")
 
@@ -116,20 +119,24 @@ class Informers:
         self._rediscovering: asyncio.TimerHandle | None = None
         self._keeping: asyncio.Task[None] | None = None
         self._unkept = self._started = False
+        self._capsule = cache.tenant_source is TenantSource.CAPSULE
+        self._tenants_unlisted, self._tenants_unserved = why_unknown(None), ""
 
     async def start(self) -> None:
         """Watch Copyhold's kinds and namespaces, and wait until they are listed."""
-        served = [self._own(kind) for kind in kinds(self._families) if kind.status]
+        served = [self._own(kind) for kind in kinds(self._families) if kind.status and not (self._capsule and kind == TENANT)]
         others = [self._other(kind) for kind in parents(EVERY - self._families)]
         streams = [
             *served,
             *others,
             self._follow("namespaces", NAMESPACES, self._namespace, metadata=True, core=True, atomic=True),
         ]
-        self._follow("crds", CRDS, self._crd, metadata=True)
+        crds = self._follow("crds", CRDS, self._crd, metadata=True)
         if self._keep_policies is not None:
             for name, resource in (("policies", POLICIES), ("bindings", BINDINGS)):
                 self._follow(name, resource, self.repair_policies, metadata=True, labels="app.kubernetes.io/managed-by=copyhold")
+        if self._capsule:
+            await self._capsule_tenants(crds)
         await asyncio.gather(*(stream.synced.wait() for stream in streams))
         # The caller queues every object now, so the first lists need not trigger anything.
         self._namespaces, self._tenants, self._tenancy_before, self._started = set(), set(), self._cache.tenancy, True
@@ -196,6 +203,7 @@ class Informers:
         seen: Callable[[], None] | None = None,
         lost: Callable[[], None] | None = None,
         listed: Callable[[Listing], None] = lambda _listing: None,
+        failed: Callable[[], None] = lambda: None,
         optional: bool = False,
         core: bool = False,
         atomic: bool = False,
@@ -238,6 +246,8 @@ class Informers:
                 stream.distrust = asyncio.get_running_loop().call_later(DISTRUST_DELAY - stream.outage.seconds(monotonic()), lost)
             if state is not WatchState.UNAVAILABLE:
                 stream.synced.set()
+            else:
+                failed()
 
         coroutine = follow(
             self._cluster,
@@ -276,6 +286,32 @@ class Informers:
 
     def _tenant(self, name: str) -> None:
         self._tenants.add(name)
+        self._settle()
+
+    # Capsule's Tenants.
+
+    async def _capsule_tenants(self, crds: Informer) -> None:
+        """Watch Capsule's Tenants. The controller starts and stays healthy without them, so this is not a core watch."""
+
+        def note(*, listed: bool) -> None:
+            self._tenants_unlisted = "" if listed else why_unknown(stream.problem)
+            self._note_unknown()
+
+        def failed() -> None:
+            if not stream.synced.is_set():
+                note(listed=False)
+                stream.synced.set()
+
+        self._note_unknown()
+        handler, seen, lost = self._handlers.handler(TENANT), partial(note, listed=True), partial(note, listed=False)
+        stream = self._follow(CAPSULE_TENANTS, CAPSULE_TENANTS, handler, seen=seen, lost=lost, failed=failed, atomic=True)
+        with suppress(TimeoutError):  # the parents report that the tenants are unknown
+            async with asyncio.timeout(SYNC_TIMEOUT):
+                await stream.synced.wait()
+                await crds.synced.wait()
+
+    def _note_unknown(self) -> None:
+        self._cache.tenants_unknown = self._tenants_unserved or self._tenants_unlisted
         self._settle()
 
     # Namespaces.
@@ -419,7 +455,12 @@ class Informers:
 
     # Kinds and policies.
 
-    def _crd(self, _event: Event) -> None:
+    def _crd(self, event: Event) -> None:
+        if self._capsule and event.object["metadata"]["name"] == CAPSULE_CRD:
+            # The API server deletes every Tenant before it stops serving the kind. That must not prune their targets.
+            removed = event.type == "DELETED" or terminating(event.object)
+            self._tenants_unserved = why_unknown(Gone(CAPSULE_CRD, what="kind")) if removed else ""
+            self._note_unknown()
         self._cluster.doubt()
         for stream in self._streams.values():
             if stream.refused or not stream.synced.is_set():

@@ -18,7 +18,7 @@ from manager.reconcile.sources import Source
 from manager.reconcile.state import LastPlan, ParentState
 from policy.indexes import Index, tracked
 from policy.ssa.ownership import Live
-from policy.tenancy import WITH_TENANTS, Tenancy, covers, in_scope, is_reserved, labels_of
+from policy.tenancy import WITH_TENANTS, Tenancy, TenantSource, covers, in_scope, is_reserved, labels_of
 
 ANY_CHANGE_MATTERS = frozenset({Reason.FIELD_TAKEN, Reason.TERMINATING, Reason.CONDITION_NOT_MET, Reason.CONDITION_FAILED})
 """For a target with one of these reasons, any change matters, and not only a change of the owned fields."""
@@ -130,7 +130,7 @@ class Triggers:
 
     def _candidates(self, change: "_Change") -> Iterable[str]:
         """The parents that a change may affect: by their scope, or by what they have selected and applied so far."""
-        if change.before.unclear != change.now.unclear:
+        if change.before.unclear != change.now.unclear or change.before.unknown != change.now.unknown:
             return self.cache.parents
         self.index_states(self.queue.running)
         found = self._by_place.find(change.touched | change.tenants | {ANYWHERE})
@@ -146,13 +146,15 @@ class Triggers:
             return _units_in(state, change.namespaces)
         # A running reconcile may have selected the previous units, which its state does not show yet.
         scope, worlds = intent.scope, (change.now, change.before) if uid in self.queue.running else (change.now,)
+        if change.before.unknown != change.now.unknown and scope.kind != ScopeKind.NONE:
+            return None
         if scope.home in change.namespaces or (change.before.unclear != change.now.unclear and scope.kind in WITH_TENANTS):
             return None  # the latter, because nothing is pruned while any Tenant is invalid
         tenants = change.tenants.intersection(last.tenants or ()) if change.tenants else set()
         tenants.update(name for world in worlds for name in change.tenants if _sees_tenant(scope, world, name))
         if tenants and (scope.home or state is None or not (last.covered or uid in self.queue.running)):
             return None
-        if uid in self.queue.running and change.before.tenants.keys() & tenants:
+        if uid in self.queue.running and not all(map(change.only_status, change.before.tenants.keys() & tenants)):
             return None  # that reconcile would prune unit by unit, but the delete budget must see all removals together
         namespaces = change.touched if tenants else change.namespaces
         units = _units_in(state, namespaces)
@@ -264,6 +266,13 @@ class _Change:
     touched: set[str]  # `namespaces`, and the former and current namespaces of `tenants`
     before: Tenancy
     now: Tenancy
+
+    def only_status(self, tenant: str) -> bool:
+        """Whether a Capsule Tenant has only another status. Capsule writes it for each new namespace."""
+        before, now = self.before.tenants[tenant], self.now.tenants.get(tenant)
+        if now is None or self.now.source is not TenantSource.CAPSULE:
+            return False
+        return bool(before["metadata"] | {"resourceVersion": ""} == now["metadata"] | {"resourceVersion": ""})
 
 
 def _places(state: ParentState) -> Iterable[str]:

@@ -70,7 +70,7 @@ class Folder:
             raise Invalid(Reason.INVALID, f"{found.where}: {ref}: metadata.namespace is missing: add it to the file")
         if served and not served[0].namespaced:
             namespace = ""
-        uid = str(uuid5(NAMESPACE_URL, str(replace(ref, namespace=namespace).key)))
+        uid = _uid(replace(ref, namespace=namespace).key)
         metadata = {"uid": uid, "resourceVersion": VERSION, "generation": 1, **manifest["metadata"], "namespace": namespace}
         if not namespace:
             del metadata["namespace"]
@@ -157,6 +157,16 @@ class Folder:
             place = f"apis/{resource.api_version}" if resource.group else f"api/{resource.version}"
             schema = {**stated, "properties": properties, "x-kubernetes-group-version-kind": names}
             yield place, (f"{resource.group}.{resource.kind}", schema)
+
+
+def _uid(key: Key) -> str:
+    return str(uuid5(NAMESPACE_URL, str(key)))
+
+
+def is_unapplied(resource: Resource, manifest: Manifest) -> bool:
+    """Whether an object is from a file that states no UID, so that no owner reference can name it."""
+    metadata = manifest["metadata"]
+    return bool(metadata["uid"] == _uid(Key(resource.group, resource.kind, metadata.get("namespace", ""), metadata["name"])))
 
 
 def _stored_secret(found: Found) -> Manifest:

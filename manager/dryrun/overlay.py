@@ -10,6 +10,7 @@ from apis.problems import Blocked, Gone
 from apis.reasons import Reason
 from manager.dryrun.folder import VERSION, Folder, selected_name, selector_of
 from manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
+from manager.kube.resources import CAPSULE_TENANTS, NAMESPACES
 from policy.tenancy import labels_of
 
 
@@ -95,7 +96,8 @@ class Overlay:
 
 def _counts(resource: Resource) -> bool:
     """Objects of these kinds are taken from the files even where there is a server."""
-    return find(resource.group, resource.kind) is not None or (resource.group, resource.kind) == ("", "Namespace")
+    kind = resource.group, resource.kind
+    return find(*kind) is not None or any(kind == (one.group, one.kind) for one in (NAMESPACES, CAPSULE_TENANTS))
 
 
 def apply_file(live: Manifest | None, wanted: Manifest) -> Manifest:

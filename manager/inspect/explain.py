@@ -73,7 +73,7 @@ async def explain(planner: Planner, word: str, namespace: str = "", field: str =
     """
     resource, key = await _named(planner.reader, word, namespace)
     planner.progress("reading parents, Templates and namespaces")
-    cache = await gather(planner.reader)
+    cache = await gather(planner.reader, planner.tenants)
     asker = _Asker(planner, cache, Inventories(planner.reader, cache), key, steps(field))
     live = await planner.reader.get(resource, key.namespace, key.name)
     claims = await asker.claims(live)

@@ -6,6 +6,7 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import cast
 
+from apis import capsule
 from apis.copyhold.tenant import KIND as TENANT
 from apis.intent import Family
 from apis.kind import EVERY, Kind, Parent, kinds
@@ -14,11 +15,12 @@ from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from apis.record import Record
 from manager.controller.cache import Cache
+from manager.dryrun.folder import is_unapplied
 from manager.dryrun.preview import Previewer
 from manager.inspect.plan_report import PlannedTarget, PlanReport, PlanState
 from manager.inspect.unknown_fields import unknown_fields, unknown_template_fields
 from manager.kube.interfaces import Cluster, ClusterReader
-from manager.kube.resources import NAMESPACES
+from manager.kube.resources import CAPSULE_TENANTS, NAMESPACES
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.inventory import Inventory
 from manager.reconcile.plan_context import PlanContext, PlanRequest
@@ -35,6 +37,7 @@ from policy.plan.decide import Decision
 from policy.plan.hints import source_hints
 from policy.plan.rollout import Phase, Progress
 from policy.stakater.v1deletion import leave
+from policy.tenancy import TenantSource, as_member, labels_of, why_unknown
 
 MAX_CONCURRENT_PREVIEWS = 16
 """Targets that are looked at side by side."""
@@ -56,6 +59,7 @@ class Planner:
     progress: Callable[[str], None] = lambda _text: None
     charts: Charts | None = None
     default_names: tuple[str, ...] = ()  # the parents to plan if none is named; empty means all
+    tenants: TenantSource = TenantSource.COPYHOLD
 
 
 async def plan(planner: Planner, names: Sequence[str] = ()) -> tuple[PlanReport, ...]:
@@ -64,7 +68,7 @@ async def plan(planner: Planner, names: Sequence[str] = ()) -> tuple[PlanReport,
     Raises the problems of reading parents, tenants and namespaces, and Invalid for a name that fits no parent.
     """
     planner.progress("reading parents, tenants and namespaces")
-    cache = await gather(planner.reader)
+    cache = await gather(planner.reader, planner.tenants)
     wanted = select_parents(cache.parents.values(), names or planner.default_names)
     inventory = Inventories(planner.reader, cache)
     reports = []
@@ -74,9 +78,9 @@ async def plan(planner: Planner, names: Sequence[str] = ()) -> tuple[PlanReport,
     return tuple(reports)
 
 
-async def gather(reader: ClusterReader) -> Cache:
+async def gather(reader: ClusterReader, tenants: TenantSource = TenantSource.COPYHOLD) -> Cache:
     """Parents of all families, Templates, tenants and namespaces. Kinds of ours that are not installed have no objects."""
-    cache = Cache()
+    cache = Cache(tenant_source=tenants)
     for kind in kinds(EVERY):
         if kind.lower is not None:
             for manifest in await _all(reader, kind):
@@ -84,11 +88,32 @@ async def gather(reader: ClusterReader) -> Cache:
                 cache.parents[parent.uid] = parent
         elif kind.family is not Family.NATIVE:
             cache.library.update({Ref.of(manifest).key: manifest for manifest in await _all(reader, kind)})
-    cache.tenants = {tenant["metadata"]["name"]: tenant for tenant in await _all(reader, TENANT)}
+    found, cache.tenants_unknown = await _tenants(reader, tenants)
+    cache.tenants = {tenant["metadata"]["name"]: tenant for tenant in found}
     spaces = (await reader.list(NAMESPACES, metadata=True)).items
+    if tenants is TenantSource.CAPSULE:
+        spaces = [_admitted(space, cache.tenants) for space in spaces]
     cache.namespaces = {space["metadata"]["name"]: space for space in spaces}
     cache.changed()
     return cache
+
+
+async def _tenants(reader: ClusterReader, source: TenantSource) -> tuple[list[Manifest], str]:
+    """The Tenants, or why they are unknown."""
+    if source is TenantSource.COPYHOLD:
+        return await _all(reader, TENANT), ""
+    try:
+        return (await reader.list(CAPSULE_TENANTS)).items, ""
+    except Problem as problem:
+        return [], why_unknown(problem)
+
+
+def _admitted(namespace: Manifest, tenants: Mapping[str, Manifest]) -> Manifest:
+    """Capsule's label is enough for membership if the namespace or its Tenant has no UID yet."""
+    tenant = tenants.get(labels_of(namespace).get(capsule.TENANT_LABEL, ""))
+    if tenant and (is_unapplied(NAMESPACES, namespace) or is_unapplied(CAPSULE_TENANTS, tenant)):
+        return as_member(namespace, tenant)
+    return namespace
 
 
 async def _all(reader: ClusterReader, kind: Kind) -> list[Manifest]:

@@ -1,5 +1,6 @@
-"""The built-in resources that the controller addresses without discovery."""
+"""The resources that the controller addresses without discovery."""
 
+from apis import capsule
 from manager.kube.interfaces import Resource
 
 CONFIG_MAPS = Resource("", "v1", "ConfigMap", "configmaps", namespaced=True)
@@ -8,4 +9,5 @@ SECRETS = Resource("", "v1", "Secret", "secrets", namespaced=True)
 SERVICE_ACCOUNTS = Resource("", "v1", "ServiceAccount", "serviceaccounts", namespaced=True)
 DEPLOYMENTS = Resource("apps", "v1", "Deployment", "deployments", namespaced=True)
 LEASES = Resource("coordination.k8s.io", "v1", "Lease", "leases", namespaced=True)
+CAPSULE_TENANTS = Resource(capsule.GROUP, capsule.VERSION, "Tenant", "tenants", namespaced=False)
 CRDS = Resource("apiextensions.k8s.io", "v1", "CustomResourceDefinition", "customresourcedefinitions", namespaced=False)

@@ -20,6 +20,8 @@ def check_mapping(source: str, target: str, world: Tenancy) -> None:
     some Template maps. Raises Blocked(ErrorMappingResources) with the remedy.
     """
     theirs, ours = tenant_of(source, world), tenant_of(target, world)
+    if world.unknown and not (theirs and ours):
+        raise Blocked(Reason.MAPPING_FAILED, world.unknown)
     if world.unclear and not (theirs and ours):
         listed = ", ".join(sorted(world.unclear))
         message = f"it is not known whether namespaces {source} and {target} belong to the same tenant: correct Tenant {listed}"
