@@ -39,10 +39,19 @@ class Protection(StrEnum):
 
 
 class Engine(StrEnum):
-    """The template engine for the strings of a group. `none` applies them as they are written."""
+    """The template engine for the strings of a group. `none` renders nothing, and `gotemplate` applies only to `template`."""
 
     JINJA = "jinja"
     NONE = "none"
+    GOTEMPLATE = "gotemplate"
+
+
+class OnMissingKey(StrEnum):
+    """What a Go template does with a key that a map does not have. The values are those of Go's option `missingkey`."""
+
+    ZERO = "zero"
+    ERROR = "error"
+    INVALID = "invalid"
 
 
 class ScopeKind(StrEnum):
@@ -176,6 +185,7 @@ class Group:
     engine: Engine = Engine.JINJA
     namespace_names: NameFilter | None = None
     place: str = ""  # its path in messages, if that is not its position in `spec.resources`
+    missing_key: OnMissingKey = OnMissingKey.ZERO  # only for Engine.GOTEMPLATE
 
     @property
     def reads_secrets(self) -> bool:

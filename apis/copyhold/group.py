@@ -10,7 +10,7 @@ from apis.copyhold.labels import LabelSelector, to_selector
 from apis.copyhold.names import NamespaceNames
 from apis.copyhold.policy import UNSTORED_DEFAULT, ResourcePolicy
 from apis.copyhold.query import Context, Reference
-from apis.intent import Engine, Group
+from apis.intent import Engine, Group, OnMissingKey
 from apis.meta import Manifest
 from apis.rule import Rule, Ruled
 
@@ -81,6 +81,19 @@ class ResourceGroup(Ruled):
             lambda self: self.template is None or bool(self.template.strip()),
             ("template",),
         ),
+        Rule(
+            "!has(self.engine) || self.engine != 'gotemplate' || has(self.template)",
+            "engine: gotemplate applies only to the field template: add a template, or remove engine",
+            lambda self: self.engine is not Engine.GOTEMPLATE or self.template is not None,
+            ("engine",),
+        ),
+        Rule(
+            "!has(self.missingKey) || (has(self.engine) && self.engine == 'gotemplate')",
+            "missingKey applies only to Go templates: set engine: gotemplate, or remove missingKey",
+            lambda self: "missing_key" not in self.model_fields_set or self.engine is Engine.GOTEMPLATE,
+            ("missingKey",),
+            "FieldValueForbidden",
+        ),
     )
 
     name: Annotated[str, Field(max_length=63, pattern=r"^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")] | None = None
@@ -93,14 +106,19 @@ class ResourceGroup(Ruled):
     """Restricts the group to the namespaces in the scope with these names. If `namespaceSelector` is set too, both must match."""
     engine: Annotated[Engine, UNSTORED_DEFAULT] = Engine.JINJA
     """`jinja` (the default): the strings of this group are Jinja2 templates. `none`: they are applied as they are written. Use
-    `none` for alert rules, dashboards and scripts that contain `{{`."""
+    `none` for alert rules, dashboards and scripts that contain `{{`. `gotemplate`: `template` is a Go template, and the other
+    strings are Jinja2 templates. Permit templates cannot use `gotemplate`."""
+    missing_key: Annotated[OnMissingKey, UNSTORED_DEFAULT] = OnMissingKey.ZERO
+    """What a Go template does with a missing key. `zero` (the default): the key has no value, and reading a field of it fails.
+    `invalid`: its fields have no value either. `error`: rendering fails. Requires `engine: gotemplate`."""
     context: Context | None = None
     """Existing objects that the templates of this group can read."""
     targets: Annotated[tuple[Annotated[Manifest, _Shaped(_Target)], ...], Field(min_length=1, max_length=256)] | None = None
     """The objects to apply. Their strings are Jinja2 templates, such as `{{ tenant.metadata.name }}`. A string that is a single
     expression keeps the type of its result."""
     template: Annotated[str, Field(max_length=262144, json_schema_extra={"pattern": r"\S"})] | None = None
-    """A Jinja2 template that renders any number of YAML documents. Use it for loops and for conditional objects."""
+    """A template that renders any number of YAML documents. Use it for loops and for conditional objects. It is a Jinja2
+    template unless `engine` is set."""
     namespaced_items: Annotated[tuple[Reference, ...], Field(min_length=1, max_length=64)] | None = None
     """Existing objects to copy into each namespace in the scope. The copies are kept in sync with their source."""
     additional_metadata: AdditionalMetadata | None = None
@@ -120,5 +138,6 @@ class ResourceGroup(Ruled):
             labels=extra.labels,
             annotations=extra.annotations,
             engine=self.engine,
+            missing_key=self.missing_key,
             namespace_names=None if self.namespace_names is None else self.namespace_names.lower(),
         )

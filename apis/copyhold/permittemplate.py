@@ -11,6 +11,7 @@ from apis.copyhold.group import ResourceGroup
 from apis.copyhold.query import Context
 from apis.copyhold.status import Status
 from apis.copyhold.subject import SubjectKind
+from apis.intent import Engine
 from apis.kind import AGE, MESSAGE, Column, condition_column
 from apis.rule import Rule, Ruled
 
@@ -127,6 +128,13 @@ class PermitTemplateSpec(Ruled):
             "self.resources.all(one, !has(one.namespaceNames))",
             "a permit template cannot use namespaceNames in a group, because a permit is rendered once: remove it",
             lambda self: _no_group(self, "namespace_names"),
+            ("resources",),
+            "FieldValueForbidden",
+        ),
+        Rule(
+            "self.resources.all(one, !has(one.engine) || one.engine != 'gotemplate')",
+            "a permit template cannot use engine: gotemplate, because a requester's parameters could inject YAML: use Jinja2",
+            lambda self: all(group.engine is not Engine.GOTEMPLATE for group in self.resources),
             ("resources",),
             "FieldValueForbidden",
         ),

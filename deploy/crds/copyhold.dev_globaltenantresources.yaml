@@ -263,11 +263,23 @@ spec:
                           maxItems: 256
                     engine:
                       description: '`jinja` (the default): the strings of this group are Jinja2 templates. `none`: they are
-                        applied as they are written. Use `none` for alert rules, dashboards and scripts that contain `{{`.'
+                        applied as they are written. Use `none` for alert rules, dashboards and scripts that contain `{{`.
+                        `gotemplate`: `template` is a Go template, and the other strings are Jinja2 templates. Permit templates
+                        cannot use `gotemplate`.'
                       type: string
                       enum:
                       - jinja
                       - none
+                      - gotemplate
+                    missingKey:
+                      description: 'What a Go template does with a missing key. `zero` (the default): the key has no value,
+                        and reading a field of it fails. `invalid`: its fields have no value either. `error`: rendering fails.
+                        Requires `engine: gotemplate`.'
+                      type: string
+                      enum:
+                      - zero
+                      - error
+                      - invalid
                     context:
                       description: Existing objects that the templates of this group can read.
                       type: object
@@ -422,8 +434,8 @@ spec:
                       maxItems: 256
                       minItems: 1
                     template:
-                      description: A Jinja2 template that renders any number of YAML documents. Use it for loops and for conditional
-                        objects.
+                      description: A template that renders any number of YAML documents. Use it for loops and for conditional
+                        objects. It is a Jinja2 template unless `engine` is set.
                       type: string
                       pattern: \S
                       maxLength: 262144
@@ -546,6 +558,14 @@ spec:
                   - message: 'at least one source is required: add targets, template or namespacedItems'
                     reason: FieldValueRequired
                     rule: has(self.targets) || has(self.template) || has(self.namespacedItems)
+                  - fieldPath: .engine
+                    message: 'engine: gotemplate applies only to the field template: add a template, or remove engine'
+                    reason: FieldValueInvalid
+                    rule: '!has(self.engine) || self.engine != ''gotemplate'' || has(self.template)'
+                  - fieldPath: .missingKey
+                    message: 'missingKey applies only to Go templates: set engine: gotemplate, or remove missingKey'
+                    reason: FieldValueForbidden
+                    rule: '!has(self.missingKey) || (has(self.engine) && self.engine == ''gotemplate'')'
                 maxItems: 100
                 minItems: 1
               rollout:

@@ -4,7 +4,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from apis.intent import Group, WriteOptions
+from apis.intent import Group, OnMissingKey, WriteOptions
 from apis.meta import Manifest
 from manager.render.output import RenderedText
 from policy.copies import copy_of as copy_of
@@ -38,6 +38,14 @@ class Job:
 
 
 @dataclass(frozen=True, slots=True)
+class GroupOptions:
+    """How the Go template of a group is executed."""
+
+    missing_key: OnMissingKey
+    clocked: bool  # it may use the time and random values
+
+
+@dataclass(frozen=True, slots=True)
 class GoJob:
     """A Go template and its data (JSON). `name` is how its errors call it.
 
@@ -49,6 +57,7 @@ class GoJob:
     data: Any
     missing_error: bool = False
     secret: bool = True
+    group: GroupOptions | None = None  # None for Template Operator's APIs
 
 
 @dataclass(frozen=True, slots=True)

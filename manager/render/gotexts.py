@@ -5,6 +5,7 @@ from collections import OrderedDict
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
+from typing import Any
 
 import orjson
 
@@ -36,17 +37,22 @@ class Parsed:
     most: int = KEPT
     _known: OrderedDict[tuple[str, str], GoTemplate] = field(default_factory=OrderedDict)
     _size: int = 0
+    functions: Functions = field(default_factory=lambda: ALL)
 
     def template(self, name: str, source: str) -> GoTemplate:
         """The template of this text. Raises Invalid."""
+        try:
+            return self.parse(name, source)
+        except TemplateError as error:
+            raise Invalid(Reason.RENDER_FAILED, error.safe) from None
+
+    def parse(self, name: str, source: str) -> GoTemplate:
+        """The template of this text. Raises TemplateError."""
         known = self._known.get((name, source))
         if known is not None:
             self._known.move_to_end((name, source))
             return known
-        try:
-            template = parse(name, source, ALL)
-        except TemplateError as error:
-            raise Invalid(Reason.RENDER_FAILED, error.safe) from None
+        template = parse(name, source, self.functions)
         if len(source) <= self.most:
             self._known[name, source] = template
             self._size += len(source)
@@ -59,14 +65,21 @@ class Parsed:
 PARSED = Parsed()
 
 
-def supervised(job: Tree, now: datetime, limits: wire.WorkerLimits, pause: Callable[[], None] | None) -> Tree:
+def supervised(
+    job: Tree,
+    now: datetime,
+    limits: wire.WorkerLimits,
+    pause: Callable[[], None] | None,
+    executor: Callable[..., Tree] | None = None,
+) -> Tree:
     """The answer for one job: `wire.LONG`, the result of `execute`, or {"failure": message, "exceeded": whether at a limit}.
 
     The last two also have "repeatable": whether the same job can be expected to give the same answer.
+    `executor` replaces `execute`.
     """
     supervisor = Supervisor(limits, pause)
     try:
-        return execute(job, now, limits, supervisor.budget) | {"repeatable": supervisor.budget.repeatable}
+        return (executor or execute)(job, now, limits, supervisor.budget) | {"repeatable": supervisor.budget.repeatable}
     except Invalid as problem:
         if supervisor.stopped_as_long:
             return wire.LONG
@@ -84,21 +97,25 @@ def execute(job: Tree, now: datetime, limits: wire.WorkerLimits, budget: Executi
     Raises Invalid, which names the template's line and quotes no secret data.
     """
     template = PARSED.template(job["name"], job["text"])
-    inputs = len(orjson.dumps(job["data"]))
     budget = budget or ExecutionBudget(steps=limits.template_steps)
-    budget.output = limits.job + inputs
+    missingkey = "error" if job["missing_error"] else "default"
     try:
-        made = template.execute(
-            decoded(job["data"]),
-            missingkey="error" if job["missing_error"] else "default",
-            budget=budget,
-            now=now,
-            random=os.urandom,
-        )
+        return run(template, job["data"], limits, budget, missingkey=missingkey, now=now, random=os.urandom)
     except TemplateError as error:
-        problem = _OverLimit if isinstance(error.__cause__, Exceeded) else Invalid
-        raise problem(Reason.RENDER_FAILED, error.safe if job["secret"] else error.message) from None
+        raise problem_of(error, error.safe if job["secret"] else error.message) from None
+
+
+def run(template: GoTemplate, data: Any, limits: wire.WorkerLimits, budget: ExecutionBudget, **options: Any) -> Tree:
+    """Execute a template over JSON data, with the options of `GoTemplate.execute`. Raises TemplateError."""
+    inputs = len(orjson.dumps(data))
+    budget.output = limits.job + inputs
+    made = template.execute(decoded(data), budget=budget, **options)
     return {"text": str(made), "lines": list(made.lines), "inputs": inputs}
+
+
+def problem_of(error: TemplateError, message: str) -> Invalid:
+    """The problem for an error. Its class tells `supervised` whether a limit was reached."""
+    return (_OverLimit if isinstance(error.__cause__, Exceeded) else Invalid)(Reason.RENDER_FAILED, message)
 
 
 def read(source: str, title: str, limits: wire.WorkerLimits, lines: Sequence[int] = ()) -> list[Tree]:

@@ -16,6 +16,7 @@ from manager.render.tree import Fields, Node, Path, Run, Static, Tree, compile_t
 
 FOREIGN = frozenset({"params", "request", "context", "namespace"})
 KNOWN = unknown_names.VARIABLES
+NEEDS_CONDITION = "is available only in a group with policy.condition, which decides when a new value is written: add one"
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,10 +85,7 @@ def _templates(plan: CompiledGroup) -> Iterator[tuple[str, CompiledTemplate]]:
 def _unclocked(place: str, template: CompiledTemplate) -> None:
     name = jinja.first_clock_name(template.names)
     if name:
-        message = (
-            f"`{name}` is available only in a group with policy.condition, which decides when a new value is written: add one"
-        )
-        raise Invalid(Reason.RENDER_FAILED, f"{place}: {message}")
+        raise Invalid(Reason.RENDER_FAILED, f"{place}: `{name}` {NEEDS_CONDITION}")
 
 
 class BatchVariables:
@@ -155,8 +153,23 @@ def _manifests(
         yield from _documents(rendered, plan.prefix, limits)
     if plan.literal:
         yield from _documents(plan.literal, plan.prefix, limits)
+    if job.get("gotext"):
+        yield from _go_documents(job["gotext"], plan.prefix, limits, per_namespace="namespace" in variables)
     for manifest, source in job["copies"]:
         yield manifest, source, []
+
+
+def _go_documents(
+    rendered: str, prefix: str, limits: wire.WorkerLimits, *, per_namespace: bool
+) -> Iterator[tuple[Any, str, list[Path]]]:
+    """The documents in the output of a Go template. As in Capsule, the unit's namespace replaces a rendered one."""
+    for document in _documents(rendered, prefix, limits):
+        if not (document[0].get("apiVersion") or document[0].get("kind")):
+            continue
+        for manifest, source, _ in expand(*document, prefix):
+            if per_namespace and isinstance(metadata := manifest.get("metadata"), dict):
+                manifest = {**manifest, "metadata": {key: value for key, value in metadata.items() if key != "namespace"}}
+            yield manifest, source, []
 
 
 def _documents(rendered: str, prefix: str, limits: wire.WorkerLimits) -> Iterator[tuple[Any, str, list[Path]]]:

@@ -11,25 +11,27 @@ time, and pauses it for the other requests.
 import asyncio
 from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime
+from functools import partial
 from time import monotonic
 from typing import Any
 
 import orjson
 
-from apis.intent import Group, Query
+from apis.intent import Engine, Group, Query
 from apis.meta import Manifest
 from apis.problems import Blocked, Invalid, Problem, Unavailable
 from apis.reasons import Reason
 from manager.render import wire
 from manager.render.copies import Copier, blank_copy
 from manager.render.documents import ChartJob, ChartTexts, Document, GoJob, Job, Origin, SubstitutionJob
+from manager.render.godata import GoJobs
 from manager.render.long_renders import BEFORE_LONG_RENDER, LongRenders
 from manager.render.output import RenderedText
 from manager.render.process import Ended, Overran, Worker
 from manager.render.requests import (
     BatchObjects,
     Numbers,
-    gojob_as_sent,
+    gotemplates_request,
     group_as_sent,
     group_to_check,
     query_texts,
@@ -70,19 +72,30 @@ class Renderer:
 
     async def render(self, jobs: Sequence[Job], now: datetime) -> list[list[Document] | Problem]:
         """The documents of each job, in order, or the problem that kept them. `now` is what templates with a clock see."""
+        started = monotonic()
+        # Go templates run first, because they can be long renders. Their output is then read with the rest of the group.
+        converter = GoJobs()
+        gojobs = {id(job): gojob for job in jobs if (gojob := converter.of(job))}
+        texts = dict(zip(gojobs, await self._gotexts(list(gojobs.values()), now), strict=True)) if gojobs else {}
+        failed = {key: text for key, text in texts.items() if isinstance(text, Problem)}
 
         def request(batch: Sequence[Job]) -> Manifest:
             shared = BatchObjects()
             places = {id(job.group): job.place for job in batch}
             groups = Numbers(lambda group: group_as_sent(group) | {"path": places[id(group)]})
             entries = [
-                {"group": groups.number(job.group), "variables": shared.variables(job.variables), "copies": blank_copy(job)}
+                {
+                    "group": groups.number(job.group),
+                    "variables": shared.variables(job.variables),
+                    "copies": blank_copy(job),
+                    "gotext": texts.get(id(job)),
+                }
                 for job in batch
             ]
             return {"op": "render", "now": rfc3339(now), "groups": groups.values, "objects": shared.values, "jobs": entries}
 
-        started = monotonic()
-        answers = await self._answers(jobs, request, lambda job: job.group)
+        rendered = iter(await self._answers([job for job in jobs if id(job) not in failed], request, lambda job: job.group))
+        answers = [failed.get(id(job)) or next(rendered) for job in jobs]
         self._tell(answers, started)
         copier = Copier()
         return [
@@ -93,11 +106,13 @@ class Renderer:
     async def check(self, groups: Sequence[Group]) -> list[Invalid]:
         """What is wrong with the templates and conditions of `spec.resources`, with field paths; empty when nothing is."""
         described = [(index, group) for index, group in enumerate(groups)]
+        needs = {wire.CEL for group in groups if group.policy.condition is not None or group.policy.ready_expr}
+        needs |= {wire.GOTEMPLATE for group in groups if group.engine is Engine.GOTEMPLATE}
         answers = await self._answers(
             described,
             lambda batch: {"op": "check", "groups": [group_to_check(index, group) for index, group in batch]},
             lambda item: item[1],
-            needs=wire.CEL if any(group.policy.condition is not None or group.policy.ready_expr for group in groups) else "",
+            needs=" ".join(needs),
         )
         found: list[Invalid] = []
         for (index, _), answer in zip(described, answers, strict=True):
@@ -142,11 +157,13 @@ class Renderer:
 
         `now` is what its functions see as the time. A long render is not repeated while its job is unchanged.
         """
-
-        def request(batch: Sequence[GoJob]) -> Manifest:
-            return {"op": "gotemplates", "now": now.isoformat(), "jobs": [gojob_as_sent(job) for job in batch]}
-
         started = monotonic()
+        texts = await self._gotexts(jobs, now)
+        self._tell(texts, started)
+        return texts
+
+    async def _gotexts(self, jobs: Sequence[GoJob], now: datetime) -> list[RenderedText | Problem]:
+        request = partial(gotemplates_request, now=now)
         known = self._long_renders.find(jobs)
         unknown = [job for job, answer in zip(jobs, known, strict=True) if answer is None]
         fresh = iter(await self._answers(unknown, request, lambda job: job.text, needs=wire.GOTEMPLATE))
@@ -163,7 +180,6 @@ class Renderer:
             if was_long and answer.get("exceeded"):
                 failed.append(answer)
             texts.append(_rendered(answer))
-        self._tell(texts, started)
         return texts
 
     async def goparse(self, items: Sequence[tuple[str, str]]) -> list[Problem | None]:
@@ -355,10 +371,11 @@ class Renderer:
         return answers
 
     async def _prepared(self, needs: str) -> Worker:
+        """A worker that has loaded the engines in `needs`, which are separated by spaces."""
         worker = await self._worker()
-        if needs and needs not in worker.knows:
-            await worker.ask(orjson.dumps({"op": "prepare", "what": needs}), self._limits, self._limits.start)
-            worker.knows.add(needs)
+        for engine in set(needs.split()) - worker.knows:
+            await worker.ask(orjson.dumps({"op": "prepare", "what": engine}), self._limits, self._limits.start)
+            worker.knows.add(engine)
         return worker
 
     async def _release(self, worker: Worker, answer: Manifest) -> None:

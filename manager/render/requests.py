@@ -1,6 +1,6 @@
 """Encodes requests to a worker as JSON. An object that several jobs share is sent only once."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from datetime import datetime
 from typing import Any
@@ -53,7 +53,7 @@ def group_as_sent(group: Group) -> Manifest:
     return {
         "name": group.name,
         "targets": group.targets,
-        "template": group.template,
+        "template": "" if group.engine is Engine.GOTEMPLATE else group.template,  # a Go template is a job of its own
         "labels": dict(group.labels),
         "annotations": dict(group.annotations),
         "clocked": group.policy.condition is not None,
@@ -72,12 +72,25 @@ def group_to_check(index: int, group: Group) -> Manifest:
     ]
     indexes = [query.index for query in group.context]
     expressions = {"condition": group.policy.condition, "readyExpr": group.policy.ready_expr}
-    return {**group_as_sent(group), "path": root, "queries": texts, "indexes": indexes, **expressions}
+    gotemplate = group.template if group.engine is Engine.GOTEMPLATE else ""
+    return {**group_as_sent(group), "path": root, "queries": texts, "indexes": indexes, "gotemplate": gotemplate, **expressions}
 
 
 def gojob_as_sent(job: GoJob) -> Manifest:
     """The job as a worker takes it."""
-    return {"name": job.name, "text": job.text, "data": job.data, "missing_error": job.missing_error, "secret": job.secret}
+    options = {"missing_error": job.missing_error, "secret": job.secret, "group": job.group}
+    return {"name": job.name, "text": job.text, "data": job.data, **options}
+
+
+def gotemplates_request(jobs: Sequence[GoJob], now: datetime) -> Manifest:
+    """The request for Go templates. The job of a group refers to its text and its root values by number."""
+    shared = Numbers()
+
+    def numbered(job: GoJob) -> Manifest:
+        return {"text": shared.number(job.text), "data": {name: shared.number(value) for name, value in job.data.items()}}
+
+    entries = [gojob_as_sent(job) | (numbered(job) if job.group else {}) for job in jobs]
+    return {"op": "gotemplates", "now": now.isoformat(), "objects": shared.values, "jobs": entries}
 
 
 def copies_of(job: Job) -> list[tuple[Manifest, str]]:

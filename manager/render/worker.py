@@ -1,7 +1,7 @@
 """The worker process: reads batches from stdin and writes the results to stdout. It uses no credentials, files or network.
 
-    request   {"op": "render", "now", "groups": [...], "objects": [...], "jobs": [{"group", "variables", "copies"}]}
-              {"op": "gotemplates", "now", "long", "jobs": [{"name", "text", "data", "missing_error", "secret"}]}
+    request   {"op": "render", "now", "groups": [...], "objects": [...], "jobs": [{"group", "variables", "copies", "gotext"}]}
+              {"op": "gotemplates", "now", "long", "objects", "jobs": [{"name", "text", "data", "secret", "group", ...}]}
               {"op": "substitute" | "charts", "templates": [...], "jobs": [{"template", "values"}]}
               {"op": "check" | "queries" | "conditions" | "readiness" | "goparse" | "manifests" | "mappings" | "prepare", ...}
     answer    {"answers": [...], "worn": bool}; an answer is a value or {"problem": [class, reason, message]}
@@ -75,18 +75,27 @@ def conditions(request: Tree, _: wire.WorkerLimits) -> Iterator[Any]:
 def check(request: Tree, _: wire.WorkerLimits) -> Iterator[Any]:
     """One answer per group: its problems as [reason, message]."""
     for group in request["groups"]:
-        yield [[problem.reason, problem.message] for problem in check_group(group)]
+        problems = check_group(group)
+        if group.get("gotemplate"):
+            from manager.render import gogroup
+
+            problems += gogroup.check(group)
+        yield [[problem.reason, problem.message] for problem in problems]
 
 
 def gotemplates(request: Tree, limits: wire.WorkerLimits) -> Iterator[Any]:
     """One answer per job (`gotexts.supervised`)."""
-    from manager.render import gotexts
+    from manager.render import gogroup, gotexts
 
     now = datetime.fromisoformat(request["now"])
     pause = partial(_pause, limits) if request.get("long") else None
     started = monotonic()
     for job in request["jobs"]:
-        yield _attempt(partial(gotexts.supervised, job, now, limits, pause))
+        executor = None
+        if job.get("group"):
+            shared, executor = request["objects"], gogroup.execute
+            job = job | {"text": shared[job["text"]], "data": {name: shared[number] for name, number in job["data"].items()}}
+        yield _attempt(partial(gotexts.supervised, job, now, limits, pause, executor))
         if monotonic() - started > TURN:
             return
 
@@ -136,7 +145,7 @@ def prepare(request: Tree, _: wire.WorkerLimits) -> Iterator[Any]:
 
         cel.compile("''.matches('')", {})  # regular expressions with it
     else:
-        from manager.render import gotexts
+        from manager.render import gogroup, gotexts  # noqa: F401 - gogroup is imported only to load it
 
         gotexts.PARSED.template("", "")
     return iter(())

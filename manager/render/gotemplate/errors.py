@@ -34,6 +34,10 @@ class CallError(Exception):
         self.message = message
 
 
+class NeedsClock(CallError):
+    """A function needs the time or random values, and the execution has none."""
+
+
 class Exceeded(Exception):
     """More steps, output, depth or size than a template may have."""
 
@@ -42,4 +46,4 @@ class Exceeded(Exception):
         self.message = message
 
 
-__all__ = ["CallError", "Exceeded", "TemplateError"]
+__all__ = ["CallError", "Exceeded", "NeedsClock", "TemplateError"]

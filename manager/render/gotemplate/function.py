@@ -6,7 +6,7 @@ from datetime import datetime
 from typing import Any, Final
 
 from manager.render.gotemplate.bounds import ExecutionBudget
-from manager.render.gotemplate.errors import CallError
+from manager.render.gotemplate.errors import NeedsClock
 
 VALUE: Final = "reflect.Value"
 """The type of a parameter that takes anything as it is: nil stays nil, and what is missing stays missing.
@@ -26,14 +26,14 @@ class CallContext:
     def now(self) -> datetime:
         """The time, with its zone. Raises CallError where templates have none."""
         if self.time is None:
-            raise CallError("the time is not available here")
+            raise NeedsClock("the time is not available here")
         self.budget.repeatable = False
         return self.time
 
     def source(self) -> Callable[[int], bytes]:
         """The source of random bytes. Raises CallError where templates have none, and nothing random may be made."""
         if self.random is None:
-            raise CallError("random values are not available here")
+            raise NeedsClock("random values are not available here")
         self.budget.repeatable = False
         return self.random
 

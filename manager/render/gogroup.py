@@ -1,0 +1,81 @@
+"""Checks and executes the `template` of a group with `engine: gotemplate`, in the worker."""
+
+import os
+import re
+from collections.abc import Iterator
+from datetime import datetime
+
+from apis.problems import Invalid
+from apis.reasons import Reason
+from apis.suggest import did_you_mean
+from manager.render import gotexts, wire
+from manager.render.gotemplate import capsule, sprig
+from manager.render.gotemplate.bounds import ExecutionBudget
+from manager.render.gotemplate.errors import NeedsClock, TemplateError
+from manager.render.gotemplate.function import Functions
+from manager.render.gotemplate.lexer import TokenKind, tokens
+from manager.render.group import NEEDS_CONDITION
+from manager.render.tree import Tree
+
+FUNCTIONS: Functions = {**gotexts.ALL, **capsule.FUNCTIONS}
+
+CLOCKED = frozenset(
+    {"now", "ago", "shuffle", "uuidv4", "bcrypt", "htpasswd", "encryptAES"}
+    | {name for name in FUNCTIONS if name.startswith(("rand", "gen"))}
+)
+"""The functions that always use the time or random values. Others, such as `date`, fail when they try to."""
+
+ROOT_NAMES = ("tenant", "namespace", "replications")
+
+_NAME = "template"
+_PARSED = gotexts.Parsed(functions=FUNCTIONS)
+
+
+def check(group: Tree) -> Iterator[Invalid]:
+    """The problems of the template that can be found without data."""
+    place, source = f"{group['path']}.template", group["gotemplate"]
+    for position, index in enumerate(group["indexes"]):
+        if index in ROOT_NAMES:
+            message = f"`.{index}` is predefined in a Go template: choose another name"
+            yield Invalid(Reason.RENDER_FAILED, f"{group['path']}.context.resources[{position}].index: {message}")
+    try:
+        _PARSED.parse(_NAME, source)
+    except TemplateError as error:
+        yield Invalid(Reason.RENDER_FAILED, _message(error, place, secret="Secret" in source))
+        return
+    for token in () if group["clocked"] else tokens(source):
+        if token.kind is TokenKind.IDENTIFIER and token.text in CLOCKED:
+            yield Invalid(Reason.RENDER_FAILED, f"{place}, line {token.line}: `{token.text}` {NEEDS_CONDITION}")
+            return
+
+
+def execute(job: Tree, now: datetime, limits: wire.WorkerLimits, budget: ExecutionBudget) -> Tree:
+    """Like `gotexts.execute`, with the functions and options of a group. The job's name is the field path of the template."""
+    options = job["group"]
+    clock = {"now": now, "random": os.urandom} if options["clocked"] else {}
+    try:
+        template = _PARSED.parse(_NAME, job["text"])
+        return gotexts.run(template, job["data"], limits, budget, missingkey=options["missing_key"], **clock)
+    except TemplateError as error:
+        raise gotexts.problem_of(error, _message(error, job["name"], secret=job["secret"] or "Secret" in job["text"])) from None
+
+
+def _message(error: TemplateError, place: str, *, secret: bool) -> str:
+    """Go's message, with the position in the form that Jinja2 errors have. With `secret`, it quotes no value and no literal."""
+    text = re.sub(rf'^template: {_NAME}[:\d]* (?:executing "{_NAME}" )?', "", error.safe if secret else error.message)
+    if unknown := re.fullmatch(r'function "(\w+)" not defined', text):
+        text = f"there is no function `{unknown[1]}`: {_instead_of(unknown[1])}"
+    elif secret:
+        # The patterns accept an open end, because a long action is cut off in a message.
+        text = re.sub(r'(for key "\w+"$)|"(?:\\.|[^"\\])*"?|`[^`]*`?', lambda found: found[1] or '"..."', text)
+    if isinstance(error.__cause__, NeedsClock):
+        text += f": this call {NEEDS_CONDITION}"
+    return f"{place}, line {error.line}: {text}" if error.line else f"{place}: {text}"
+
+
+def _instead_of(name: str) -> str:
+    if name in ROOT_NAMES:
+        return f"in a Go template, write `.{name}.metadata.name`"
+    if reason := sprig.ABSENT.get(name) or sprig.ABSENT.get(name.lower()):
+        return f"it {reason}, which templates may not do: read the value from an object in context.resources"
+    return did_you_mean(name, FUNCTIONS) or "see the functions of Go templates in the template reference"
