@@ -18,7 +18,7 @@ from manager.render.pool import Renderer
 from manager.render.requests import query_problem
 from policy.plan.hints import Finding, copy_finding, query_finding
 from policy.ssa.payload import digest_of
-from policy.tenancy import Tenancy, Unit, check_reference
+from policy.tenancy import Tenancy, TenantSource, Unit, check_reference
 
 
 @dataclass(frozen=True, slots=True)
@@ -210,7 +210,10 @@ class _Shared:
         found: Manifest = {"parent": self.parent}
         if unit.tenant:
             if unit.tenant not in self.tenants:
-                self.tenants[unit.tenant] = visible(tenancy.tenants[unit.tenant])
+                tenant = tenancy.tenants[unit.tenant]
+                # Capsule publishes the resolved owners and classes of a Tenant only in its status.
+                status = {"status": tenant.get("status") or {}} if tenancy.source is TenantSource.CAPSULE else {}
+                self.tenants[unit.tenant] = visible(tenant) | status
             found["tenant"] = self.tenants[unit.tenant]
         if unit.namespace:
             found["namespace"] = visible(tenancy.namespaces[unit.namespace])
