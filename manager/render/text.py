@@ -159,7 +159,7 @@ def scalar(text: str) -> Any:
     if text[0] not in "0123456789+-.":
         return text
     digits = text.replace("_", "") if text[0] != "." else text
-    if _INTEGER.fullmatch(digits):
+    if _INTEGER.fullmatch(digits) and len(digits.lstrip("+-0")) < 1000:  # Python refuses to convert thousands of digits
         number = _integer(digits)
         if -(1 << 63) <= number < 1 << 64:
             return number
