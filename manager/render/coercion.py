@@ -21,6 +21,7 @@ from apis.problems import Gone, Invalid, Problem, Unavailable
 from apis.reasons import Reason
 from manager import processes
 from manager.render import wire
+from manager.render.gosyntax import CONVERTER
 from manager.render.nullable import is_nullable, null_paths, nullable_tree
 
 if TYPE_CHECKING:  # the models behind them are nothing that the child process needs
@@ -190,7 +191,7 @@ def _refuse_object(manifest: "Manifest", path: "Path", source: str) -> None:
         if not isinstance(value, dict):
             return
         field = "".join(f".{part}" if str(part).isidentifier() else f"[{part}]" for part in path)
-        remedy = "did you mean `namespace.metadata.name` or `tenant.metadata.name`?"
+        remedy = f"did you mean `namespace.metadata.name` or `tenant.metadata.name`? {CONVERTER}"
         raise Invalid(Reason.RENDER_FAILED, f"{source}{field}: the template returns a whole object, not a string: {remedy}")
 
 

@@ -60,6 +60,12 @@ OTHERWISE = {
 }
 """What to use for names that no filter replaces."""
 
+CONVERTER = "If this is a placeholder of Capsule, convert the manifest with `copyhold import capsule`"
+"""The remedy for `{{tenant.name}}` and `{{namespace}}`."""
+
+_NOT_GO = "templates are Jinja2, not Go templates"
+_GO_ENGINE = "Go syntax works only in the field `template` with `engine: gotemplate`, and not in permit templates"
+
 _OPERATORS = {"eq": "==", "ne": "!=", "lt": "<", "le": "<=", "gt": ">", "ge": ">=", "and": "and", "or": "or", "add": "+"}
 _STATEMENTS = {"end": "{% endif %}` or `{% endfor %}", "else": "{% else %}", "range": "{% for item in items %}"}
 
@@ -75,19 +81,22 @@ def advice(source: str, line: int, variables: frozenset[str], literal: str) -> s
         return ""
     if "||" in action or "request.object" in action:
         return "templates are Jinja2, not JMESPath: write `{{ namespace.metadata.labels['example.com/key'] | default('x') }}`"
-    head = "templates are Jinja2, not Go templates"
     if _PROMETHEUS.search(action):
-        return f"{head}, and this looks like a template for Prometheus or Alertmanager: {literal}"
+        return f"{_NOT_GO}, and this looks like a template for Prometheus or Alertmanager: {literal}"
+    return f"{_translation(action, variables, literal)}; {_GO_ENGINE}"
+
+
+def _translation(action: str, variables: frozenset[str], literal: str) -> str:
     if _HELM.search(action):
-        return f"{head}, and Helm's values and includes do not exist here: use {', '.join(sorted(variables))}; {literal}"
+        return f"{_NOT_GO}, and Helm's values and includes do not exist here: use {', '.join(sorted(variables))}; {literal}"
     try:
         written = _statement(action)
     except (_Untranslatable, IndexError):  # IndexError: the action ends too early
         if function := next((word for word in _TOKEN.findall(action) if word in OTHERWISE), None):
-            return f"{head}: in place of `{function}`, use {OTHERWISE[function]}"
-        return f"{head}: write `{{{{ a.b | filter(argument) }}}}`, `{{% if a %}}` and `{{% for x in a %}}`; {literal}"
+            return f"{_NOT_GO}: in place of `{function}`, use {OTHERWISE[function]}"
+        return f"{_NOT_GO}: write `{{{{ a.b | filter(argument) }}}}`, `{{% if a %}}` and `{{% for x in a %}}`; {literal}"
     roots = set(re.findall(r"(?<![\w)\]])\$?\.(\w+)", re.sub(_STRING, "", action)))
-    return f"{head}: write `{written}`" + (f"; {literal}" if roots - variables else "")
+    return f"{_NOT_GO}: write `{written}`" + (f"; {literal}" if roots - variables else "")
 
 
 def _action_in(source: str, line: int) -> str | None:

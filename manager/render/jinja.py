@@ -448,7 +448,10 @@ def _whole_object(source: str, line: int) -> str:
 def name_advice(source: str) -> str:
     """The remedy if the text has `{{namespace}}` or the like, which is a name in Capsule, and otherwise ""."""
     found = re.search(r"\{\{-?\s*(namespace|tenant|parent)\s*-?\}\}", source)
-    return f"`{found[1]}` is a whole object, not a string: did you mean `{found[1]}.metadata.name`?" if found else ""
+    if found is None:
+        return ""
+    converter = f" {gosyntax.CONVERTER}." if found[1] == "namespace" else ""
+    return f"`{found[1]}` is a whole object, not a string: did you mean `{found[1]}.metadata.name`?{converter}"
 
 
 def unknown_variables(source: str, names: frozenset[str], indexes: Sequence[str]) -> list[Failed]:

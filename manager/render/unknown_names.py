@@ -62,7 +62,8 @@ def unknown_variable(name: str, source: str, indexes: Iterable[str] = ()) -> str
     """The message for a name that is no variable or function. `indexes` are those of the group's context."""
     head = f"`{name}` is not defined"
     if name in _ABSENT:
-        return f"{head}: {_ABSENT[name]}"
+        is_placeholder = re.search(rf"\{{\{{\s*(?={name})(?:tenant\.name|namespace)\s*\}}\}}", source)
+        return f"{head}: {_ABSENT[name]}" + (f". {gosyntax.CONVERTER}" if is_placeholder else "")
     if name in indexes:
         return f"{head}: did you mean `context.{name}`?"
     if re.search(rf"\.\w+[-/](?:\w+[-/])*{re.escape(name)}\b", source):
@@ -109,7 +110,7 @@ def unknown_field(name: Step, owner: Any, used: Sequence[Access], variables: Map
         advice = advice.replace(
             _OPTIONAL, f"if it is optional, use `is defined`, or write `{_written(steps)}.get({name!r}, {{}})`"
         )
-    return f"{head}: {advice}"
+    return f"{head}: {advice}" + (f" {gosyntax.CONVERTER}" if (*steps, name) == ("tenant", "name") else "")
 
 
 def _walk(variables: Mapping[str, Any], steps: tuple[Step, ...]) -> list[Any]:

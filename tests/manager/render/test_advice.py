@@ -119,6 +119,14 @@ def test_rendering_suggests_the_fix(text: str, advice: str) -> None:
     assert advice in failure(targets=[config(a=text)])
 
 
+@pytest.mark.parametrize("variables", [VARIABLES, {}], ids=["scope Namespace", "scope None"])
+@pytest.mark.parametrize("text", ["{{tenant.name}}", "a-{{ tenant.name }}", "{{namespace}}", "a-{{ namespace }}"])
+def test_a_placeholder_of_capsule_names_the_converter(text: str, variables: dict[str, Any]) -> None:
+    """The rest of such a manifest needs to be converted too."""
+    with pytest.raises(Invalid, match="`copyhold import capsule`"):
+        render(group(targets=[config() | {"metadata": {"name": text}}]), **variables)
+
+
 def test_a_loop_without_a_document_separator_is_explained() -> None:
     """YAML reads the manifests as one map with duplicate keys."""
     assert "start each manifest with a line `---`" in failure(template="{% for _ in [1, 2] %}\nkind: A\n{% endfor %}")
