@@ -90,7 +90,7 @@ class ResourceGroup(Ruled):
         Rule(
             "!has(self.missingKey) || (has(self.engine) && self.engine == 'gotemplate')",
             "missingKey applies only to Go templates: set engine: gotemplate, or remove missingKey",
-            lambda self: "missing_key" not in self.model_fields_set or self.engine is Engine.GOTEMPLATE,
+            lambda self: self.missing_key is None or self.engine is Engine.GOTEMPLATE,
             ("missingKey",),
             "FieldValueForbidden",
         ),
@@ -108,7 +108,7 @@ class ResourceGroup(Ruled):
     """`jinja` (the default): the strings of this group are Jinja2 templates. `none`: they are applied as they are written. Use
     `none` for alert rules, dashboards and scripts that contain `{{`. `gotemplate`: `template` is a Go template, and the other
     strings are Jinja2 templates. Permit templates cannot use `gotemplate`."""
-    missing_key: Annotated[OnMissingKey, UNSTORED_DEFAULT] = OnMissingKey.ZERO
+    missing_key: OnMissingKey | None = None
     """What a Go template does with a missing key. `zero` (the default): the key has no value, and reading a field of it fails.
     `invalid`: its fields have no value either. `error`: rendering fails. Requires `engine: gotemplate`."""
     context: Context | None = None
@@ -138,6 +138,6 @@ class ResourceGroup(Ruled):
             labels=extra.labels,
             annotations=extra.annotations,
             engine=self.engine,
-            missing_key=self.missing_key,
+            missing_key=self.missing_key or OnMissingKey.ZERO,
             namespace_names=None if self.namespace_names is None else self.namespace_names.lower(),
         )

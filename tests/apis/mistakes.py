@@ -105,6 +105,8 @@ MISTAKES = (
     Mistake("a group with empty copies", _group("namespacedItems", []), "spec.resources[0].namespacedItems", "at least 1"),
     Mistake("an empty template", _group("template", ""), "spec.resources[0].template", "omit the field"),
     Mistake("a blank template", _group("template", " \n"), "spec.resources[0].template", "omit the field"),
+    Mistake("gotemplate without a template", _group("engine", "gotemplate"), "spec.resources[0].engine", "add a template"),
+    Mistake("missingKey with Jinja2", _group("missingKey", "zero"), "spec.resources[0].missingKey", "set engine: gotemplate"),
     Mistake("a template that is a map", _group("template", {}), "spec.resources[0].template", "must be a string"),
     Mistake("a group name with a blank", _group("name", "my group"), "spec.resources[0].name", "must match"),
     Mistake(
