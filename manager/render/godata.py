@@ -21,7 +21,7 @@ class GoJobs:
         if group.engine is not Engine.GOTEMPLATE:
             return None
         data: Manifest = {index: self._list(found) for index, found in variables["context"].items() if found}
-        unit = {name: self._object(variables[name]) for name in ("tenant", "namespace") if name in variables}
+        unit: Manifest = {name: self._object(variables[name]) for name in ("tenant", "namespace") if name in variables}
         data |= unit or {"tenant": _NO_TENANT}
         data["replications"] = {"metadata": self._object(variables["parent"])["metadata"]}
         options = GroupOptions(group.missing_key, clocked=group.policy.condition is not None)

@@ -10,8 +10,9 @@ from typing import Any, Final
 
 from manager.render import text as yaml_reader
 from manager.render.gotemplate.bounds import LONGEST, NESTED, ExecutionBudget
-from manager.render.gotemplate.errors import CallError, Exceeded
-from manager.render.gotemplate.value import MISSING, Named, Object, encoded, scalar
+from manager.render.gotemplate.errors import Exceeded
+from manager.render.gotemplate.sprig.objects import JsonObject
+from manager.render.gotemplate.value import MISSING, NamedInt, Object, encoded, scalar
 
 _INDENT: Final = 4
 _LONGEST_KEY: Final = 128  # bytes; a longer key is written after `?`
@@ -88,7 +89,8 @@ def _rank(common: str, rest: str) -> tuple[Any, ...]:
         return (1 if common[-1:].isdecimal() else 3, rest[0])
     digits = rest[: len(rest) - len(rest.lstrip("0123456789"))]
     continued = common.rstrip("0")[-1:].isdecimal()  # leading zeros count in the middle of a number
-    return (2, int(f"{continued:d}{digits[:64]}"), len(digits), rest[0])
+    number = (int(f"{continued:d}{digits}"[-64:]) + (1 << 63)) % (1 << 64)  # in the order of an int64 that overflows
+    return (2, number, len(digits), rest[0])
 
 
 def _scalar(budget: ExecutionBudget, value: Any, indent: int) -> str:
@@ -97,8 +99,10 @@ def _scalar(budget: ExecutionBudget, value: Any, indent: int) -> str:
         return _string(value, " " * indent)
     if isinstance(value, list | dict):
         return "[]" if isinstance(value, list) else "{}"
-    if isinstance(value, Named):
-        raise CallError(f"cannot write a {value.gotype} as YAML: convert it to a string first")
+    if isinstance(value, JsonObject):  # a time or a version
+        return str(value.json())
+    if isinstance(value, NamedInt) and value.gotype != "time.Duration":  # a month or a weekday
+        value = int(value)
     written = "null" if value is None or value is MISSING else scalar(value)
     return _NOT_FINITE.get(written, written)
 
