@@ -7,6 +7,7 @@ from fnmatch import fnmatchcase, translate
 from functools import cache
 from typing import Any
 
+from apis import capsule
 from apis.meta import GROUP, Manifest
 from policy.kube.cluster_objects import IN_EVERY_NAMESPACE
 from policy.ssa.paths import parse
@@ -92,6 +93,7 @@ RULES = (
     CopyRule("Tanka and Skaffold", keys=("tanka.dev/environment", "skaffold.dev/run-id")),
     CopyRule("Operator Lifecycle Manager", keys=("olm.owner*", "olm.managed", "operators.coreos.com/*")),
     CopyRule("Velero", keys=("velero.io/backup-name", "velero.io/restore-name")),
+    CopyRule("Capsule", keys=(*capsule.MEMBER_LABELS, *capsule.REPLICATION_LABELS, capsule.LEGACY_LABEL)),
     CopyRule("External Secrets Operator", keys=("reconcile.external-secrets.io/*",)),
     CopyRule(
         "Other replication tools",

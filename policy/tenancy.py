@@ -12,6 +12,7 @@ from apis.intent import Group, Intent, ScopeKind
 from apis.meta import TENANT_LABEL, Manifest
 from apis.problems import Blocked, Forbidden, Gone, Invalid, Problem, Unavailable
 from apis.reasons import Reason
+from apis.record import SHARED
 from apis.selector import Selector
 
 NAME_LABEL = "kubernetes.io/metadata.name"
@@ -66,6 +67,7 @@ class Tenancy:
     system: frozenset[str] | None = field(default=None, compare=False)
     selected: dict[Selector | None, tuple[str, ...]] | None = field(default=None, compare=False)
     source: TenantSource = field(default=TenantSource.COPYHOLD, kw_only=True)
+    has_capsule: bool = field(default=False, kw_only=True, compare=False)  # some namespace has Capsule's tenant label
     unknown: str = field(default="", kw_only=True)  # why the Tenants cannot be listed, and the remedy
 
     def members(self, tenant: str) -> tuple[str, ...]:
@@ -123,10 +125,9 @@ def tenancy(tenants: Iterable[tuple[Manifest, Selector]], namespaces: Iterable[M
     )
 
 
-def owner_reference(tenant: Manifest) -> Manifest:
-    """The owner reference that Capsule sets on the namespaces of a Tenant."""
-    metadata = tenant["metadata"]
-    return {"apiVersion": capsule.API_VERSION, "kind": "Tenant", "name": metadata["name"], "uid": metadata.get("uid")}
+def is_capsule_tenant(manifest: Manifest) -> bool:
+    """Whether an object is a Capsule Tenant, or an owner reference names one."""
+    return manifest.get("kind") == "Tenant" and str(manifest.get("apiVersion")).startswith(f"{capsule.GROUP}/")
 
 
 def is_owned_by(namespace: Manifest, tenant: Manifest) -> bool:
@@ -137,7 +138,8 @@ def is_owned_by(namespace: Manifest, tenant: Manifest) -> bool:
 
 def as_member(namespace: Manifest, tenant: Manifest) -> Manifest:
     """The namespace with the owner reference that Capsule's admission would add."""
-    references = [*(namespace["metadata"].get("ownerReferences") or ()), owner_reference(tenant)]
+    owner = {"apiVersion": capsule.API_VERSION, "kind": "Tenant", **{key: tenant["metadata"][key] for key in ("name", "uid")}}
+    references = [*(one for one in namespace["metadata"].get("ownerReferences") or () if not is_capsule_tenant(one)), owner]
     return namespace | {"metadata": namespace["metadata"] | {"ownerReferences": references}}
 
 
@@ -150,7 +152,14 @@ def why_unknown(problem: Problem | None) -> str:
             cause = f"Copyhold may not read {CAPSULE_CRD}: grant it get, list and watch"
         case _:
             cause = f"{CAPSULE_CRD} cannot be listed ({problem or 'no response yet'}): check the API server and Capsule"
-    return f"the tenants are unknown, so nothing is applied or pruned for them: {cause}"
+    return f"the tenants are unknown, so their targets are not pruned: {cause}"
+
+
+def lacks_tenant(world: Tenancy, unit: str) -> bool:
+    """Whether the templates of a unit may have been rendered without their Tenant, because the tenants are unknown."""
+    if not world.unknown:
+        return False
+    return unit == SHARED or (unit in world.namespaces and capsule.TENANT_LABEL in labels_of(world.namespaces[unit]))
 
 
 def labels_of(manifest: Manifest) -> Mapping[str, str]:

@@ -3,6 +3,7 @@
 from bisect import bisect_left, insort
 from collections.abc import Iterable
 
+from apis import capsule
 from apis.meta import Manifest
 from apis.selector import Selector
 from policy.indexes import Index, Label, label_terms, selector_terms
@@ -19,6 +20,7 @@ class TenancyIndex:
         self._unclear: set[str] = set()
         self._namespaces: dict[str, Manifest] = {}
         self._system: set[str] = set()
+        self._of_capsule: set[str] = set()
         self._tenants_by_selector: Index[Label] = Index()
         self._namespaces_by_label: Index[Label] = Index()
         self._owner: dict[str, str] = {}
@@ -37,6 +39,9 @@ class TenancyIndex:
             self._namespaces[name] = manifest
             if name.startswith(SYSTEM_PREFIX):
                 self._system.add(name)
+        self._of_capsule.discard(name)
+        if manifest and capsule.TENANT_LABEL in labels_of(manifest):
+            self._of_capsule.add(name)
         self._namespaces_by_label.put(name, label_terms(labels_of(manifest)) if manifest else ())
         self._assign(name)
 
@@ -89,6 +94,7 @@ class TenancyIndex:
                 frozenset(self._system),
                 self._selected,
                 source=self._source,
+                has_capsule=bool(self._of_capsule),
                 unknown=unknown,
             )
         return self._snapshot

@@ -19,6 +19,7 @@ from manager.reconcile.plan_context import PlanRequest
 from manager.reconcile.planner import propose_nothing
 from manager.reconcile.state import WHOLE, ParentState
 from policy.kube.timestamps import format_time
+from policy.plan.cordon import cordon
 from policy.plan.left_behind import describe, release_command
 
 _TRANSIENT = frozenset({Reason.UNAVAILABLE, Reason.STALE})
@@ -39,6 +40,9 @@ async def finalize(ctx: ReconcileContext, state: ParentState, hooks: Hooks, save
         return Result(finished=True)
     result = await hooks.finalize(ctx, state, partial(save, working=True))
     result.merge(await give_up_without_account(ctx, state))
+    if problem := cordon(state.parent, state.parent.namespace, ctx.scheduler.plan_context(state.parent).tenancy):
+        await save(hold=problem)
+        return result
     if state.records or library:
         await save()
     return result if state.records else await finish(ctx, state)

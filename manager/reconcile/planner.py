@@ -4,7 +4,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 
-from apis.intent import CALLER, Deletion, Identity, Intent
+from apis.intent import CALLER, Deletion, Identity, Intent, ScopeKind
 from apis.kind import EVERY, Parent, parents
 from apis.meta import CONFIRM_PRUNE, Key, Manifest
 from apis.problems import Forbidden, Invalid, Problem
@@ -19,6 +19,7 @@ from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Inputs, Source
 from policy.account import Accounts, account
 from policy.plan.apply_condition import uses_now
+from policy.plan.cordon import cordon, unless_cordoned
 from policy.plan.decide import Item, Owner, decide
 from policy.plan.deletion import blocked_by
 from policy.plan.former_hooks import sparing_hooks
@@ -31,7 +32,7 @@ from policy.plan.succession import extends, succeeds
 from policy.record_index import RecordIndex, indexed
 from policy.ssa.ownership import Live, observe
 from policy.ssa.payload import Desired
-from policy.tenancy import WITH_TENANTS, Selection, Tenancy, Unit, is_outside, select, served_labels, terminating
+from policy.tenancy import WITH_TENANTS, Selection, Tenancy, Unit, is_outside, lacks_tenant, select, served_labels, terminating
 
 CONDITION_PERIOD = 60.0
 """Seconds after which a condition that uses `now` is evaluated again."""
@@ -82,6 +83,8 @@ async def propose(
     final = templates is not None and templates.may_freeze(parent, intent)
     owner = replace(owner_of(parent, identity, plan_ctx.accounts), final=final)
     selection = select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved)
+    if (problem := cordon(parent, parent.namespace, plan_ctx.tenancy)) and parent.kind.finalizer not in parent.finalizers:
+        raise problem  # the finalizer must be added before the first write
     actor = Actor(identity, parent.uid)
     common = request.pinned.reads if request.pinned else request.batch
     inputs = Inputs(plan_ctx.reader, plan_ctx.renderer, parent, intent, plan_ctx.tenancy, actor, plan_ctx.note, common=common)
@@ -96,7 +99,7 @@ async def propose(
     last_chance = rendering.desired.keys() & records.keys() if final else set()
     request = replace(request, frozen=frozen, fresh=request.fresh | last_chance)
     items = await _items(plan_ctx, parent, intent, rendering, records, request, actor)
-    decided = [decide(item, owner) async for item in paced(items)]
+    decided = [unless_cordoned(decide(item, owner), parent, plan_ctx.tenancy) async for item in paced(items)]
     decided, wait = await_restore(decided, parent, plan_ctx.tenancy.namespaces, request.now)
     decisions = in_apply_order(decided, temporary=owner.temporary)
     limited = _within_budget(Plan(owner, decisions), parent, records, request)
@@ -179,7 +182,8 @@ async def propose_nothing(plan_ctx: PlanContext, parent: Parent, records: Mappin
     items = await gathered(_leaving(live_reader, parent, record, known=True, request=request) for record in wanted)
     if owner.temporary:
         items = [await with_successor(plan_ctx, parent, item, request.now) for item in items]
-    decisions = in_apply_order([decide(item, owner) async for item in paced(items)], temporary=owner.temporary)
+    decided = [unless_cordoned(decide(item, owner), parent, plan_ctx.tenancy) async for item in paced(items)]
+    decisions = in_apply_order(decided, temporary=owner.temporary)
     return Proposal(Plan(owner, decisions), identity)
 
 
@@ -286,6 +290,8 @@ async def _items(
 def _is_known(record: Record, rendering: Rendering, intent: Intent, plan_ctx: PlanContext) -> bool:
     """Whether the target is certainly no longer rendered. That is unknown after an error in its unit or in a Tenant."""
     if plan_ctx.tenancy.unclear and intent.scope.kind in WITH_TENANTS:
+        return False
+    if intent.scope.kind == ScopeKind.ALL_NAMESPACES and lacks_tenant(plan_ctx.tenancy, record.unit):
         return False
     return not rendering.unknown if record.unit == SHARED else record.unit not in rendering.unknown
 

@@ -9,11 +9,14 @@ from apis.intent import Family, Group, Intent, Query, ScopeKind
 from apis.meta import TENANT_LABEL
 from policy.kube.conditions import cut
 from policy.tenancy import (
+    CAPSULE_MEMBER,
     SYSTEM_PREFIX,
     UNCLEAR,
+    USE_CAPSULE,
     WITH_TENANTS,
     Selection,
     Tenancy,
+    TenantSource,
     exact_names,
     in_scope,
     matches,
@@ -29,8 +32,6 @@ MAX_QUOTE = 120
 
 BUILT_IN = frozenset({"kube-system", "kube-public", "kube-node-lease"})
 """The reserved namespaces that every cluster has."""
-
-_ASSIGN = f"add namespaces to a Tenant (by default with the label {TENANT_LABEL}=<tenant>), or set spec.scope: AllNamespaces"
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,13 +54,14 @@ def scope_hints(
     if intent.family is not Family.NATIVE or kind == ScopeKind.NONE:
         return ScopeHints()
     unclear = (UNCLEAR,) if world.unclear and kind in WITH_TENANTS else ()
+    unclear = (world.unknown,) if world.unknown else unclear
     if kind in WITH_TENANTS and not selection.tenants:
-        return ScopeHints((*unclear, _no_tenant(intent, world)))
+        return ScopeHints((*unclear, _no_tenant(intent, world) + _or_capsule(world)))
     if kind == ScopeKind.TENANT:
         return ScopeHints(unclear)
     scope = _Scope(intent, world, selection, reserved)
     if not selection.units and not scope.withheld and not intent.scope.home:
-        empty = f"the selected Tenants have no namespaces ({_listed(selection.tenants)}): {_ASSIGN}"
+        empty = f"the selected Tenants have no namespaces ({_listed(selection.tenants)}): {_assign(world)}"
         return ScopeHints((*unclear, empty if selection.tenants else "no namespace exists: create one"))
     groups = intent.groups
     return ScopeHints(
@@ -69,11 +71,22 @@ def scope_hints(
     )
 
 
+def _or_capsule(world: Tenancy) -> str:
+    return f"; {USE_CAPSULE}" if world.has_capsule and world.source is TenantSource.COPYHOLD else ""
+
+
+def _assign(world: Tenancy) -> str:
+    capsule = world.source is TenantSource.CAPSULE
+    how = f"they need {CAPSULE_MEMBER}" if capsule else f"by default with the label {TENANT_LABEL}=<tenant>"
+    return f"add namespaces to a Tenant ({how}), or set spec.scope: AllNamespaces{_or_capsule(world)}"
+
+
 def _no_tenant(intent: Intent, world: Tenancy) -> str:
+    noun = "Capsule Tenant" if world.source is TenantSource.CAPSULE else "Tenant"
     if any(not terminating(tenant) for tenant in world.tenants.values()):
-        return f"spec.tenantSelector {_quoted(intent.scope.tenants)} matches no Tenant: correct it, or label a Tenant"
+        return f"spec.tenantSelector {_quoted(intent.scope.tenants)} matches no {noun}: correct it, or label a Tenant"
     other = "AllNamespaces" if intent.scope.kind == ScopeKind.NAMESPACE else "None"
-    return f"no Tenant exists, and scope {intent.scope.kind} serves only Tenants: create a Tenant, or set spec.scope: {other}"
+    return f"no {noun} exists, and scope {intent.scope.kind} serves only Tenants: create a Tenant, or set spec.scope: {other}"
 
 
 class _Scope:
@@ -103,7 +116,7 @@ class _Scope:
             return f"matches no namespace of Tenant {self._selection.tenants[0]}: correct it"
         found = sorted(name for name, each in self._world.namespaces.items() if not terminating(each) and matches(group, each))
         if free := [name for name in found if name not in self._world.owner]:
-            return f"matches namespaces without a Tenant ({_listed(free)}), which are not served: {_ASSIGN}"
+            return f"matches namespaces without a Tenant ({_listed(free)}), which are not served: {_assign(self._world)}"
         if found:
             return f"matches only namespaces of Tenants that are not selected ({_listed(found)}): check spec.tenantSelector"
         return "matches no namespace: correct it, or create a namespace that matches"
@@ -112,7 +125,7 @@ class _Scope:
         if self._intent.scope.home:
             return f"are not in Tenant {self._selection.tenants[0]}: correct the names"
         if self._intent.scope.kind == ScopeKind.NAMESPACE and any(name in self._world.namespaces for name in names):
-            return f"are not in a selected Tenant: {_ASSIGN}"
+            return f"are not in a selected Tenant: {_assign(self._world)}"
         return "do not exist: correct the names, or create the namespaces"
 
     def expected(self, group: Group) -> frozenset[str]:

@@ -76,13 +76,15 @@ def unready_units(
 ) -> dict[str, Unready]:
     """The units that are not Ready, and why. `problems` are those of rendering, by unit.
 
-    The `delayed` targets are about to be removed. That may be the fix, so their earlier failures do not count.
+    The `delayed` targets are about to be removed. That may be the fix, so their earlier failures do not count. A namespace
+    can stay cordoned for weeks, so no wave waits for it.
     """
-    unready = {one.unit: Unready.NOT_YET for key in leaving if (one := records[key]).reason not in _PRUNED and one.unit != SHARED}
+    done = _PRUNED | {Reason.NAMESPACE_CORDONED}
+    unready = {one.unit: Unready.NOT_YET for key in leaving if (one := records[key]).reason not in done and one.unit != SHARED}
     failed = (
         (one.unit, Reason.PROGRESSING if one.reason == Reason.UNHEALTHY and one.unit in recovering else one.reason)
         for key, one in records.failed.items()
-        if key not in delayed and one.reason != Reason.ROLLOUT_PENDING
+        if key not in delayed and one.reason not in (Reason.ROLLOUT_PENDING, Reason.NAMESPACE_CORDONED)
     )
     for unit, reason in (*failed, *problems):
         unready[unit] = max(unready.get(unit, Unready.NOT_YET), _PASSING.get(reason, Unready.FAILED))

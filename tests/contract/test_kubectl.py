@@ -237,8 +237,8 @@ STORIES: dict[str, list[str]] = {
     "custom kinds": [
         "api-resources --api-group=copyhold.dev",
         "explain globaltenantresource.spec",
-        "explain tenant.spec.namespaceSelector --recursive",
-        "explain tenant.nothing",
+        "explain ten.spec.namespaceSelector --recursive",
+        "explain ten.nothing",
         "apply -f tenant.yaml",
         "apply -f tenant.yaml",
         "get tenant.copyhold.dev {name}",
@@ -273,7 +273,7 @@ AWAITED = {
     "auth can-i get nodes --as=bob-{name}": "yes",
     "create configmap late --from-literal=a=1 -n {name}": "not found",
     "explain globaltenantresource.spec": "FIELDS",
-    "explain tenant.spec.namespaceSelector --recursive": "FIELDS",
+    "explain ten.spec.namespaceSelector --recursive": "FIELDS",
 }
 """Commands that a server answers from what it learns by watch: each is repeated until its output matches."""
 

@@ -6,6 +6,7 @@ from typing import Any, cast
 
 import pytest
 
+from apis import capsule
 from apis.kind import Parent, find
 from apis.meta import FINALIZER, GROUP, TENANT_LABEL, Key, Manifest
 from apis.problems import Blocked
@@ -23,6 +24,7 @@ from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Source
 from manager.reconcile.state import LastPlan, ParentState
 from policy.ssa.ownership import Live
+from policy.tenancy import TenantSource, as_member
 from tests.support.build import FIELDS, OTHER, hold, live, parent, record, want
 from tests.support.objects import Objects
 
@@ -529,6 +531,18 @@ async def test_a_source_wakes_who_read_it(source: Source, namespace: str, expect
     there.triggers.read_by("two", [(EACH, frozenset({"solar-dev"}))])
     there.triggers.source(source, namespace)
     assert await there.woken() == expected
+
+
+async def test_the_status_of_a_capsule_tenant_queues_only_its_namespaces() -> None:
+    """Capsule writes the status for each new namespace, often while the reconcile for that namespace is running."""
+    there, solar = scene(one := selecting("one")), tenant("solar")
+    there.state.tenant_source = TenantSource.CAPSULE
+    there.places(spaces={"a": as_member(space("a", labels={capsule.TENANT_LABEL: "solar"}), solar)}, tenants={"solar": solar})
+    there.parent_state(one, covered=1)
+    await there.queue.take()
+    there.places(tenants={"solar": solar | {"status": {"size": 1}}})
+    there.queue.done("one")
+    assert await there.woken() == {"one": {"a"}}
 
 
 async def test_a_source_that_begins_to_be_watched_is_looked_at_once_more() -> None:

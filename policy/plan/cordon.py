@@ -1,0 +1,29 @@
+"""Postpones the writes to namespaces that Capsule has cordoned, because its webhook would refuse them."""
+
+from apis import capsule
+from apis.intent import Family
+from apis.kind import Parent
+from apis.problems import Blocked
+from apis.reasons import Reason
+from policy.plan.decide import Decision, Verb
+from policy.tenancy import Tenancy, TenantSource, labels_of, terminating
+
+
+def cordon(parent: Parent, namespace: str, world: Tenancy) -> Blocked | None:
+    """Why a tenant resource must not write in this namespace, or None. A label must never stop the revocation of a permit."""
+    if world.source is not TenantSource.CAPSULE or parent.kind.gated or parent.kind.family is not Family.NATIVE:
+        return None
+    found = world.namespaces.get(namespace)
+    labels = labels_of(found) if found and not terminating(found) else {}
+    if labels.get(capsule.CORDONED_LABEL) != "true" or capsule.TENANT_LABEL not in labels:
+        return None
+    message = f"namespace {namespace} is cordoned by Capsule ({capsule.CORDONED_LABEL}=true): uncordon its Tenant to continue"
+    return Blocked(Reason.NAMESPACE_CORDONED, message)
+
+
+def unless_cordoned(decision: Decision, parent: Parent, world: Tenancy) -> Decision:
+    """Turn a write in a cordoned namespace into Skip NamespaceCordoned."""
+    problem = cordon(parent, decision.key.namespace, world) if decision.writes else None
+    if problem is None:
+        return decision
+    return Decision(decision.item, Verb.SKIP, problem.reason, problem.message, decision.created)
