@@ -39,6 +39,10 @@ defaultServiceAccount:
   # An existing ServiceAccount to use instead, as NAMESPACE/NAME.
   existing: ""
 
+# Whose Tenants to use: copyhold or capsule. With capsule, the controller can read Capsule's Tenants, and ignores Copyhold's.
+# If you change the value, Copyhold prunes the targets in namespaces that are no longer in a selected Tenant.
+tenants: copyhold
+
 # The API groups of Stakater's Template Operator to serve: stakater-v1, stakater-legacy, stakater-v2.
 # The controller does not start while Template Operator itself is running.
 families: []

@@ -159,6 +159,7 @@ async def replica(settings: Settings) -> AsyncIterator["asyncio.Future[None]"]:
                 kinds=settings.kinds,
                 keeps=settings.keeps,
                 account_grace=settings.account_grace,
+                tenants=settings.tenants,
             ),
             elector=electing.holder,
             observer=build_observer(recorder, metrics, TemplateMetrics(metrics.registry, settings.families)),

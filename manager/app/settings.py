@@ -12,6 +12,7 @@ from policy.account import Accounts, by_family
 from policy.chart_addresses import Network
 from policy.election.leases import Terms
 from policy.plan.backoff import ACCOUNT_GRACE
+from policy.tenancy import TenantSource
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,6 +52,7 @@ class Settings:
     account_grace: float = ACCOUNT_GRACE
     notification_secrets: tuple[str, ...] = ()
     terms: Terms = field(default_factory=Terms)
+    tenants: TenantSource = TenantSource.COPYHOLD
 
     @property
     def accounts(self) -> Accounts:

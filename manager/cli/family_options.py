@@ -1,4 +1,4 @@
-"""Command-line options for the Template Operator API groups."""
+"""Command-line options for the Template Operator API groups, and for Capsule's Tenants."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ if TYPE_CHECKING:
     from apis.intent import Family
     from apis.kind import Kind
     from policy.chart_addresses import Network
+    from policy.tenancy import TenantSource
 
 FAMILIES = ("stakater-legacy", "stakater-v1", "stakater-v2")
 """The values of `apis.intent.Family` that can be enabled. That module is too slow to import for `--help`."""
@@ -34,6 +35,19 @@ def _networks(context: click.Context, param: click.Parameter, words: tuple[str, 
         raise click.BadParameter(f"{error}: write an address, or a network such as 10.0.0.0/8", context, param) from error
 
 
+def _tenants(_context: click.Context, _param: click.Parameter, word: str | None) -> TenantSource | None:
+    """None without the flag, so that an example folder can choose."""
+    from policy.tenancy import TenantSource
+
+    return TenantSource(word) if word else None
+
+
+tenants_option = click.option(
+    "--tenants",
+    type=click.Choice(["copyhold", "capsule"]),
+    callback=_tenants,
+    help="Use the Tenants of Copyhold or those of Capsule. Default: copyhold.",
+)
 family_option = click.option(
     "--family",
     "families",

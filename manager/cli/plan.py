@@ -36,6 +36,7 @@ from manager.cli.family_options import (
     template_account_option,
     template_steps_option,
     template_v2_account_option,
+    tenants_option,
 )
 from manager.render.wire import TEMPLATE_STEPS, WorkerLimits
 
@@ -47,6 +48,7 @@ if TYPE_CHECKING:
     from manager.render.pool import Renderer
     from policy.account import Accounts
     from policy.chart_addresses import Network
+    from policy.tenancy import TenantSource
 
 F = TypeVar("F", bound=Callable[..., Any])
 
@@ -73,7 +75,8 @@ def source_options(command: F) -> F:
     """Add the options from which a `PlanSources` is built."""
     cluster = (files_option, kubeconfig_option, context_option, default_account_option, allowed_accounts_option, namespace_option)
     charts = (helm_option, chart_addresses_option, digest_mismatch_option)
-    for option in reversed((*cluster, template_account_option, template_v2_account_option, template_steps_option, *charts)):
+    templates = (template_account_option, template_v2_account_option, template_steps_option)
+    for option in reversed((*cluster, tenants_option, *templates, *charts)):
         command = option(command)
     return command
 
@@ -96,6 +99,14 @@ class PlanSources:
     render_only: bool = False
     allow_chart_digest_mismatch: bool = False
     max_template_steps: int = TEMPLATE_STEPS
+    tenants: TenantSource | None = None
+
+    @property
+    def tenant_source(self) -> TenantSource:
+        """Whose Tenants are used. Without the flag, an example folder can state it."""
+        from manager.examples.load import example_tenants
+
+        return self.tenants or example_tenants(self.paths)
 
     @property
     def accounts(self) -> Accounts:
@@ -152,7 +163,9 @@ async def looking(view: PlanSources, progress: Callable[[str], None], *, needs_p
         charts = Charts(view.helm, allowed=view.chart_addresses, allow_digest_mismatch=view.allow_chart_digest_mismatch)
         stack.push_async_callback(charts.close)
         names = parent_names(found) if view.render_only else ()
-        yield Planner(reader, renderer, schemas, view.accounts, preview, datetime.now(UTC), progress, charts, names)
+        yield Planner(
+            reader, renderer, schemas, view.accounts, preview, datetime.now(UTC), progress, charts, names, view.tenant_source
+        )
 
 
 def _read(view: PlanSources, *, needs_parent: bool) -> list[Found]:
@@ -168,9 +181,7 @@ def _read(view: PlanSources, *, needs_parent: bool) -> list[Found]:
     check_fields(found)
     names = ", ".join(map(name_of, view.paths))
     parents = [(item, kind) for item, kind in copyhold_objects(found) if kind.lower is not None]
-    for item in found:
-        if item.manifest["apiVersion"].startswith("capsule.clastix.io/") and item.manifest["kind"] == "Tenant":
-            say(f"copyhold: note: {item.where}: Copyhold ignores Capsule's Tenants, and selects only those of copyhold.dev")
+    _note_ignored_tenants(found, view.tenant_source)
     if view.paths and not found:
         raise Invalid(Reason.INVALID, f"{names}: contains no Kubernetes objects: check the path, or the command that wrote it")
     if view.offline and not parents:
@@ -183,6 +194,15 @@ def _read(view: PlanSources, *, needs_parent: bool) -> list[Found]:
     for note in offline_notes(found) if view.offline else ():
         say(f"copyhold: note: {note}")
     return found
+
+
+def _note_ignored_tenants(found: Sequence[Found], used: TenantSource) -> None:
+    from apis import capsule
+    from apis.meta import GROUP, Ref
+
+    other, group = ("copyhold", GROUP) if used == "capsule" else ("capsule", capsule.GROUP)
+    if item := next((item for item in found if Ref.of(item.manifest).key[:2] == (group, "Tenant")), None):
+        say(f"copyhold: note: {item.where}: the Tenants of {group} are ignored: to use them, set --tenants {other}")
 
 
 async def _check_permit_templates(found: Sequence[Found], renderer: Renderer) -> None:

@@ -30,6 +30,7 @@ from manager.cli.family_options import (
     template_account_option,
     template_steps_option,
     template_v2_account_option,
+    tenants_option,
 )
 from policy.plan.backoff import ACCOUNT_GRACE
 
@@ -85,6 +86,7 @@ def _address() -> str:
     help="Reconcile only the parents of this KIND, KIND.GROUP or API group. Can be repeated. Controllers with different kinds can"
     " run side by side, but two of them must not share a kind. Default: all kinds.",
 )
+@tenants_option
 @family_option
 @take_over_option
 @template_account_option
@@ -223,7 +225,9 @@ def run(
     from manager.stakater.environment import switches
     from manager.telemetry.log import configure
     from policy.election.leases import Terms
+    from policy.tenancy import TenantSource
 
+    given["tenants"] = given.get("tenants") or TenantSource.COPYHOLD
     try:
         given["terms"] = Terms.of(given.pop("lease_duration"), given.pop("renew_deadline"), given.pop("retry_period"))
     except ValueError as error:

@@ -21,10 +21,11 @@ from manager.cli.common import say
 from manager.embedded import kubeconfig
 from manager.embedded.cluster import Embedded
 from manager.embedded.storage.journal import InUse
-from manager.examples.load import Load, load
+from manager.examples.load import Load, example_tenants, load
 from manager.render.wire import TEMPLATE_STEPS
 from policy.account import Accounts, by_family
 from policy.chart_addresses import Network
+from policy.tenancy import TenantSource
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,6 +45,7 @@ class UpSettings:
     chart_addresses: tuple[Network, ...] = ()
     allow_chart_digest_mismatch: bool = False
     max_template_steps: int = TEMPLATE_STEPS
+    tenants: TenantSource | None = None
 
     @property
     def accounts(self) -> Accounts:
@@ -90,7 +92,8 @@ async def _work(settings: UpSettings, loaded: Load, place: Path) -> None:
         )
         try:
             accounts = replace(settings.accounts, families={**loaded.accounts, **settings.accounts.families})
-            options = Options(accounts, families=settings.families | loaded.families)
+            tenants = settings.tenants or example_tenants(settings.load)
+            options = Options(accounts, families=settings.families | loaded.families, tenants=tenants)
             head = f"{_export(place)}   {cluster.url}"
             await live(head, where, options, [loaded.setup], charts, settings.max_template_steps)
         finally:

@@ -23,6 +23,7 @@ from manager.cli.common import say
 from manager.cli.up_dashboard import ActivityLine, Watcher, board, rows
 from manager.controller.controller import Options
 from manager.dryrun.folder import declared_kinds, is_crd
+from manager.examples.capsule import admitted, with_tenants_first
 from manager.examples.example import Setup
 from manager.install.installer import install
 from manager.kube.client import ApiCluster
@@ -36,6 +37,7 @@ from manager.telemetry.events import EventType, Notice, Recorder
 from manager.telemetry.metrics import Metrics
 from manager.transport.client import Client
 from manager.transport.endpoint import Endpoint
+from policy.tenancy import TenantSource
 
 MANAGER = "copyhold-up"
 """The field manager of what is loaded."""
@@ -77,7 +79,7 @@ async def live(
             max_template_steps=max_template_steps,
         )
         async with in_process(wiring) as controller:
-            await _together(recorder.run(), view.show(controller), _load(DynamicClient(cluster), setups))
+            await _together(recorder.run(), view.show(controller), _load(DynamicClient(cluster), setups, options.tenants))
     finally:
         await client.close(1.0)
 
@@ -113,15 +115,20 @@ def _heard(watcher: Watcher, recorder: Recorder) -> Callable[[Manifest, Manifest
     return transition
 
 
-async def _load(client: DynamicClient, setups: Iterable[Setup]) -> None:
+async def _load(client: DynamicClient, setups: Iterable[Setup], tenants: TenantSource) -> None:
     """Apply the objects in order, and overwrite existing ones. An error names the file and the line."""
-    for setup in setups:
+
+    async def apply(manifest: Manifest, where: str, *, awaited: bool) -> None:
+        await _apply(client, await admitted(client, manifest) if capsule else manifest, where, awaited=awaited)
+
+    capsule = tenants is TenantSource.CAPSULE
+    for setup in [await with_tenants_first(client, each) for each in setups] if capsule else setups:
         declared = {(each.api_version, each.kind) for each in declared_kinds(filter(is_crd, setup.objects))}
         for manifest in setup.objects:
             ref = Ref.of(manifest)
             where = setup.places.get(ref.key, str(ref))
             try:
-                await with_retries(partial(_apply, client, manifest, where, awaited=(ref.api_version, ref.kind) in declared))
+                await with_retries(partial(apply, manifest, where, awaited=(ref.api_version, ref.kind) in declared))
             except Problem as problem:
                 raise Invalid(problem.reason, f"{where}: cannot be applied: {problem}") from problem
 

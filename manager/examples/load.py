@@ -12,9 +12,11 @@ from apis.reasons import Reason
 from manager.dryrun.files import name_of, read_text
 from manager.dryrun.manifests import Found, Skipped, is_script, scan
 from manager.examples.example import CLUSTER, EXPECT, PARENT, Setup, accounts_of, script
+from manager.examples.script import Script
 from manager.inspect.inputs import check_served, copyhold_objects
 from policy.plan.order import rank
 from policy.ssa.payload import SERVER_SET
+from policy.tenancy import TenantSource
 
 SHOWN = 10
 """How many skipped files are named in one note."""
@@ -58,8 +60,18 @@ def load(paths: Sequence[str]) -> Load:
 
 def example_accounts(paths: Iterable[str]) -> dict[Family, Identity]:
     """The ServiceAccounts for Templates that the example folders among these paths name. Raises Invalid."""
+    return {family: account for each in _scripts(paths) for family, account in accounts_of(each).items()}
+
+
+def example_tenants(paths: Iterable[str]) -> TenantSource:
+    """Capsule, if an example folder among these paths uses its Tenants. Raises Invalid."""
+    capsule = any(each.tenants is TenantSource.CAPSULE for each in _scripts(paths))
+    return TenantSource.CAPSULE if capsule else TenantSource.COPYHOLD
+
+
+def _scripts(paths: Iterable[str]) -> list[Script]:
     files = [str(file) for path in paths if (file := Path(path, EXPECT)).is_file() and is_script(file)]
-    return {family: account for file in files for family, account in accounts_of(script(file, read_text(file))).items()}
+    return [script(file, read_text(file)) for file in files]
 
 
 def _step_files(expect: Path) -> Iterator[Path]:

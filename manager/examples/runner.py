@@ -26,6 +26,7 @@ from manager.app.local_webhook import LOOPBACK, LocalWebhook, wait_for_webhook
 from manager.controller.cache import Cache
 from manager.controller.controller import Options
 from manager.examples.ask import ask
+from manager.examples.capsule import admitted, with_tenants_first
 from manager.examples.checker import ExampleChecker
 from manager.examples.elector import ExampleElector
 from manager.examples.example import CLUSTER, Example
@@ -40,6 +41,7 @@ from manager.transport.client import Client
 from manager.transport.endpoint import Endpoint
 from policy.account import Accounts
 from policy.chart_addresses import Network
+from policy.tenancy import TenantSource
 
 AGES = timedelta(days=36500)
 """The time after which no record of a permit is kept any more."""
@@ -101,11 +103,12 @@ class RunOptions:
     warn: Callable[[str], None] | None = None  # receives each warning of the API server once
     leaving: float = field(kw_only=True)
     max_template_steps: int = field(default=TEMPLATE_STEPS, kw_only=True)
+    tenants: TenantSource | None = field(default=None, kw_only=True)  # None means those that the example states
 
     def options(self, example: Example) -> Options:
         """For the manager."""
         accounts = Accounts(self.default_account, self.namespace, families={**example.accounts, **self.accounts})
-        return Options(accounts, families=example.families)
+        return Options(accounts, families=example.families, tenants=self.tenants or example.script.tenants)
 
 
 async def run(
@@ -168,6 +171,7 @@ class _Runner:
         self.cluster = ApiCluster(client, warn=self.run_options.warn)
         self.client = DynamicClient(self.cluster)
         options = self.run_options.options(self.example)
+        self.capsule = options.tenants is TenantSource.CAPSULE
         namespace, allowed = self.run_options.namespace, options.accounts.nameable
         if self.run_options.keep:
             await install(self.cluster, namespace=namespace, allowed=allowed, families=self.example.families)
@@ -194,7 +198,8 @@ class _Runner:
         for role in self.example.setup.roles:
             if not await self._there(Ref.of(role)):
                 await self._put(role)
-        for manifest in self.example.setup.cluster:
+        setup = await with_tenants_first(self.client, self.example.setup) if self.capsule else self.example.setup
+        for manifest in setup.cluster:
             await self._put(manifest)
         if webhook is not None:
             await wait_for_webhook(self.client, self.example.namespaces[0])
@@ -231,7 +236,13 @@ class _Runner:
 
     async def _apply(self, manifest: Manifest, client: DynamicClient, *, manager: str = "", force: bool = False) -> None:
         self.made.setdefault(Ref.of(manifest).key, Ref.of(manifest))
-        await client.apply(manifest, manager=manager, force=force)
+        await client.apply(await self._admitted(manifest), manager=manager, force=force)
+
+    async def _edit(self, patch: Manifest, client: DynamicClient, manager: str) -> None:
+        await client.edit(await self._admitted(patch), manager=manager)
+
+    async def _admitted(self, manifest: Manifest) -> Manifest:
+        return await admitted(self.client, manifest) if self.capsule else manifest
 
     # The steps.
 
@@ -255,8 +266,7 @@ class _Runner:
             phase, wanted = step.transition
             return [lambda: ask(client, phase, wanted, self.clock(), manager=step.manager)]
         if step.edit is not None:
-            patch = step.edit
-            return [lambda: client.edit(patch, manager=step.manager)]
+            return [partial(self._edit, step.edit, client, step.manager)]
         if step.delete:
             return [lambda ref=place.ref: client.delete(ref) for place in step.delete]  # type: ignore[misc]
         how = partial(self._apply, client=client, manager=step.manager, force=step.force)

@@ -9,6 +9,7 @@ from apis.copyhold.duration import validate_duration, validate_extended
 from apis.copyhold.permitstatus import Phase
 from apis.copyhold.resourcepermit import KIND
 from apis.meta import GROUP, Manifest, Model, Ref, split_api_version
+from policy.tenancy import TenantSource
 
 WITHIN = "20s"
 """How long an expectation may take to come true, unless it says otherwise."""
@@ -235,4 +236,5 @@ class Script(Model):
     title: str = ""
     template_service_account: Acting = ""
     template_v2_service_account: Acting = ""
+    tenants: TenantSource = TenantSource.COPYHOLD
     steps: Annotated[tuple[ScriptStep, ...], Field(min_length=1)]

@@ -94,7 +94,7 @@ EVERY = ["stakater-v1", "stakater-legacy", "stakater-v2"]
     [
         pytest.param([], [], id="native"),
         pytest.param(["stakater-legacy"], ["stakater-legacy", "account"], id="legacy"),
-        pytest.param(["stakater-v2"], ["stakater-v2"], id="v2"),
+        pytest.param(["stakater-v2"], ["stakater-v2", "capsule"], id="v2 and Capsule's Tenants"),
         pytest.param(EVERY, ["stakater-v1", "stakater-legacy", "account", "stakater-v2"], id="every family"),
     ],
 )
@@ -104,7 +104,8 @@ def test_the_chart_and_the_kustomize_base_are_the_same_manager(
     """Object by object, but for the namespace, the definitions, hooks and the labels that are Helm's own."""
     base = {key(each): each for each in built(kubectl, tmp_path, components) if each["kind"] != "Namespace"}
     chart = {}
-    for each in helm.rendered({"crds": {"install": False}, "families": families}):
+    tenants = {"tenants": "capsule"} if "capsule" in components else {}
+    for each in helm.rendered({"crds": {"install": False}, "families": families, **tenants}):
         if is_hook(each):
             continue
         for label in HELMS_OWN:

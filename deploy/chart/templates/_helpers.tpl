@@ -106,6 +106,9 @@ The arguments of the controller, as a JSON list.
 {{- if (.Values.charts | default dict).allowDigestMismatch -}}
 {{- $args = append $args "--allow-chart-digest-mismatch" -}}
 {{- end -}}
+{{- if eq (toString .Values.tenants) "capsule" -}}
+{{- $args = append $args "--tenants=capsule" -}}
+{{- end -}}
 {{- range .Values.families -}}
 {{- $args = append $args (printf "--family=%s" .) -}}
 {{- end -}}

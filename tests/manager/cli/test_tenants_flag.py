@@ -1,0 +1,64 @@
+"""The commands use Capsule's Tenants from files, which have no UIDs."""
+
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from manager.cli.commands import main
+
+CLUSTER = """
+{apiVersion: v1, kind: Namespace, metadata: {name: dev, labels: {capsule.clastix.io/tenant: solar}}}
+---
+{apiVersion: capsule.clastix.io/v1beta2, kind: Tenant, metadata: {name: solar}, status: {state: Active}}
+---
+{apiVersion: v1, kind: ServiceAccount, metadata: {name: writer, namespace: dev}}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {name: writer, namespace: dev}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: cluster-admin}
+subjects: [{kind: ServiceAccount, name: writer, namespace: dev}]
+"""
+PARENT = """
+apiVersion: copyhold.dev/v1alpha1
+kind: GlobalTenantResource
+metadata: {name: state}
+spec:
+  serviceAccount: {name: writer, namespace: dev}
+  resources:
+  - targets: [{apiVersion: v1, kind: ConfigMap, metadata: {name: x}, data: {state: "{{ tenant.status.state }}"}}]
+"""
+EXPECT = """
+tenants: capsule
+steps:
+- expect:
+    objects: {apiVersion: v1, kind: ConfigMap, metadata: {name: x, namespace: dev}, data: {state: Active}}
+"""
+EXPORTED = CLUSTER.replace("name: dev,", "name: dev, uid: a,").replace("name: solar", "name: solar, uid: b")
+
+
+@pytest.mark.parametrize(
+    ("cluster", "flags", "code", "text"),
+    [
+        pytest.param(CLUSTER, ["--tenants", "capsule"], 2, "dev/x", id="the label is enough"),
+        pytest.param(EXPORTED, ["--tenants", "capsule"], 0, "an owner reference", id="with UIDs it is not"),
+        pytest.param(CLUSTER, [], 0, "run Copyhold with --tenants capsule", id="without the flag"),
+    ],
+)
+def test_plan_from_files(cluster: str, flags: list[str], code: int, text: str) -> None:
+    """An empty plan names what is missing."""
+    result = CliRunner().invoke(main, ["plan", "-f", "-", *flags], input=f"{cluster}---{PARENT}")
+    assert (result.exit_code, text in result.output) == (code, True), result.output
+
+
+@pytest.mark.parametrize(
+    "command", [pytest.param(["test"], marks=pytest.mark.soak), ["render", "-f"]], ids=lambda words: words[0]
+)
+def test_an_example_folder_states_its_tenants(tmp_path: Path, command: list[str]) -> None:
+    """It needs no CRD, no owner reference and no flag."""
+    (tmp_path / "cluster").mkdir()
+    for name, text in (("cluster/all.yaml", CLUSTER), ("parent.yaml", PARENT), ("expect.yaml", EXPECT)):
+        (tmp_path / name).write_text(text)
+    result = CliRunner().invoke(main, [*command, str(tmp_path)])
+    assert result.exit_code == 0, result.output
