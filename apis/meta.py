@@ -26,6 +26,7 @@ FINALIZER = f"{GROUP}/cleanup"
 TENANT_LABEL = f"{GROUP}/tenant"
 CONFIRM_PRUNE = f"{GROUP}/confirm-prune"
 RESUME_ROLLOUT = f"{GROUP}/resume-rollout"
+SUCCEEDS = f"{GROUP}/succeeds"
 PARENT_EXTRA = f"{GROUP}/parent"
 
 

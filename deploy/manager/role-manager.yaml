@@ -40,6 +40,10 @@ rules:
 - apiGroups: [templates.stakater.com, tenantoperator.stakater.com, templates.v2.stakater.com]
   resources: [templateinstances, clustertemplateinstances, templategroupinstances]
   verbs: [get, list, watch]
+# A hand-over from Capsule reads which objects the replication has created.
+- apiGroups: [capsule.clastix.io]
+  resources: [globaltenantresources, tenantresources]
+  verbs: [get]
 # `records` is not a real resource. An admission policy requires this permission for writing a status or a TargetRecord.
 - apiGroups: [copyhold.dev]
   resources: [records]

@@ -104,7 +104,7 @@ class DryRun:
         assert desired is not None  # noqa: S101 - the table applies only what is desired
         resource, key, actor = resource_of(desired), decision.key, actor_for(owner)
         before = await self._cluster.get(resource, key.namespace, key.name, actor=actor) if decision.item.live else None
-        if before is not None and (decision.former or as_sole_owner(decision, owner, before) != before):
+        if before is not None and (decision.former or decision.remark or as_sole_owner(decision, owner, before) != before):
             return _simulated(decision, owner, before)  # the patch that precedes the apply has no dry run
         try:
             writing = _writing(decision, owner, before, await stored_entries(self._cluster, owner, decision, before or {}))

@@ -8,6 +8,7 @@ from sys import intern
 
 import orjson
 
+from apis.meta import Manifest
 from apis.problems import Blocked, Conflict, Forbidden, Gone, Invalid, Problem, Stale, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
@@ -36,6 +37,7 @@ from policy.ssa.entries import pinned
 from policy.ssa.merge_lists import leave
 from policy.ssa.ownership import Live, field_manager, is_library, observe, orphan_patch, without_owner
 from policy.ssa.payload import identity_only, marks_only
+from policy.ssa.predecessor import without_predecessor
 
 MAX_CONCURRENT_WRITES = 24
 """Concurrent requests for targets. More do not make a kube-apiserver faster."""
@@ -232,7 +234,18 @@ async def _write(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
         raise Stale(f"{decision.key} already exists") from problem
     if applied.created and not options.holds():
         return await _undo(options, owner, decision, observe(applied.object))
-    return _written(options, owner, decision, observe(applied.object))
+    return _written(options, owner, decision, await _inherited(options, owner, decision, applied.object))
+
+
+async def _inherited(options: ExecuteOptions, owner: Owner, decision: Decision, applied: Manifest) -> Live:
+    """Remove the metadata of a Capsule predecessor. It follows the apply, so that one of the two protections is always there."""
+    predecessor, key = owner.predecessor, decision.key
+    if predecessor is None or not predecessor.has_applied(key, decision.item.live):
+        return observe(applied)
+    if operations := without_predecessor(applied, predecessor.prefix, owner.manager if decision.remark else ""):
+        resource, actor = resource_for(decision), actor_for(owner)
+        applied = await options.cluster.json_patch(resource, key.namespace, key.name, operations, actor=actor)
+    return observe(applied)
 
 
 async def _join(options: ExecuteOptions, owner: Owner, decision: Decision, problem: Conflict) -> Outcome:
@@ -366,11 +379,11 @@ async def _remark(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
     applied = await options.cluster.apply(
         resource_for(decision), key.namespace, key.name, orjson.dumps(body), manager=manager, force=True, actor=actor
     )
-    after = observe(applied.object)
+    after = await _inherited(options, owner, decision, applied.object)
     record = settle(replace(decision, item=replace(decision.item, live=after)), owner)
     mine = after.held_by(owner.manager)
     if record is not None and mine is not None:
-        record = replace(record, fields=mine.fields, account=owner.account)
+        record = replace(record, fields=mine.fields, account=owner.account, created=decision.created)
     return Outcome(decision, record, live=after, wrote=True)
 
 

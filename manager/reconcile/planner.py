@@ -15,6 +15,7 @@ from manager.pacing import gathered, paced
 from manager.reconcile.desired import Rendering, render
 from manager.reconcile.live import LiveReader, resource_of
 from manager.reconcile.plan_context import PlanContext, PlanRequest, UnitProblem
+from manager.reconcile.predecessor import read_predecessor
 from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Inputs, Source
 from policy.account import Accounts, account
@@ -81,7 +82,8 @@ async def propose(
     identity = account(intent, parent.namespace, plan_ctx.accounts)
     templates = plan_ctx.instances if intent.instance is not None else None
     final = templates is not None and templates.may_freeze(parent, intent)
-    owner = replace(owner_of(parent, identity, plan_ctx.accounts), final=final)
+    predecessor = await read_predecessor(plan_ctx.reader, parent)
+    owner = replace(owner_of(parent, identity, plan_ctx.accounts), final=final, predecessor=predecessor)
     selection = select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved)
     if (problem := cordon(parent, parent.namespace, plan_ctx.tenancy)) and parent.kind.finalizer not in parent.finalizers:
         raise problem  # the finalizer must be added before the first write
@@ -97,7 +99,8 @@ async def propose(
         return Proposal(Plan(owner, ()), narrow=True)
     rendering.desired = _as_shared(rendering.desired, records, frozen, whole=request.units is None)
     last_chance = rendering.desired.keys() & records.keys() if final else set()
-    request = replace(request, frozen=frozen, fresh=request.fresh | last_chance)
+    inherited = rendering.desired if predecessor else ()  # the index does not show Capsule's field managers
+    request = replace(request, frozen=frozen, fresh=request.fresh.union(last_chance, inherited))
     items = await _items(plan_ctx, parent, intent, rendering, records, request, actor)
     decided = [unless_cordoned(decide(item, owner), parent, plan_ctx.tenancy) async for item in paced(items)]
     decided, wait = await_restore(decided, parent, plan_ctx.tenancy.namespaces, request.now)

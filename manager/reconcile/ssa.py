@@ -213,13 +213,16 @@ async def dry_run(cluster: Cluster, owner: Owner, decision: Decision) -> None:
 
 
 async def send_apply(cluster: Cluster, owner: Owner, writing: PreparedApply, *, dry_run: bool = False) -> Applied:
-    """Apply, and force it if only merged lists conflict. The body is then pinned, so that no other field can be affected."""
+    """Apply, and force it if only merged lists or a predecessor conflict. The body is then pinned, to affect nothing else."""
     try:
         return await _apply(cluster, owner, writing.decision, writing.body, dry_run=dry_run)
     except Conflict as problem:
-        if writing.merged.isdisjoint(problem.fields):
+        others = {field: manager for field, manager in problem.fields.items() if field not in writing.merged}
+        if owner.predecessor is not None:
+            others = owner.predecessor.other_owners(others)
+        if others == problem.fields:
             raise
-        if others := {field: manager for field, manager in problem.fields.items() if field not in writing.merged}:
+        if others:
             raise Conflict(str(problem), others) from problem
     return await _apply(cluster, owner, writing.decision, writing.body, force=True, dry_run=dry_run)
 

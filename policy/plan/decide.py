@@ -8,6 +8,7 @@
 | yes, condition false | any | any | Skip ConditionNotMet (marks may change) |
 | yes, condition false | yes | restored | Adopt ConditionNotMet (marks only) |
 | yes | no | - | Create Missing; Skip Terminating for the Namespace that it was rendered for |
+| yes | yes | applied by the Capsule replication that it succeeds | Adopt Foreign; only marks if the condition is false |
 | yes | yes | restored | Apply Restored |
 | yes | yes | no | Adopt Foreign under Merge (Conflict FieldTaken); Conflict Foreign under Owner; as ours if kin created it |
 | yes | yes | yes | Apply Drifted or Changed; Conflict FieldTaken; Skip Unchanged, Terminating |
@@ -40,6 +41,7 @@ from policy.ssa.dropped import has_dropped_keys
 from policy.ssa.origin import Origin
 from policy.ssa.ownership import Holding, Live, field_manager, is_library
 from policy.ssa.payload import Desired, payload
+from policy.ssa.predecessor import Predecessor
 from policy.ssa.retention import Retention
 
 
@@ -61,11 +63,13 @@ PRUNES = frozenset({Verb.REMOVE, Verb.RELEASE, Verb.ORPHAN})
 
 
 FOREIGN = "the object exists and was not created by this parent: delete it, or set policy.creation: Merge to adopt it"
+REPLICATED = "a Capsule replication has applied the object: take it over with `copyhold import capsule --hand-over`, or delete it"
 
 TAKEN_OVER = "another instance manages the object: use another name, or delete that instance"
 """The message for an object that another parent manages through a field manager that both parents share."""
 
 _WAITING = "waiting until the object is deleted"
+_SKIPPED = "ConditionNotMet: apply skipped"
 
 UNKNOWN_POLICY = f"it is not deleted, because {DELETION_POLICY} is neither Delete nor Orphan: delete it if you do not need it"
 
@@ -94,6 +98,7 @@ class Owner:
     title: str = ""
     controller_namespace: str = ""
     blocks: frozenset[Key] = frozenset()  # the objects whose deletion waits for that of the parent
+    predecessor: Predecessor | None = None  # the Capsule replication whose targets the parent takes over
 
 
 @dataclass(frozen=True, slots=True)
@@ -164,6 +169,8 @@ def _keep(item: Item, desired: Desired, owner: Owner) -> Decision:
         return Decision(item, Verb.SKIP, Reason.TERMINATING)
     if isinstance(item.condition, Problem):
         return Decision(item, Verb.SKIP, item.condition.reason, str(item.condition))
+    if owner.predecessor and live and owner.predecessor.prefix in live.replications and not live.terminating:
+        return _inherit(item, desired, live, owner.predecessor)
     if not item.condition:
         return _hold(item, desired, owner)
     if live is None and desired.own_unit:
@@ -192,6 +199,15 @@ def _keep(item: Item, desired: Desired, owner: Owner) -> Decision:
     return _refused(item, desired, live, created=created) or changed
 
 
+def _inherit(item: Item, desired: Desired, live: Live, predecessor: Predecessor) -> Decision:
+    """Take over a target of a Capsule replication. Without its status, `Owner` shows that it could not have adopted any."""
+    listed = predecessor.targets
+    created = desired.policy.creation == Creation.OWNER if listed is None else listed.get(item.key, False)
+    if not item.condition:
+        return Decision(item, Verb.ADOPT, Reason.CONDITION_NOT_MET, _SKIPPED, created=created, remark=True)
+    return _refused(item, desired, live, created=created) or Decision(item, Verb.ADOPT, Reason.FOREIGN, created=created)
+
+
 def _refused(item: Item, desired: Desired, live: Live, *, created: bool) -> Decision | None:
     """Repeat the recorded Conflict if nothing has changed since the last attempt."""
     record = item.record
@@ -203,7 +219,7 @@ def _refused(item: Item, desired: Desired, live: Live, *, created: bool) -> Deci
 def _hold(item: Item, desired: Desired, owner: Owner) -> Decision:
     """The condition is false: leave the content alone, but keep Copyhold's labels and annotations in line with the policy."""
     live, record = item.live, item.record
-    skipped = Decision(item, Verb.SKIP, Reason.CONDITION_NOT_MET, "ConditionNotMet: apply skipped", created=_created(item, owner))
+    skipped = Decision(item, Verb.SKIP, Reason.CONDITION_NOT_MET, _SKIPPED, created=_created(item, owner))
     if live is None or live.terminating or not _ours(item, owner):
         return skipped
     mine = live.held_by(owner.manager)
@@ -234,7 +250,7 @@ def _claim(item: Item, desired: Desired, live: Live) -> Decision:
     if desired.policy.creation == Creation.MERGE:
         created = desired.write_options.take
         return _refused(item, desired, live, created=created) or Decision(item, Verb.ADOPT, Reason.FOREIGN, created=created)
-    return Decision(item, Verb.CONFLICT, Reason.FOREIGN, FOREIGN)
+    return Decision(item, Verb.CONFLICT, Reason.FOREIGN, REPLICATED if live.replications else FOREIGN)
 
 
 def _let_go(item: Item, owner: Owner) -> Decision:
@@ -346,13 +362,15 @@ def to_apply(decision: Decision, owner: Owner, *, pinned: bool) -> Manifest:
 
     `pinned` also binds it to the observed resourceVersion if the target has a condition or is adopted with `take`. Of two parents
     that share a field manager, the second then sees that the first has adopted the object. It does the same if the parent's
-    managedFields entry was just rebuilt, because a restore may overwrite that entry before the apply arrives.
+    managedFields entry was just rebuilt, because a restore may overwrite that entry before the apply arrives. During a
+    hand-over, the version limits a forced apply to the conflicts with Capsule.
     """
     desired, live = decision.item.desired, decision.item.live
     assert desired is not None  # noqa: S101 - the table applies only what is desired
     if live is None:
         return payload(desired, owner.parent, owner.account, created=decision.created, version="1", title=owner.title)
-    binding = desired.policy.condition or decision.former or (desired.write_options.take and decision.verb == Verb.ADOPT)
+    takes = desired.write_options.take and decision.verb == Verb.ADOPT
+    binding = desired.policy.condition or decision.former or takes or owner.predecessor
     version = live.version if pinned and binding else ""
     return payload(
         desired, owner.parent, owner.account, created=decision.created, uid=live.uid, version=version, title=owner.title

@@ -127,7 +127,7 @@ def reclaimed(found: Manifest, holder: str, former: str, manifest: Manifest, *, 
         if not is_own(entry, holder) and _is_predecessor(entry, former, metadata.get("labels") or {}):
             inherited = union(inherited, entry["fieldsV1"])
         elif _is_wholesale(entry, former) or (created and entry.get("manager") == UNKNOWN):
-            unknown = union(unknown, reduce(_without, keys, _minus(entry["fieldsV1"], manifest, created=created)))
+            unknown = union(unknown, reduce(_without, keys, minus(entry["fieldsV1"], manifest, created=created)))
         else:
             kept.append(entry)
     kept = granted(kept, keeper(version), unknown)
@@ -135,7 +135,7 @@ def reclaimed(found: Manifest, holder: str, former: str, manifest: Manifest, *, 
     return granted(kept, own_entry(holder, version), union(inherited, unowned))
 
 
-def _minus(fields: Manifest, manifest: Any, *, created: bool) -> Manifest:
+def minus(fields: Manifest, manifest: Any, *, created: bool) -> Manifest:
     """A field set without the fields of a manifest. In an adopted object, a list entry may be another client's, and stays."""
     rest: Manifest = {}
     for key, inner in fields.items():
@@ -144,8 +144,8 @@ def _minus(fields: Manifest, manifest: Any, *, created: bool) -> Manifest:
             rest[key] = inner
         elif key.startswith("k:") and not created:
             names = orjson.loads(key[2:])
-            rest[key] = _minus(inner, {name: value for name, value in part.items() if name not in names}, created=False)
-        elif key.startswith("f:") and (left := _minus(inner, part, created=created)).keys() - {"."}:
+            rest[key] = minus(inner, {name: value for name, value in part.items() if name not in names}, created=False)
+        elif key.startswith("f:") and (left := minus(inner, part, created=created)).keys() - {"."}:
             rest[key] = left
     return rest
 

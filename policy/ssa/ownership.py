@@ -111,6 +111,7 @@ class Live:
     unguarded: bool = False  # it has origin annotations that any user may have written
     retention: Retention = Retention.DELETE  # only v2 instances act on it
     generation: int = field(default=0, compare=False)  # only if the object was read or written; the index omits it
+    replications: tuple[str, ...] = field(default=(), compare=False)  # the same: see `replication_of`
 
     def held_by(self, manager: str) -> Holding | None:
         """The hold of this manager, if it is proven."""
@@ -136,7 +137,14 @@ def observe(manifest: Manifest) -> Live:
         unguarded=bool(unguarded(metadata)),
         retention=retention_of(metadata),
         generation=metadata.get("generation", 0),
+        replications=tuple(filter(None, map(replication_of, metadata.get("managedFields") or ()))),
     )
+
+
+def replication_of(entry: Manifest) -> str:
+    """The prefix that identifies a Capsule replication, if this is one of its Apply entries, and otherwise ""."""
+    manager: str = entry.get("manager", "")
+    return manager.partition("/")[0] if manager.endswith("/") and _applies(entry) else ""
 
 
 def controller_of(manifest: Manifest) -> Manifest | None:

@@ -1,0 +1,95 @@
+"""Recognises the objects of a Capsule replication that a parent succeeds, and removes Capsule's metadata from them.
+
+Capsule applies with field managers such as `<prefix>/<namespace>/<tenant>/<origin>/`. Only such an entry proves that an object
+belongs to a replication. Its labels could have been copied.
+"""
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from functools import reduce
+from string import ascii_lowercase, digits
+
+from apis import capsule
+from apis.meta import Key, Manifest
+from policy.ssa.entries import Entries, entries_of, granted, own_entry, pinned, replacing, union
+from policy.ssa.ownership import Live, pointer, replication_of, without_owner
+
+METADATA_MANAGER = "projectcapsule.dev/resource/controller"
+"""The field manager of Capsule's labels and owner reference."""
+
+_LABEL_VALUES = ("replications", "resources", "true")  # other controllers of Capsule use the same keys
+
+
+@dataclass(frozen=True, slots=True)
+class Predecessor:
+    """The Capsule replication that a parent succeeds."""
+
+    prefix: str
+    targets: Mapping[Key, bool] | None  # see `listed_targets`; None if the replication no longer exists
+
+    def has_applied(self, key: Key, live: Live | None) -> bool:
+        """Whether an object may have its metadata. Its entry can be missing after an apply that took all of its fields."""
+        return live is not None and (self.prefix in live.replications or key in (self.targets or ()))
+
+    def other_owners(self, conflicts: Mapping[str, str]) -> dict[str, str]:
+        """The conflicts of an apply, without this replication's field managers.
+
+        Even the same manifest conflicts with them if the server stores it differently, such as an atomic list with defaults.
+        """
+        others = {
+            field: [name for name in managers.split(", ") if not name.startswith(f"{self.prefix}/")]
+            for field, managers in conflicts.items()
+        }
+        return {field: ", ".join(names) for field, names in others.items() if names}
+
+
+def manager_prefix(namespace: str, name: str) -> str:
+    """The start of a replication's field managers: the 64-bit FNV-1a hash of its namespace and name, in base 36."""
+    data = f"{namespace or 'Cluster'}\0{name}".encode()
+    number = reduce(lambda state, byte: (state ^ byte) * 0x100000001B3 % 2**64, data, 0xCBF29CE484222325)
+    text = ""
+    while number:
+        number, digit = divmod(number, 36)
+        text = (digits + ascii_lowercase)[digit] + text
+    return text
+
+
+def listed_targets(replication: Manifest) -> dict[Key, bool]:
+    """The objects in a replication's status, and whether Capsule created each. The status lists one item for each source."""
+    found: dict[Key, bool] = {}
+    for item in (replication.get("status") or {}).get("processedItems") or ():
+        status = item.get("status") or {}
+        namespace = "" if status.get("clusterScoped") else item.get("namespace", "")
+        key = Key(item.get("group", ""), item.get("kind", ""), namespace, item.get("name", ""))
+        found[key] = found.get(key, False) or status.get("created") is True
+    return found
+
+
+def applied_entries(found: Manifest, prefix: str) -> Entries:
+    """The replication's Apply entries on a live object."""
+    return [entry for entry in entries_of(found) if replication_of(entry) == prefix]
+
+
+def applied_fields(found: Manifest, prefix: str) -> Manifest:
+    """The set of all fields that the replication has applied."""
+    return reduce(union, (entry.get("fieldsV1") or {} for entry in applied_entries(found, prefix)), {})
+
+
+def without_predecessor(found: Manifest, prefix: str, heir: str = "") -> list[Manifest]:
+    """The JSON patch that removes the replication's managedFields entries, labels and owner reference, and no other value.
+
+    `heir` is the field manager that gets the replication's fields, if it has not applied them itself.
+    """
+    metadata, applied = found["metadata"], applied_entries(found, prefix)
+    kept = [entry for entry in entries_of(found) if entry not in applied and entry.get("manager") != METADATA_MANAGER]
+    if heir and applied:
+        kept = granted(kept, own_entry(heir, applied[0]["apiVersion"]), applied_fields(found, prefix))
+    labels = (key for key in capsule.REPLICATION_LABELS if (metadata.get("labels") or {}).get(key) in _LABEL_VALUES)
+    removals = [{"op": "remove", "path": pointer(("metadata", "labels", key))} for key in labels]
+    owner = next((one["uid"] for one in metadata.get("ownerReferences") or () if _names(one, prefix)), "")
+    return pinned(found, [*replacing(found, kept), *removals, *without_owner(found, owner)])
+
+
+def _names(reference: Manifest, prefix: str) -> bool:
+    kind = reference["apiVersion"], reference["kind"]
+    return kind == (capsule.API_VERSION, "GlobalTenantResource") and manager_prefix("", reference["name"]) == prefix
