@@ -210,14 +210,20 @@ class _Shared:
         found: Manifest = {"parent": self.parent}
         if unit.tenant:
             if unit.tenant not in self.tenants:
-                tenant = tenancy.tenants[unit.tenant]
-                # Capsule publishes the resolved owners and classes of a Tenant only in its status.
-                status = {"status": tenant.get("status") or {}} if tenancy.source is TenantSource.CAPSULE else {}
-                self.tenants[unit.tenant] = visible(tenant) | status
+                self.tenants[unit.tenant] = _visible_tenant(tenancy.tenants[unit.tenant], tenancy.source)
             found["tenant"] = self.tenants[unit.tenant]
         if unit.namespace:
             found["namespace"] = visible(tenancy.namespaces[unit.namespace])
         return found
+
+
+def _visible_tenant(tenant: Manifest, source: TenantSource) -> Manifest:
+    """Capsule's generators also see the status and the resourceVersion. Every change of such a Tenant triggers a reconcile."""
+    shown = visible(tenant)
+    if source is not TenantSource.CAPSULE:
+        return shown
+    version = {"resourceVersion": tenant["metadata"]["resourceVersion"]}
+    return shown | {"metadata": shown["metadata"] | version, "status": tenant.get("status") or {}}
 
 
 @contextmanager

@@ -2,14 +2,14 @@
 
 import os
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from datetime import datetime
 
 from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.suggest import did_you_mean
 from manager.render import gotexts, wire
-from manager.render.gotemplate import capsule, sprig
+from manager.render.gotemplate import capsule, nodes, sprig
 from manager.render.gotemplate.bounds import ExecutionBudget
 from manager.render.gotemplate.errors import NeedsClock, TemplateError
 from manager.render.gotemplate.function import Functions
@@ -39,7 +39,7 @@ def check(group: Tree) -> Iterator[Invalid]:
             message = f"`.{index}` is predefined in a Go template: choose another name"
             yield Invalid(Reason.RENDER_FAILED, f"{group['path']}.context.resources[{position}].index: {message}")
     try:
-        _PARSED.parse(_NAME, source)
+        template = _PARSED.parse(_NAME, source)
     except TemplateError as error:
         yield Invalid(Reason.RENDER_FAILED, _message(error, place, secret="Secret" in source))
         return
@@ -47,6 +47,31 @@ def check(group: Tree) -> Iterator[Invalid]:
         if token.kind is TokenKind.IDENTIFIER and token.text in CLOCKED:
             yield Invalid(Reason.RENDER_FAILED, f"{place}, line {token.line}: `{token.text}` {NEEDS_CONDITION}")
             return
+    for name, count in _calls(template.trees.values()):
+        function = FUNCTIONS[name.name]
+        if count < function.least or function.most not in (None, count):
+            line, wanted = source.count("\n", 0, name.at) + 1, f"{'at least ' * bool(function.rest)}{function.least}"
+            message = f"the number of arguments for `{name}` is {count}, but must be {wanted}: check the spaces and parentheses"
+            yield Invalid(Reason.RENDER_FAILED, f"{place}, line {line}: {message}")
+            return
+
+
+def _calls(trees: Iterable[nodes.Nodes]) -> Iterator[tuple[nodes.Identifier, int]]:
+    """The function of each command, and the number of its arguments. Go checks that number only when it executes the call."""
+    waiting: list[object] = list(trees)
+    for node in waiting:
+        match node:
+            case nodes.Nodes():
+                waiting += node.nodes
+            case nodes.If() | nodes.With() | nodes.Range():
+                waiting += node.pipe, node.body, node.otherwise
+            case nodes.ActionNode(pipe=inner) | nodes.TemplateNode(pipe=inner) | nodes.ChainNode(term=inner):
+                waiting += (inner,)
+            case nodes.Pipe():
+                for position, command in enumerate(node.commands):
+                    waiting += command.args
+                    if isinstance(command.args[0], nodes.Identifier):
+                        yield command.args[0], len(command.args) - (position == 0)
 
 
 def execute(job: Tree, now: datetime, limits: wire.WorkerLimits, budget: ExecutionBudget) -> Tree:
@@ -76,6 +101,8 @@ def _message(error: TemplateError, place: str, *, secret: bool) -> str:
 def _instead_of(name: str) -> str:
     if name in ROOT_NAMES:
         return f"in a Go template, write `.{name}.metadata.name`"
+    if name.startswith("getResourceBy"):
+        return "select the object with `name` in context.resources, and read it with `first`"
     if reason := sprig.ABSENT.get(name) or sprig.ABSENT.get(name.lower()):
         return f"it {reason}, which templates may not do: read the value from an object in context.resources"
     return did_you_mean(name, FUNCTIONS) or "see the functions of Go templates in the template reference"
