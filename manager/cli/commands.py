@@ -40,7 +40,9 @@ from manager.cli.family_options import (
     template_account_option,
     template_steps_option,
     template_v2_account_option,
+    tenants_option,
 )
+from manager.cli.import_capsule import import_
 from manager.cli.init import init
 from manager.cli.permit.main import permit
 from manager.cli.plan import plan
@@ -52,6 +54,7 @@ from manager.cli.uninstall import uninstall
 if TYPE_CHECKING:
     from apis.intent import Identity
     from policy.chart_addresses import Network
+    from policy.tenancy import TenantSource
 
 
 def own_version() -> str:
@@ -226,6 +229,7 @@ def release(kind: str, name: str, namespace: str, force: bool, kubeconfig: str |
     help="Write the kubeconfig to this file. Default: a file below $XDG_RUNTIME_DIR or ~/.local/state.",
 )
 @family_option
+@tenants_option
 @template_account_option
 @template_v2_account_option
 @helm_option
@@ -286,6 +290,7 @@ def up(
 @chart_addresses_option
 @digest_mismatch_option
 @template_steps_option
+@tenants_option
 @namespace_option
 @click.option(
     "--kubeconfig",
@@ -317,6 +322,7 @@ def test(
     admission_url: str | None,
     kubeconfig: str | None,
     context: str | None,
+    tenants: TenantSource | None,
 ) -> int:
     """Test parents by running the steps in a folder's expect.yaml.
 
@@ -358,6 +364,7 @@ def test(
         say_warning,
         leaving=timeout,
         max_template_steps=max_template_steps,
+        tenants=tenants,
     )
     return in_loop(run_examples(examples, output, run_options, kubeconfig, context))
 
@@ -419,5 +426,5 @@ def cel(expression: str, assignments: tuple[str, ...], declarations: tuple[str, 
     return 0
 
 
-for command in (completion, explain, init, permit, plan, render, rollout, run, uninstall):
+for command in (completion, explain, import_, init, permit, plan, render, rollout, run, uninstall):
     main.add_command(command)

@@ -1,0 +1,32 @@
+apiVersion: copyhold.dev/v1alpha1
+kind: GlobalTenantResource
+metadata:
+  name: tenant-info
+spec:
+  tenantSelector:
+    matchLabels:
+      region: coast
+  serviceAccount:
+    name: replicator
+    namespace: replication
+  resources:
+  - policy:
+      protect: true
+    targets:
+    - apiVersion: v1
+      kind: ConfigMap
+      metadata:
+        name: tenant-info
+      data:
+        place: '{{ tenant.metadata.name }}/{{ namespace.metadata.name }}'
+  - policy:
+      protect: true
+    engine: gotemplate
+    missingKey: zero
+    template: |
+      apiVersion: v1
+      kind: ConfigMap
+      metadata:
+        name: tenant-info
+      data:
+        contact: {{ (first $.tenant.spec.owners).name | quote }}

@@ -1,0 +1,192 @@
+"""The command `copyhold import capsule`."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any
+
+import click
+
+from manager.cli.common import (
+    FILE,
+    Group,
+    account,
+    connect,
+    context_option,
+    failing_plainly,
+    in_loop,
+    kubeconfig_option,
+    plain,
+    say,
+    timeout_option,
+)
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from apis.intent import Identity
+    from manager.dryrun.manifests import Found
+    from manager.kube.interfaces import Resource
+    from manager.render.pool import Renderer
+
+
+@click.group("import", cls=Group)
+def import_() -> None:
+    """Convert the manifests of another tool, and take over its objects.
+
+    \b
+    Examples:
+      copyhold import capsule -f replications.yaml
+    """
+
+
+@dataclass(frozen=True, slots=True)
+class _Options:
+    names: tuple[str, ...]
+    paths: tuple[str, ...]
+    namespace: str
+    service_account: Identity | None
+    rbac: bool
+    rbac_only: bool
+    hand_over: bool
+    dry_run: bool
+    timeout: float
+    kubeconfig: str | None
+    context: str | None
+
+
+@import_.command()
+@click.argument("names", nargs=-1, metavar="[KIND/NAME ...]")
+@click.option(
+    "-f",
+    "--file",
+    "--filename",
+    "paths",
+    multiple=True,
+    type=FILE,
+    metavar="PATH",
+    help="A file or folder of manifests, or - for standard input. Can be repeated. With --hand-over: converted manifests that "
+    "you have edited.",
+)
+@click.option("-n", "--namespace", default="", metavar="NAMESPACE", help="Read the TenantResources of this namespace.")
+@click.option(
+    "--service-account",
+    type=account,
+    metavar="NAMESPACE/NAME",
+    help="The ServiceAccount for replications that name none. A TenantResource uses it only if it is in the same namespace.",
+)
+@click.option("--rbac", is_flag=True, help="Also print the ServiceAccounts, ClusterRoles and bindings that the parents need.")
+@click.option("--rbac-only", is_flag=True, help="Print only the objects of --rbac. Apply them before a hand-over.")
+@click.option(
+    "--hand-over",
+    multiple=True,
+    metavar="KIND/NAME",
+    help="Replace this replication in the cluster with a Copyhold parent, and keep its objects. Can be repeated.",
+)
+@click.option("--dry-run", is_flag=True, help="Run the checks of the hand-over and show its steps, but change nothing.")
+@timeout_option(120, "How long a step of the hand-over waits for Capsule or Copyhold.")
+@kubeconfig_option
+@context_option
+@failing_plainly
+def capsule(names: tuple[str, ...], hand_over: tuple[str, ...], **given: Any) -> int:
+    """Convert Capsule's GlobalTenantResources and TenantResources.
+
+    The command reads the files of -f, or else the cluster, and prints Copyhold's manifests. Other objects in the files are
+    printed unchanged. Each dropped field causes a warning. After an error, no manifest is printed. KIND/NAME selects a
+    replication in the cluster: gtr/NAME or tr/NAMESPACE/NAME.
+
+    Only --hand-over changes the cluster. Pause the tool that syncs the replication from Git first. If the hand-over is
+    interrupted, run it again.
+
+    \b
+    Examples:
+      copyhold import capsule -f replications/ --service-account platform/replicator --rbac
+      copyhold import capsule gtr/baseline --service-account platform/replicator --rbac-only
+      copyhold import capsule --hand-over gtr/baseline --service-account platform/replicator --dry-run
+
+    \b
+    Exit codes:
+      0  everything was converted or handed over
+      1  a field cannot be converted, the hand-over was refused or has stopped, or an error
+      2  wrong usage
+    """
+    from manager.render.pool import Renderer
+
+    options = _Options(names=hand_over + names, hand_over=bool(hand_over), **given)
+    if hand_over and (options.rbac or options.rbac_only):
+        raise click.UsageError("--hand-over creates no permissions: print them with --rbac-only, and apply them first")
+    if not hand_over and options.paths and (names or options.namespace):
+        raise click.UsageError("KIND/NAME and --namespace select replications in the cluster: omit them, or omit -f")
+
+    async def work() -> int:
+        renderer = Renderer()
+        try:
+            return await (_hand_over if hand_over else _convert)(options, renderer)
+        finally:
+            await renderer.close()
+
+    return in_loop(work())
+
+
+def _warn(message: str) -> None:
+    say(f"copyhold: warning: {message}")
+
+
+async def _convert(options: _Options, renderer: Renderer) -> int:
+    from manager.capsule.replications import import_all
+    from manager.cli.yaml_output import to_yaml
+
+    found, served = await _read(options)
+    result = await import_all(found, options.service_account, renderer, served if options.rbac or options.rbac_only else ())
+    for message in result.warnings:
+        _warn(message)
+    for message in result.errors:
+        say(f"copyhold: {message}")
+    if result.errors:
+        return 1
+    for manifest in ([] if options.rbac_only else result.documents) + result.rbac:
+        click.echo(f"---\n{to_yaml(manifest)}", nl=False)
+    return 0
+
+
+async def _read(options: _Options) -> tuple[Sequence[Found], Sequence[Resource]]:
+    """The objects to convert, and the known kinds."""
+    from manager.capsule import replications
+    from manager.dryrun.builtin_kinds import well_known
+    from manager.dryrun.folder import declared_kinds, is_crd
+    from manager.dryrun.manifests import Found, read
+    from manager.inspect.inputs import check_served
+
+    if options.paths:
+        found = read(options.paths)
+        check_served(definitions := [item for item in found if is_crd(item.manifest)])
+        return found, (*well_known(), *declared_kinds(item.manifest for item in definitions))
+    names = [replications.named(name, options.namespace) for name in dict.fromkeys(options.names)]
+    async with connect(options.kubeconfig, options.context, allow_as=True) as cluster:
+        parents = [] if names else await replications.list_replications(cluster, options.namespace)
+        for name in names:
+            if (parent := await replications.read(cluster, name)) is None:
+                raise replications.missing(name)
+            parents.append(parent)
+        return [Found(parent.object, "") for parent in parents], await cluster.served()
+
+
+async def _hand_over(options: _Options, renderer: Renderer) -> int:
+    from apis.kind import Parent
+    from manager.capsule.hand_over import HandOver
+    from manager.capsule.replications import named
+    from manager.dryrun.manifests import read
+    from manager.inspect.inputs import copyhold_objects
+
+    names = [named(name, options.namespace) for name in options.names]
+    edited = [Parent(kind, item.manifest) for item, kind in copyhold_objects(read(options.paths))]
+    if options.paths and not edited:
+        raise click.UsageError("with --hand-over, -f names converted manifests, but the files have none: omit -f")
+
+    def show(line: str) -> None:
+        click.echo(plain(line))
+
+    async with connect(options.kubeconfig, options.context) as cluster:
+        hand_over = HandOver(cluster, renderer, show, _warn, options.timeout, options.service_account, edited)
+        await hand_over.run(names, dry_run=options.dry_run)
+    return 0

@@ -1,0 +1,75 @@
+"""`copyhold import capsule` on files."""
+
+from pathlib import Path
+
+import pytest
+import yaml
+
+from apis.capsule import API_VERSION
+from manager.examples.catalog import root
+from tests.support.api import Manifest, ref
+from tests.support.replications import import_capsule, printed, replication
+from tests.support.stage import config_map
+
+RAW = {"rawItems": [config_map("x")]}
+ACCOUNT = {"namespace": "platform", "name": "replicator"}
+
+
+def test_all_errors_name_file_and_field_and_nothing_is_printed(tmp_path: Path) -> None:
+    """Case 8."""
+    manifests = {
+        "spec.serviceAccount": replication(RAW),
+        "spec.resources[0].namespacedItems[0].namespace": replication(
+            {"namespacedItems": [{"apiVersion": "v1", "kind": "Secret"}]}, serviceAccount=ACCOUNT
+        ),
+        "spec.resources[0].generators[0].template, line 2": replication(
+            RAW | {"generators": [{"template": '\n{{ env "A" }}'}]}, serviceAccount=ACCOUNT
+        ),
+        "spec.resources[0].generators[0].template, line 2: the number of arguments for `toYAML` is 2, but must be 1": replication(
+            {"generators": [{"template": "ääääääääääääääääääää\n{{ if 1 }}{{ 1 | or (toYAML $.a .b) }}\n\n{{ end }}"}]},
+            serviceAccount=ACCOUNT,
+        ),
+        "Capsule has no capsule.clastix.io/v1 ": replication(RAW) | {"apiVersion": "capsule.clastix.io/v1"},
+        f"Capsule has no {API_VERSION} GlobalTenantResources": replication(RAW) | {"kind": "GlobalTenantResources"},
+    }
+    for at, manifest in enumerate((*manifests.values(), replication(RAW, serviceAccount=ACCOUNT))):
+        (tmp_path / f"{at}.yaml").write_text(yaml.safe_dump(manifest))
+    result = import_capsule("-f", tmp_path)
+    assert (result.exit_code, result.stdout) == (1, "")
+    for at, (start, line) in enumerate(zip(manifests, result.stderr.splitlines(), strict=True)):
+        assert line.startswith(f"copyhold: {tmp_path}/{at}.yaml line 1: GlobalTenantResource baseline: {start}")
+
+
+def test_other_documents_pass_through() -> None:
+    """That includes Capsule's other kinds, and parents that are converted already."""
+    kinds = ("Tenant", "TenantOwner", "ResourcePool", "GlobalResourceQuota", "GlobalCustomQuota", "ResourcePermit")
+    others = [*(ref(API_VERSION, kind, "a") for kind in kinds), ref("copyhold.dev/v1alpha1", "TenantResource", "a")]
+    result = import_capsule(documents=others)
+    assert printed(result) == others
+    assert "warning: found no GlobalTenantResource" in result.stderr
+
+
+def test_the_example_is_the_output_of_the_command() -> None:
+    """The README has Capsule's manifest."""
+    folder = root() / "from-capsule"
+    source = yaml.safe_load((folder / "README.md").read_text().partition('title="capsule.yaml"\n')[2].partition("```")[0])
+    expected: list[Manifest] = [
+        one for name in ("parent.yaml", "cluster/rbac.yaml") for one in yaml.safe_load_all((folder / name).read_text())
+    ]
+    assert printed(import_capsule("--rbac", "--service-account", "replication/replicator", documents=[source])) == expected
+
+
+@pytest.mark.parametrize(
+    ("arguments", "code", "text"),
+    [
+        ("--hand-over gtr/a --rbac", 2, "--rbac-only"),
+        ("gtr/a -f a.yaml", 2, "omit -f"),
+        ("--hand-over a", 1, "write gtr/NAME or tr/NAMESPACE/NAME"),
+        ("tr/a", 1, "write gtr/NAME or tr/NAMESPACE/NAME"),
+        ("gtr/a/b", 1, "write gtr/NAME or tr/NAMESPACE/NAME"),
+    ],
+)
+def test_wrong_arguments_are_refused_before_connecting(arguments: str, code: int, text: str) -> None:
+    """The message has the remedy."""
+    result = import_capsule(*arguments.split(), "--kubeconfig", "absent")
+    assert (result.exit_code, text in result.stderr) == (code, True)

@@ -1,0 +1,71 @@
+"""A converted replication creates the objects that Capsule creates, with the permissions that `--rbac` prints."""
+
+from tests.support.api import Manifest, ref
+from tests.support.capsule import capsule_manager, capsule_tenant, member_namespace
+from tests.support.replications import create_all, import_capsule, printed, replication
+from tests.support.stage import RBAC, Stage, config_map
+
+OWNERS = """\
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: settings, namespace: elsewhere, labels: {version: "{{ .tenant.metadata.resourceVersion }}"}}
+data:
+  owners: |
+    {{- $.tenant.status.owners | toYAML | nindent 4 }}
+"""
+
+
+def apply_converted(stage: Stage, block: Manifest) -> None:
+    """Convert a replication for the Tenants of this test, and wait until it is Ready."""
+    manifest = replication(block, name=stage.name("imported"), tenantSelector={"matchLabels": {"plan": stage.mark}})
+    capsule_manager(stage)
+    output = printed(import_capsule("--rbac", "--service-account", f"{stage.home}/replicator", documents=[manifest]))
+    stage.ready(*create_all(stage, output))
+
+
+def test_placeholders_work_everywhere_with_the_printed_permissions(stage: Stage) -> None:
+    """Cases 6 and 8."""
+    metadata = {"name": "123", "labels": {"plan": stage.mark}}
+    space = member_namespace(stage, "dev", stage.create(capsule_tenant(stage) | {"metadata": metadata}))
+    stage.create(config_map(f"for-{space}", {"a": "1"}, stage.home))
+    stage.create(
+        ref("v1", "Secret", "pull", stage.home)
+        | {"metadata": {"name": "pull", "namespace": stage.home, "labels": {"for": "123"}}}
+    )
+    text = "{% x %} {# y #} ${#z} {{{% \r\n"
+    role = ref(f"{RBAC}/v1", "Role", "pods") | {"rules": [{"apiGroups": [""], "resources": ["pods"], "verbs": ["get"]}]}
+    binding = ref(f"{RBAC}/v1", "RoleBinding", "pods") | {"roleRef": {"apiGroup": RBAC, "kind": "Role", "name": "pods"}}
+    source = {"apiVersion": "v1", "namespace": stage.home}
+    block = {
+        "additionalMetadata": {"labels": {"team": "{{ tenant.name }}"}, "annotations": {"place": "{{namespace}}"}},
+        "rawItems": [
+            config_map("{{tenant.name}}-{{ namespace }}", {"{{namespace}}": "{{tenant.name}}", "text": text}),
+            role,
+            binding,
+        ],
+        "namespacedItems": [
+            source | {"kind": "ConfigMap", "name": "for-{{namespace}}"},
+            source | {"kind": "Secret", "selector": {"matchLabels": {"for": "{{tenant.name}}"}}},
+        ],
+    }
+    apply_converted(stage, block)
+    assert stage.read(config_map(f"123-{space}", namespace=space))["data"] == {space: "123", "text": text}
+    for kind, name in (("ConfigMap", f"for-{space}"), ("Secret", "pull")):
+        copy = stage.read(ref("v1", kind, name, space))["metadata"]
+        assert (copy["labels"]["team"], copy["annotations"]["place"]) == ("123", space)
+
+
+def test_a_generator_shares_an_object_and_follows_the_tenant_status(stage: Stage) -> None:
+    """Cases 9 and 11."""
+    tenant = capsule_tenant(stage, plan=stage.mark)
+    target = config_map("settings", namespace=member_namespace(stage, "dev", tenant))
+
+    def set_owner(name: str) -> None:
+        stage.api.merge_patch(tenant, {"status": {"owners": [{"name": name, "kind": "User"}]}}, subresource="status").expect(200)
+
+    set_owner("alice")
+    apply_converted(stage, {"rawItems": [config_map("settings", {"raw": "1"}, "other")], "generators": [{"template": OWNERS}]})
+    assert stage.read(target)["data"] == {"raw": "1", "owners": "- kind: User\n  name: alice\n"}
+    set_owner("bob")
+    stage.becomes(target, lambda live: live["data"] == {"raw": "1", "owners": "- kind: User\n  name: bob\n"})
+    assert stage.read(target)["metadata"]["labels"]["version"] == stage.read(tenant)["metadata"]["resourceVersion"]
