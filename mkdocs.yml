@@ -50,6 +50,7 @@ nav:
       - guides/monitoring.md
       - guides/troubleshooting.md
       - guides/backup.md
+      - guides/capsule.md
       - guides/template-operator.md
       - guides/examples.md
   - Reference:
