@@ -28,6 +28,9 @@ from policy.ssa.predecessor import listed_targets, manager_prefix, without_prede
 MOST_OBSTACLES = 20
 """How many reasons for a refusal are shown."""
 
+REPORT_PERIOD = 30.0
+"""Seconds between two lines about a long wait."""
+
 _AGAIN = "run the command again"
 _PRUNES = (
     "pruning was turned on again, so nothing is deleted: pause the tool that syncs it from Git, set spec.pruningOnDelete: false "
@@ -162,7 +165,7 @@ class HandOver:
             move.replication = current = await self._unchanged(move)
             seen = current.status.get("observedGeneration"), status_account(current)
             wanted = current.generation, account_of(move.successor)
-            return "" if seen == wanted else "Capsule has not observed the change: check its controller and the Ready condition"
+            return "" if seen == wanted else "Capsule has not finished its reconcile: if that lasts, check its controller"
 
         await self._until(move, patched)
         await self._until(move, observed)
@@ -187,7 +190,9 @@ class HandOver:
             parent = await read(self.cluster, move.successor)
             if parent is None or parent.deleting:
                 raise Blocked(Reason.REFUSED, f"Copyhold's {move.successor} was deleted, so Capsule's is kept: {_AGAIN}")
-            state = f"({ready_of(parent)[1] or 'no status'}): check that the controller runs with --tenants capsule"
+            state = (
+                f"({ready_of(parent)[1] or 'no status'}): if that lasts, check that the controller runs with --tenants capsule"
+            )
             if not is_ready(parent):
                 return f"Copyhold's parent is not Ready {state}"
             while waiting:
@@ -211,7 +216,7 @@ class HandOver:
                     await self._await_targets(move)
                 place = resource_of(current.kind), current.namespace, current.name
                 await self.cluster.delete(*place, uid=current.uid, resource_version=current.resource_version)
-            return "" if current is None else "Capsule has not removed its finalizer: check its controller"
+            return "" if current is None else "Capsule has not removed its finalizer: if that lasts, check its controller"
 
         await self._until(move, deleted)
 
@@ -227,7 +232,7 @@ class HandOver:
 
     async def _until(self, move: Move, attempt: Callable[[], Awaitable[str]]) -> None:
         """Repeat an attempt for as long as it returns what it waits for."""
-        deadline, pause = monotonic() + self.timeout, 0.02
+        deadline, reported, pause = monotonic() + self.timeout, monotonic(), 0.02
         while True:
             try:
                 reason = await attempt()
@@ -237,6 +242,9 @@ class HandOver:
                 return
             if monotonic() > deadline:
                 raise Unavailable(f"{move.replication}: stopped after {self.timeout:g}s: {reason}, and {_AGAIN}")
+            if monotonic() - reported > REPORT_PERIOD:
+                self.show(f"    still waiting: {reason}")
+                reported = monotonic()
             await asyncio.sleep(pause)
             pause = min(pause * 1.5, 1.0)
 

@@ -25,8 +25,9 @@ from policy.account import Accounts
 from policy.capsule.hand_over import UPGRADE, argument, status_account, unrendered_fields
 from policy.capsule.rbac import WRITE, account_of
 from policy.plan.decide import Decision, Owner
+from policy.ssa.ownership import observe
 from policy.ssa.payload import Desired
-from policy.ssa.predecessor import applied_entries, listed_targets, manager_prefix
+from policy.ssa.predecessor import Predecessor, listed_targets, manager_prefix
 from policy.tenancy import TenantSource, labels_of
 
 _ALIGN = "wait for Capsule's next resync, or avoid the differences that the guide Migrating from Capsule lists"
@@ -51,7 +52,8 @@ class Preflight:
             return denied
         membership = f"check that its namespace has the label and the owner reference of a Tenant, {_ALIGN}"
         found = [f"{key}: Capsule manages it, but Copyhold would not: {membership}" for key in listed if key not in rendered]
-        differences = await gathered(self._difference(*pair, listed=key in listed) for key, pair in rendered.items())
+        predecessor = Predecessor(manager_prefix(self.replication.namespace, self.replication.name), listed)
+        differences = await gathered(self._difference(*pair, predecessor, listed=key in listed) for key, pair in rendered.items())
         return found + [f"{key}: {difference}" for key, difference in zip(rendered, differences, strict=True) if difference]
 
     async def _plan(self, renderer: Renderer, together: Sequence[Parent]) -> PlanReport:
@@ -70,14 +72,15 @@ class Preflight:
         planner = Planner(reader, renderer, schemas, accounts, preview, now, tenants=TenantSource.CAPSULE)
         return (await plan(planner, [argument(self.successor)]))[0]
 
-    async def _difference(self, target: PlannedTarget, desired: Desired, *, listed: bool) -> str:
-        key, prefix = desired.key, manager_prefix(self.replication.namespace, self.replication.name)
+    async def _difference(self, target: PlannedTarget, desired: Desired, predecessor: Predecessor, *, listed: bool) -> str:
+        key = desired.key
         found = await self.cluster.get(resource_of(desired), key.namespace, key.name)
-        if target.reason == Reason.CONDITION_NOT_MET and not (found and applied_entries(found, prefix)):
+        owned = found is not None and predecessor.owns(desired, observe(found))
+        if target.reason == Reason.CONDITION_NOT_MET and not owned:
             return ""
         if not listed or found is None:
             return f"Copyhold would {'manage' if found else 'create'} it, but Capsule has not applied it: {_ALIGN}"
-        if not applied_entries(found, prefix):
+        if not owned:
             remedy = UPGRADE if capsule.LEGACY_LABEL in labels_of(found) else _ALIGN
             return f"is {Reason.FOREIGN}, because its managedFields have no entry of this replication: {remedy}"
         if target.reason == Reason.FIELD_TAKEN and target.preview.taken:
@@ -87,7 +90,7 @@ class Preflight:
             return f"Copyhold would change {', '.join(changed[:5])}: {_ALIGN}"
         if target.count not in ("adopt", "apply"):
             return target.message or target.reason
-        lost = [] if target.decision.remark else unrendered_fields(found, prefix, desired.manifest)
+        lost = [] if target.decision.remark else unrendered_fields(found, predecessor.prefix, desired.manifest)
         copied = any(".namespacedItems[" in source for source in desired.sources)
         if lost and not (copied and all(path.startswith(".metadata.") for path in lost)):
             return f"Capsule applies {', '.join(lost[:5])}, but Copyhold would not: {_ALIGN}"

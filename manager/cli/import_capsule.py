@@ -84,7 +84,7 @@ class _Options:
     help="Replace this replication in the cluster with a Copyhold parent, and keep its objects. Can be repeated.",
 )
 @click.option("--dry-run", is_flag=True, help="Run the checks of the hand-over and show its steps, but change nothing.")
-@timeout_option(120, "How long a step of the hand-over waits for Capsule or Copyhold.")
+@timeout_option(900, "How long a step of the hand-over waits for Capsule or Copyhold.")
 @kubeconfig_option
 @context_option
 @failing_plainly

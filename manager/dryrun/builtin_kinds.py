@@ -63,6 +63,6 @@ def plural(kind: str) -> str:
     word = kind.lower()
     if word == "endpoints":
         return word
-    if word.endswith("y") and word[-2] not in "aeiou":
+    if word.endswith("y") and word[-2:-1] not in "aeiou":
         return f"{word[:-1]}ies"
     return f"{word}es" if word.endswith(("s", "x", "ch", "sh")) else f"{word}s"

@@ -5,16 +5,18 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Any
 
+from pydantic import ValidationError
+
 from apis import capsule
 from apis.copyhold.duration import seconds
 from apis.intent import Identity
+from apis.invalid import explain
 from apis.kind import Parent
 from apis.meta import Manifest, text_at
 from apis.problems import Blocked, Invalid
 from policy.account import Accounts, resolve_account
 from policy.capsule.hand_over import status_account
-from policy.capsule.model import NATIVE_KINDS, Block, Spec
-from policy.kube.nulls import without_nulls
+from policy.capsule.model import NATIVE_KINDS, Block, Replication, Spec
 from policy.ssa.fields import step
 from policy.ssa.payload import SERVER_SET
 
@@ -23,6 +25,7 @@ _SYNTAX = re.compile(r"\{\{(.*?)\}\}|\{[{%#]", re.DOTALL)
 
 _TOOL_KEY = re.compile(r"([a-z0-9.-]+\.)?(capsule\.clastix\.io|projectcapsule\.dev|kubectl\.kubernetes\.io)(/.*)?")
 _NATIVE_PLACE = re.compile(r"spec\.resources\[(\d+)\](\.targets|\.template|\.missingKey)?")
+_IDENTITY = ("apiVersion", "kind", "metadata")
 _RESERVED_LABELS = (capsule.LEGACY_LABEL, f"{capsule.GROUP}/managed-by", *capsule.REPLICATION_LABELS)
 
 
@@ -45,7 +48,7 @@ class Conversion:
         """A message about the converted parent, with the field paths of the replication."""
 
         def origin(place: re.Match[str]) -> str:
-            if int(place[1]) >= len(self.origins):  # the message quotes a template, or is about the replication already
+            if int(place[1]) >= len(self.origins):  # the message quotes a template
                 return place[0]
             block, generator = self.origins[int(place[1])]
             return block + {None: "", ".targets": ".rawItems"}.get(place[2], f"{generator}{place[2]}")
@@ -55,12 +58,15 @@ class Conversion:
 
 def convert(replication: Parent, account: Identity | None = None) -> Conversion:
     """Convert a replication. `account` is the ServiceAccount for one that names none."""
-    result = Conversion(replication)
+    given = _without_unset(replication.object)
+    result = Conversion(Parent(replication.kind, given))
     try:
-        spec = replication.kind.parse(_without_unset(replication.object | {"status": None})).spec
+        spec = Replication.model_validate({name: value for name, value in given.items() if name not in _IDENTITY}).spec
         result.manifest = _Converter(result, spec).manifest(account)
         if not result.errors:
             resolve_account(result.parent.intent().identity, result.parent.namespace or "default", Accounts())
+    except ValidationError as error:
+        result.errors.append(explain("", error, Replication).removeprefix(": "))
     except Invalid as problem:
         result.errors.append(result.located(str(problem)))
     except Blocked as problem:  # the controller may allow this ServiceAccount
@@ -130,8 +136,9 @@ class _Converter:
         }
 
     def _metadata(self) -> Manifest:
-        given = without_nulls(self._replication.object["metadata"])
-        given["finalizers"] = [name for name in given.get("finalizers", ()) if not _TOOL_KEY.fullmatch(str(name))]
+        given = dict(self._replication.object["metadata"])
+        if isinstance(finalizers := given.get("finalizers"), list):
+            given["finalizers"] = [name for name in finalizers if not _TOOL_KEY.fullmatch(str(name))]
         namespace = self._kept(given.get("namespace"), "metadata.namespace", when=self._local, reason="the kind has none")
         metadata = {"name": given["name"], "namespace": namespace}
         for name in ("labels", "annotations"):

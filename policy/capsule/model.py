@@ -61,10 +61,27 @@ class Spec(Model):
     resources: tuple[Block, ...]
 
 
+class Item(Model, extra="ignore"):
+    """The parts of a processed item that Copyhold reads."""
+
+    group: str = ""
+    kind: str
+    namespace: str = ""
+    name: str = ""
+    status: Manifest | None = None
+
+
+class Status(Model, extra="ignore"):
+    """The status is not converted, but it shows the kinds that generators render."""
+
+    processed_items: tuple[Item, ...] = ()
+
+
 class Replication(Model):
     """A GlobalTenantResource or TenantResource of Capsule."""
 
     spec: Spec
+    status: Status = Status()
 
 
 NATIVE_KINDS = {kind.kind: kind for kind in (globaltenantresource.KIND, tenantresource.KIND)}

@@ -169,7 +169,7 @@ def _keep(item: Item, desired: Desired, owner: Owner) -> Decision:
         return Decision(item, Verb.SKIP, Reason.TERMINATING)
     if isinstance(item.condition, Problem):
         return Decision(item, Verb.SKIP, item.condition.reason, str(item.condition))
-    if owner.predecessor and live and owner.predecessor.prefix in live.replications and not live.terminating:
+    if owner.predecessor and live and owner.predecessor.owns(desired, live) and not live.terminating:
         return _inherit(item, desired, live, owner.predecessor)
     if not item.condition:
         return _hold(item, desired, owner)

@@ -1,6 +1,6 @@
 """Recognises the objects of a Capsule replication that a parent succeeds, and removes Capsule's metadata from them.
 
-Capsule applies with field managers such as `<prefix>/<namespace>/<tenant>/<origin>/`. Only such an entry proves that an object
+Capsule applies with field managers such as `<prefix>/<namespace>/<tenant>/<origin>/`. Such an entry proves that an object
 belongs to a replication. Its labels could have been copied.
 """
 
@@ -13,6 +13,7 @@ from apis import capsule
 from apis.meta import Key, Manifest
 from policy.ssa.entries import Entries, entries_of, granted, own_entry, pinned, replacing, union
 from policy.ssa.ownership import Live, pointer, replication_of, without_owner
+from policy.ssa.payload import Desired
 
 METADATA_MANAGER = "projectcapsule.dev/resource/controller"
 """The field manager of Capsule's labels and owner reference."""
@@ -26,6 +27,12 @@ class Predecessor:
 
     prefix: str
     targets: Mapping[Key, bool] | None  # see `listed_targets`; None if the replication no longer exists
+
+    def owns(self, desired: Desired, live: Live) -> bool:
+        """Whether the object is provably its target. A manifest with only a name leaves no entry, so the status decides then."""
+        metadata = {key for key, value in desired.manifest["metadata"].items() if value}
+        bare = desired.manifest.keys() <= {"apiVersion", "kind", "metadata"} and metadata <= {"name", "namespace"}
+        return self.has_applied(desired.key, live) if bare else self.prefix in live.replications
 
     def has_applied(self, key: Key, live: Live | None) -> bool:
         """Whether an object may have its metadata. Its entry can be missing after an apply that took all of its fields."""

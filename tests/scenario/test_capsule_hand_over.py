@@ -31,6 +31,7 @@ from tests.support.replications import (
     successor,
 )
 from tests.support.stage import Stage, config_map, group
+from tests.support.timeouts import scaled
 
 DATA = {"level": "info", "old": "x"}
 LIMITS = {"spec": {"limits": [{"type": "Container", "max": {"cpu": "1000m"}}]}}
@@ -47,7 +48,7 @@ class Migration:
         self.namespace = member_namespace(stage, "dev", capsule_tenant(stage, plan=stage.mark))
         self.target = config_map("settings", DATA, self.namespace)
         self.after_write: Callable[[], object] = lambda: None
-        self._options = "--kubeconfig", kubeconfig, "--service-account", f"{stage.home}/replicator"
+        self._options = f"--timeout={scaled(30)}", "--kubeconfig", kubeconfig, "--service-account", f"{stage.home}/replicator"
 
     def replicate(self, *targets: Manifest, word: str = "baseline", policy: Manifest | None = None, **spec: Any) -> Manifest:
         """A Ready replication of these targets."""
@@ -323,6 +324,17 @@ def test_the_controller_finishes_after_a_failed_cleanup(stage: Stage, migration:
     stage.stack.enter_context(manager)
     migration.hand_over(stored)
     assert not failures
+    migration.assert_moved(stored, before)
+
+
+def test_an_object_with_only_a_name_needs_no_entry(stage: Stage, migration: Migration) -> None:
+    """An apply without fields leaves none, so Capsule's status is the proof."""
+    stored = migration.replicate(account := ref("v1", "ServiceAccount", "builder", migration.namespace))
+    before = stage.read(account)
+    assert "/raw-" not in json.dumps(before)
+    migration.grant(stored)
+    capsule_manager(stage)
+    migration.hand_over(stored)
     migration.assert_moved(stored, before)
 
 

@@ -140,6 +140,11 @@ def test_placeholders_become_jinja2(scope: str, text: str, template: str, warnin
     assert (len(result.warnings), "hunter2" in str(result.warnings)) == (warnings, False)
 
 
+def test_a_malformed_status_is_an_error() -> None:
+    """The permissions are built from it."""
+    assert places(converted(status={"size": 1, "processedItems": ["..."]}).errors) == ["status.processedItems[0]"]
+
+
 def test_metadata_loses_what_the_server_and_capsule_have_set() -> None:
     """Other losses have a warning."""
     kept = {"name": "a", "labels": {"team": "a"}}
