@@ -85,10 +85,13 @@ class HandOver:
             replication, stored = staying.pop(key, None), await read(self.cluster, name, kind)
             if replication is not None:
                 moves.append(Move(replication, await self._successor(replication, stored), stored is not None))
-            elif stored is not None:
+            elif stored is None:
+                raise missing(name)
+            elif is_ready(stored):
                 finished.append(stored)
             else:
-                raise missing(name)
+                remedy = f"to take objects that Capsule left behind, annotate it with {SUCCEEDS}={Move(name, stored).prefix}"
+                raise _refusal([f"Capsule's {name} does not exist, and Copyhold's is not Ready: see its status; {remedy}"])
         await self._check(moves, list(staying.values()))
         for number, (text, step) in enumerate(self._steps(), 2):
             for move in moves:

@@ -183,6 +183,8 @@ def test_a_killed_hand_over_ends_the_same(stage: Stage, migration: Migration, wr
     capsule_manager(stage)
     migration.kill_after(stored, write)
     migration.capsule.reconcile()
+    if write > 3:
+        stage.ready(successor(stored))
     migration.hand_over(stored)
     migration.assert_moved(stored, before)
     stage.delete(successor(stored))
@@ -254,6 +256,7 @@ def test_only_an_entry_of_the_predecessor_proves_ownership(stage: Stage, migrati
     capsule_manager(stage)
     assert "--hand-over" in stage.ready(parent, "False")["message"]
     assert [item["status"]["reason"] for item in stage.items(parent).values()] == ["Foreign"] * 2
+    assert "does not exist, and Copyhold's is not Ready" in migration.refused(parent)
     succeed(other)
     eventually(lambda: stage.ready(parent, "False")["reason"] == "Invalid")
     assert list(map(stage.read, before)) == before

@@ -20,6 +20,7 @@ from policy.plan.records import settle
 from policy.ssa.origin import Origin
 from policy.ssa.ownership import Live
 from policy.ssa.payload import Desired
+from policy.ssa.predecessor import Predecessor
 from policy.ssa.retention import Retention
 from tests.support.build import FIELDS, INSTANCE, ME, OTHER, OWNER, SHARED_MANAGER, hold, item, live, record, want
 
@@ -51,6 +52,7 @@ GOING = "any | going, and our finalizer holds it | yes"
 KEPT = "no | yes, with an annotation that keeps it | yes, by a v2 instance"
 LEFT_TO_OTHERS = "no | going, and only other finalizers block it | yes, by a v2 instance"
 RESTORED = "yes | yes | restored"
+INHERITED = "yes | yes | applied by the Capsule replication that it succeeds"
 RESTORED_FALSE = "yes, condition false | yes | restored"
 
 # What a restore leaves: an object with a new UID, whose origin names an earlier parent with this title.
@@ -70,6 +72,24 @@ def row(of: str, given_: Item, verb: Verb, reason: Reason, why: str, *, id: str,
 
 
 ROWS = [
+    *(
+        row(
+            INHERITED,
+            item(wanted, replace(THEIRS, replications=("h",))),
+            Verb.ADOPT,
+            Reason.FOREIGN,
+            "the predecessor has an entry",
+            id=name,
+            owner=replace(OWNER, predecessor=Predecessor("h", listed)),
+            created=made,
+        )
+        for name, wanted, listed, made in (
+            ("Capsule created it", WANT, {WANT.key: True}, True),
+            ("Capsule adopted it", WANT, {WANT.key: False}, False),
+            ("the replication is deleted, Owner", WANT, None, True),
+            ("the replication is deleted, Merge", want(creation="Merge"), None, False),
+        )
+    ),
     *(
         row(
             RESTORED,
