@@ -26,6 +26,7 @@ _SYNTAX = re.compile(r"\{\{(.*?)\}\}|\{[{%#]", re.DOTALL)
 _TOOL_KEY = re.compile(r"([a-z0-9.-]+\.)?(capsule\.clastix\.io|projectcapsule\.dev|kubectl\.kubernetes\.io)(/.*)?")
 _NATIVE_PLACE = re.compile(r"spec\.resources\[(\d+)\](\.targets|\.template|\.missingKey)?")
 _IDENTITY = ("apiVersion", "kind", "metadata")
+_NO_REQUIREMENTS: tuple[object, ...] = (("matchLabels", {}), ("matchExpressions", []))
 _RESERVED_LABELS = (capsule.LEGACY_LABEL, f"{capsule.GROUP}/managed-by", *capsule.REPLICATION_LABELS)
 
 
@@ -115,7 +116,7 @@ class _Converter:
     def manifest(self, account: Identity | None) -> Manifest:
         spec, kind, metadata = self._spec, self._result.parent.kind, self._metadata()
         never = spec.resync_period is not None and seconds(spec.resync_period) == 0
-        selector = _set(**(spec.tenant_selector or {}))
+        selector = dict(item for item in (spec.tenant_selector or {}).items() if item not in _NO_REQUIREMENTS)
         converted = _set(
             scope=self._kept(spec.scope, "spec.scope", when=not self._local),
             tenantSelector=self._kept(selector, "spec.tenantSelector", when=not self._local and self._scope != "None"),

@@ -140,6 +140,12 @@ def test_placeholders_become_jinja2(scope: str, text: str, template: str, warnin
     assert (len(result.warnings), "hunter2" in str(result.warnings)) == (warnings, False)
 
 
+def test_only_an_empty_tenant_selector_is_dropped() -> None:
+    """A label outside `matchLabels` is an error even if its value is empty. Dropping it would select all tenants."""
+    assert "tenantSelector" not in converted(tenantSelector={"matchLabels": {}, "matchExpressions": []}).manifest["spec"]
+    assert places(converted(tenantSelector={"production": ""}).errors) == ["spec.tenantSelector.production"]
+
+
 def test_a_malformed_status_is_an_error() -> None:
     """The permissions are built from it."""
     assert places(converted(status={"size": 1, "processedItems": ["..."]}).errors) == ["status.processedItems[0]"]
