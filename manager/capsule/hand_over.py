@@ -15,8 +15,9 @@ from apis.meta import SUCCEEDS, Manifest
 from apis.problems import Blocked, Stale, Unavailable
 from apis.reasons import Reason
 from manager.capsule.preflight import Preflight
-from manager.capsule.replications import checked_conversion, list_replications, missing, read, resource_of
+from manager.capsule.replications import checked_conversion, list_replications, missing, read
 from manager.controller.cache import is_ready
+from manager.controller.handlers import resource_of
 from manager.kube.client import ApiCluster
 from manager.reconcile.state import ready_of
 from manager.render.pool import Renderer
@@ -158,14 +159,14 @@ class HandOver:
             return
 
         async def patched() -> str:
-            current = await self._unchanged(move)
+            current = _unchanged(move.replication, await read(self.cluster, move.replication))
             body = patch | {"metadata": patch["metadata"] | {"resourceVersion": current.resource_version}}
             stored = await self.cluster.merge_patch(resource_of(current.kind), current.namespace, current.name, body)
             move.replication = Parent(current.kind, stored)
             return ""
 
         async def observed() -> str:
-            move.replication = current = await self._unchanged(move)
+            move.replication = current = _unchanged(move.replication, await read(self.cluster, move.replication))
             seen = current.status.get("observedGeneration"), status_account(current)
             wanted = current.generation, account_of(move.successor)
             return "" if seen == wanted else "Capsule has not finished its reconcile: if that lasts, check its controller"
@@ -188,6 +189,7 @@ class HandOver:
 
     async def _await_targets(self, move: Move) -> None:
         waiting = list(listed_targets(move.replication.object))
+        resources = {kind: await self.cluster.any_version(*kind) for kind in {(key.group, key.kind) for key in waiting}}
 
         async def taken() -> str:
             parent = await read(self.cluster, move.successor)
@@ -200,8 +202,7 @@ class HandOver:
                 return f"Copyhold's parent is not Ready {state}"
             while waiting:
                 key = waiting[-1]
-                resource = await self.cluster.any_version(key.group, key.kind)
-                found = await self.cluster.get(resource, key.namespace, key.name, metadata=True)
+                found = await self.cluster.get(resources[key.group, key.kind], key.namespace, key.name, metadata=True)
                 if found is not None and without_predecessor(found, move.prefix):
                     return f"Copyhold has not taken {key} {state}"
                 waiting.pop()
@@ -213,7 +214,7 @@ class HandOver:
         async def deleted() -> str:
             current = await read(self.cluster, move.replication)
             if current is not None and not current.deleting:
-                current = await self._unchanged(move)
+                current = _unchanged(move.replication, current)
                 if listed_targets(current.object).keys() - listed_targets(move.replication.object).keys():
                     move.replication = current  # a reconcile for a new namespace was running during step 3
                     await self._await_targets(move)
@@ -222,16 +223,6 @@ class HandOver:
             return "" if current is None else "Capsule has not removed its finalizer: if that lasts, check its controller"
 
         await self._until(move, deleted)
-
-    async def _unchanged(self, move: Move) -> Parent:
-        """The current replication. Raises Blocked if another client has changed its spec."""
-        known, current = move.replication, await read(self.cluster, move.replication)
-        if current is not None and prunes(current) and BEFORE in known.annotations:
-            raise Blocked(Reason.REFUSED, f"Capsule's {known}: {_PRUNES}")
-        if current is None or (current.uid, current.generation) != (known.uid, known.generation):
-            remedy = f"pause the tool that syncs it from Git, and {_AGAIN}"
-            raise Blocked(Reason.REFUSED, f"Capsule's {known} was changed during the hand-over, so nothing is deleted: {remedy}")
-        return current
 
     async def _until(self, move: Move, attempt: Callable[[], Awaitable[str]]) -> None:
         """Repeat an attempt for as long as it returns what it waits for."""
@@ -250,6 +241,16 @@ class HandOver:
                 reported = monotonic()
             await asyncio.sleep(pause)
             pause = min(pause * 1.5, 1.0)
+
+
+def _unchanged(known: Parent, current: Parent | None) -> Parent:
+    """The current replication. Raises Blocked if another client has changed its spec."""
+    if current is not None and prunes(current) and BEFORE in known.annotations:
+        raise Blocked(Reason.REFUSED, f"Capsule's {known}: {_PRUNES}")
+    if current is None or (current.uid, current.generation) != (known.uid, known.generation):
+        remedy = f"pause the tool that syncs it from Git, and {_AGAIN}"
+        raise Blocked(Reason.REFUSED, f"Capsule's {known} was changed during the hand-over, so nothing is deleted: {remedy}")
+    return current
 
 
 def _unfit(move: Move) -> str:

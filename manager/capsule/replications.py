@@ -10,6 +10,7 @@ from apis.meta import Manifest, Ref
 from apis.problems import Gone, Invalid
 from apis.reasons import Reason
 from apis.suggest import closest, correction
+from manager.controller.handlers import resource_of
 from manager.dryrun.builtin_kinds import plural
 from manager.dryrun.manifests import Found
 from manager.kube.interfaces import ClusterReader, Resource
@@ -18,11 +19,6 @@ from policy.capsule.convert import Conversion, convert
 from policy.capsule.hand_over import as_written
 from policy.capsule.model import KINDS
 from policy.capsule.rbac import needed_verbs, permissions
-
-
-def resource_of(kind: Kind) -> Resource:
-    """The resource of a kind of parent, without discovery."""
-    return Resource(kind.group, kind.version, kind.kind, kind.plural, kind.namespaced)
 
 
 async def list_replications(reader: ClusterReader, namespace: str = "") -> list[Parent]:

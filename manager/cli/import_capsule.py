@@ -137,7 +137,7 @@ async def _convert(options: _Options, renderer: Renderer) -> int:
     from manager.cli.yaml_output import to_yaml
 
     found, served = await _read(options)
-    result = await import_all(found, options.service_account, renderer, served if options.rbac or options.rbac_only else ())
+    result = await import_all(found, options.service_account, renderer, served)
     for message in result.warnings:
         _warn(message)
     for message in result.errors:
@@ -150,17 +150,18 @@ async def _convert(options: _Options, renderer: Renderer) -> int:
 
 
 async def _read(options: _Options) -> tuple[Sequence[Found], Sequence[Resource]]:
-    """The objects to convert, and the known kinds."""
+    """The objects to convert, and the known kinds if RBAC objects are to be printed."""
     from manager.capsule import replications
     from manager.dryrun.builtin_kinds import well_known
     from manager.dryrun.folder import declared_kinds, is_crd
     from manager.dryrun.manifests import Found, read
     from manager.inspect.inputs import check_served
 
+    rbac = options.rbac or options.rbac_only
     if options.paths:
         found = read(options.paths)
         check_served(definitions := [item for item in found if is_crd(item.manifest)])
-        return found, (*well_known(), *declared_kinds(item.manifest for item in definitions))
+        return found, (*well_known(), *declared_kinds(item.manifest for item in definitions)) if rbac else ()
     names = [replications.named(name, options.namespace) for name in dict.fromkeys(options.names)]
     async with connect(options.kubeconfig, options.context, allow_as=True) as cluster:
         parents = [] if names else await replications.list_replications(cluster, options.namespace)
@@ -168,7 +169,7 @@ async def _read(options: _Options) -> tuple[Sequence[Found], Sequence[Resource]]
             if (parent := await replications.read(cluster, name)) is None:
                 raise replications.missing(name)
             parents.append(parent)
-        return [Found(parent.object, "") for parent in parents], await cluster.served()
+        return [Found(parent.object, "") for parent in parents], await cluster.served() if rbac else ()
 
 
 async def _hand_over(options: _Options, renderer: Renderer) -> int:
