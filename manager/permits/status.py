@@ -1,6 +1,6 @@
 """Reads a permit's phase, digest, approvals and remaining time for display. Any status field may be missing. Pure."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime, timedelta
 from typing import Any, NamedTuple
 
@@ -10,6 +10,7 @@ from policy.kube.timestamps import parse_time
 from policy.permits.actors import same
 from policy.permits.approvals import required_approvals
 from policy.permits.schedule import UNDECIDED, deadline, holds, rules_of
+from policy.permits.snapshot import Snapshot
 
 
 def status_of(permit: Manifest) -> Manifest:
@@ -58,6 +59,27 @@ def count_approvals(permit: Manifest) -> Approved:
     return Approved(sum(each.get("digest") == digest_of(permit) for each in given), required_approvals(rules_of(status)))
 
 
+def approval_objection(permit: Manifest, wanted: str | None) -> str:
+    """Why a client must not approve the permit. `wanted` is the digest that the reviewer has seen. Empty if it may."""
+    shown = digest_of(permit)
+    if phase_of(permit) not in UNDECIDED or not shown:
+        return f"status.phase is {phase_of(permit) or 'empty'}: only a Requested permit can be approved"
+    if Snapshot.of(status_of(permit)).digest != shown:
+        return "status.request.digest does not match the manifests: the snapshot was changed, so deny the permit"
+    if wanted and wanted != shown:
+        return f"status.request.digest is now {shown}, not {wanted}: review the permit again"
+    return ""
+
+
+def remaining_access(ended: Manifest, permits: Iterable[Manifest]) -> Iterator[tuple[str, str]]:
+    """The name of each Active permit that extends the ended one or is extended by it, and a warning: it grants the same."""
+    for other in permits:
+        name = other["metadata"]["name"]
+        follows = other["spec"].get("extends") == ended["metadata"]["name"]
+        if phase_of(other) == Phase.ACTIVE and (follows or name == ended["spec"].get("extends")):
+            yield name, f"the {'follow-up' if follows else 'extended'} permit {place_of(other)} is still Active"
+
+
 def was_withdrawn(permit: Manifest) -> bool:
     """Whether the requester ended the permit while it was waiting for a decision."""
     before, last = ([{}, {}, *(status_of(permit).get("transitions") or ())])[-2:]
@@ -93,22 +115,27 @@ def span(length: timedelta) -> str:
     return "".join(f"{count}{letter}" for count, letter in parts[first : first + 2] if count) or "0s"
 
 
-def time_left(permit: Manifest, now: datetime) -> str:
-    """How long the present phase lasts: the access, the wait for its start, or the wait for reviewers. Empty for no bound."""
+def phase_end(permit: Manifest, now: datetime) -> datetime | None:
+    """When the present phase ends: the access, the wait for its start, or the wait for reviewers. None if it has no limit."""
     status = status_of(permit)
-    request = status.get("request") or {}
     match phase_of(permit):
-        case Phase.ACTIVE:
-            until = (status.get("active") or {}).get("until")
-            return _left(parse_time(until) - now) if until else "no end"
-        case Phase.APPROVED:
-            start = request.get("startTime")
-            return f"starts in {span(parse_time(start) - now)}" if start and parse_time(start) > now else ""
+        case Phase.ACTIVE if until := (status.get("active") or {}).get("until"):
+            return parse_time(until)
+        case Phase.APPROVED if start := (status.get("request") or {}).get("startTime"):
+            return parse_time(start) if parse_time(start) > now else None
         case Phase.REQUESTED | Phase.PENDING:
-            end = deadline(permit)
-            return "" if end is None else f"{_left(end - now)} to decide"
+            return deadline(permit)
         case _:
-            return ""
+            return None
+
+
+def time_left(permit: Manifest, now: datetime) -> str:
+    """How long the present phase lasts, in words. Empty for a wait without a limit."""
+    phase, end = phase_of(permit), phase_end(permit, now)
+    if end is None:
+        return "no end" if phase == Phase.ACTIVE else ""
+    left = _left(end - now)
+    return left if phase == Phase.ACTIVE else f"starts in {left}" if phase == Phase.APPROVED else f"{left} to decide"
 
 
 def _left(length: timedelta) -> str:

@@ -4,7 +4,7 @@ A user who is bound in one namespace cannot read global templates. The admission
 response to the dry run of a create (`LIST_TEMPLATES`).
 """
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any
 
 from apis.copyhold.resourcepermit import LIST_TEMPLATES, TemplateKind
@@ -34,7 +34,19 @@ async def offered(connection: Session) -> list[Manifest]:
     return list(params["templates"])
 
 
-async def readable(connection: Session) -> list[Manifest]:
+async def available(connection: Session, note: Callable[[str], None]) -> list[Manifest]:
+    """The offered templates or, if the webhook does not list them, the readable ones. `note` is told what is left out."""
+    try:
+        return await offered(connection)
+    except Blocked as problem:
+        if problem.reason == Reason.KIND_UNKNOWN:
+            raise
+        why = "you may not create permits here" if client.lacks_permission(problem) else problem
+        note(f"{why}; listing the templates that you can read")
+        return await _readable(connection, note)
+
+
+async def _readable(connection: Session, note: Callable[[str], None]) -> list[Manifest]:
     """The templates of the namespace that the user may list, in the form of `offered`. Raises Forbidden if that is no kind."""
     from manager.permits.validation.permit import offers  # it loads the schema validator, which `request` does not need
 
@@ -46,7 +58,7 @@ async def readable(connection: Session) -> list[Manifest]:
             found += (await connection.cluster.list(resource, connection.namespace if kind.namespaced else "")).items
         except Forbidden as problem:
             refusals.append(problem)
-            say(f"copyhold: you may not list {kind.plural}, so they are not shown")
+            note(f"you may not list {kind.plural}, so they are not shown")
     if len(refusals) == len(client.TEMPLATES):
         raise refusals[0]
     return offers(found, connection.namespace)

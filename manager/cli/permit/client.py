@@ -52,6 +52,29 @@ async def template(connection: Session, name: str, *, cluster_wide: bool) -> Man
     return found
 
 
+def new_permit(namespace: str, name: str | None, spec: Manifest) -> Manifest:
+    """A manifest with the fields of `spec` that are not None. Without a name, the server generates one."""
+    named = {"name": name} if name else {"generateName": f"{spec['template']['name']}-"}
+    return {
+        "apiVersion": PERMIT.api_version,
+        "kind": PERMIT.kind,
+        "metadata": {"namespace": namespace, **named},
+        "spec": {field: value for field, value in spec.items() if value is not None},
+    }
+
+
+def follow_up_spec(permit: Manifest, duration: str, reason: str | None) -> Manifest:
+    """The spec of a permit that extends this one. Without a reason, it has the same reason."""
+    before = permit["spec"]
+    return {
+        "template": before["template"],
+        "params": before.get("params"),
+        "reason": before.get("reason") if reason is None else reason,
+        "duration": duration,
+        "extends": permit["metadata"]["name"],
+    }
+
+
 async def create(connection: Session, permit: Manifest, *, dry_run: bool = False) -> Manifest:
     """Create a permit. Raises the server's refusal."""
     return await connection.cluster.create(await resource(connection), connection.namespace, permit, dry_run=dry_run)
@@ -79,19 +102,24 @@ async def ask_by_annotation(connection: Session, name: str, status: Manifest) ->
 
 async def may_approve(connection: Session, permit: Manifest) -> bool:
     """Whether the server would accept this user's approval now, according to a server-side dry run."""
-    if phase_of(permit) not in UNDECIDED:
-        return False
+    return phase_of(permit) in UNDECIDED and await refusal(connection, permit, Phase.APPROVED) is None
+
+
+async def refusal(connection: Session, permit: Manifest, phase: Phase) -> Problem | None:
+    """Why the server would refuse this user's request for a phase, according to a server-side dry run. None if it would not."""
     namespace, name = permit["metadata"]["namespace"], permit["metadata"]["name"]
-    status = status_patch(Phase.APPROVED, review={"digest": digest_of(permit)})
+    status = status_patch(phase, review={"digest": digest_of(permit) if phase == Phase.APPROVED else None})
+    denials: list[Problem] = []
     for write in (_write_status, _write_annotation):
         try:
             await write(connection, namespace, name, status, dry_run=True)
         except (Blocked, Gone) as problem:
             if not lacks_permission(problem):
-                return False
+                return problem
+            denials.append(problem)
         else:
-            return True
-    return False
+            return None
+    return denials[0]
 
 
 def lacks_permission(problem: Problem) -> bool:

@@ -17,10 +17,13 @@ def describe_templates(templates: Sequence[Manifest]) -> Iterator[StyledLine]:
         hint = "; request it with --global" if name in local else ""
         scope = "local" if template["kind"] == TemplateKind.LOCAL else f"global{hint}"
         yield StyledLine(f"{name} ({scope})", "bold")
-        yield from (fact(label, text) for label, text in _facts(template.get("spec") or {}))
+        spec = template.get("spec") or {}
+        yield from (fact(label, text) for label, text in terms(spec))
+        yield from (fact("param", _parameter(each)) for each in parameters(spec.get("paramSchema")))
 
 
-def _facts(spec: Manifest) -> Iterator[tuple[str, str]]:
+def terms(spec: Manifest) -> Iterator[tuple[str, str]]:
+    """The durations and approval rules of a template, each with a label."""
     rules, most = spec.get("approvals") or {}, spec.get("maxDuration")
     default = spec.get("defaultDuration") or most or "unlimited"
     yield "duration", f"{default} by default, {f'at most {most}' if most else 'no maximum'}"
@@ -31,8 +34,6 @@ def _facts(spec: Manifest) -> Iterator[tuple[str, str]]:
         yield "reason", f"required, must contain a match of {rules['reasonPattern']}"
     elif rules.get("requireReason"):
         yield "reason", "required"
-    for parameter in parameters(spec.get("paramSchema")):
-        yield "param", _parameter(parameter)
 
 
 def _parameter(parameter: SchemaProperty) -> str:

@@ -161,8 +161,10 @@ output_option = click.option(
 
 def program() -> str:
     """How this was called: `copyhold permit`, or `kubectl permit`."""
-    parent = click.get_current_context().parent
-    return parent.command_path if parent is not None else "copyhold permit"
+    context = click.get_current_context(silent=True)
+    if context is None or context.parent is None or not isinstance(context.command, Named):  # the console is calling
+        return "copyhold permit"
+    return context.parent.command_path
 
 
 def as_json(document: Manifest, indent: int | None = None) -> str:

@@ -129,14 +129,7 @@ def extend(
 
     async def work() -> int:
         async with access.connect() as connection:
-            before = (await client.fetch(connection, permit))["spec"]
-            spec = {
-                "template": before["template"],
-                "params": before.get("params"),
-                "reason": before.get("reason") if reason is None else reason,
-                "duration": duration,
-                "extends": permit,
-            }
+            spec = client.follow_up_spec(await client.fetch(connection, permit), duration, reason)
             return await _submit(connection, name, spec, dry_run=dry_run, output=output, wait=wait)
 
     return in_loop(work())
@@ -153,13 +146,7 @@ async def _submit(connection: Session, name: str | None, spec: Manifest, *, dry_
     from manager.cli.permit.wait import wait_for_decision
     from manager.permits.status import place_of
 
-    named = {"name": name} if name else {"generateName": f"{spec['template']['name']}-"}
-    manifest = {
-        "apiVersion": client.PERMIT.api_version,
-        "kind": client.PERMIT.kind,
-        "metadata": {"namespace": connection.namespace, **named},
-        "spec": {field: value for field, value in spec.items() if value is not None},
-    }
+    manifest = client.new_permit(connection.namespace, name, spec)
     made = await client.create(connection, manifest, dry_run=dry_run)
     if dry_run or output:
         # The response to a dry run has fields that the server set, which do not belong in a manifest for `kubectl create`.

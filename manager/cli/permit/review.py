@@ -72,7 +72,7 @@ def approve(
     from manager.cli.permit import client
     from manager.cli.permit.transition import request_transition
     from manager.cli.permit.wait import wait_for_decision
-    from manager.permits.status import count_approvals, digest_of, phase_of
+    from manager.permits.status import approval_objection, count_approvals, digest_of, phase_of
 
     changes = {"duration": duration, "keepFor": keep_for, "startTime": start}
 
@@ -82,7 +82,7 @@ def approve(
             await present(connection, found, keys_namespace)
             shown = digest_of(found)
             title = f"ResourcePermit {connection.namespace}/{name}"
-            against = _against(found, digest)
+            against = approval_objection(found, digest)
             if against:
                 say(f"copyhold: {title}: {against}")
                 return FAILED
@@ -104,22 +104,6 @@ def approve(
             return await wait_for_decision(connection, now) if wait else DONE
 
     return in_loop(work())
-
-
-def _against(permit: Manifest, wanted: str | None) -> str:
-    """Why what was shown is not approved; empty when nothing stands against it."""
-    from apis.copyhold.permitstatus import Phase
-    from manager.permits.status import digest_of, phase_of, status_of
-    from policy.permits.snapshot import Snapshot
-
-    status, shown = status_of(permit), digest_of(permit)
-    if phase_of(permit) not in (Phase.REQUESTED, Phase.PENDING) or not shown:
-        return f"status.phase is {phase_of(permit) or 'empty'}: only a Requested permit can be approved"
-    if Snapshot.of(status).digest != shown:
-        return "status.request.digest does not match the manifests: the snapshot was changed, so deny the permit"
-    if wanted and wanted != shown:
-        return f"status.request.digest is now {shown}, not {wanted}: review the permit again"
-    return ""
 
 
 @click.command(cls=Named)
@@ -190,19 +174,13 @@ def _transition(access: Access, name: str, phase: str, message: str | None, *, w
 
 
 async def _warn_of_remaining_access(connection: Session, ended: Manifest) -> None:
-    """A permit and its follow-up grant the same access, and ending one does not end the other if that is Active."""
-    from apis.copyhold.permitstatus import Phase
     from manager.cli.permit import client
-    from manager.permits.status import phase_of, place_of
+    from manager.permits.status import remaining_access
 
     try:
         permits = await client.list_permits(connection, everywhere=False)
     except Problem as problem:
         say(f"copyhold: could not check whether a follow-up permit is Active: {problem}")
         return
-    for other in permits:
-        name = other["metadata"]["name"]
-        follows = other["spec"].get("extends") == ended["metadata"]["name"]
-        if phase_of(other) == Phase.ACTIVE and (follows or name == ended["spec"].get("extends")):
-            what = f"the {'follow-up' if follows else 'extended'} permit {place_of(other)} is still Active"
-            say(f"copyhold: {what}: end it with `{program()} expire {name} -n {connection.namespace}`")
+    for name, warning in remaining_access(ended, permits):
+        say(f"copyhold: {warning}: end it with `{program()} expire {name} -n {connection.namespace}`")

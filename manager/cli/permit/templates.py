@@ -2,8 +2,6 @@
 
 import click
 
-from apis.problems import Blocked
-from apis.reasons import Reason
 from manager.cli.common import in_loop, put, say
 from manager.cli.permit.options import DONE, Access, Named, output_option, permit_command, print_document
 
@@ -20,19 +18,12 @@ def templates(access: Access, output: str) -> int:
     Example:
       copyhold permit templates -n shop
     """
-    from manager.cli.permit import catalog, client
+    from manager.cli.permit import catalog
     from manager.cli.permit.describe_template import describe_templates
 
     async def work() -> int:
         async with access.connect() as connection:
-            try:
-                found = await catalog.offered(connection)
-            except Blocked as problem:
-                if problem.reason == Reason.KIND_UNKNOWN:
-                    raise
-                why = "you may not create permits here" if client.lacks_permission(problem) else problem
-                say(f"copyhold: {why}; listing the templates that you can read")
-                found = await catalog.readable(connection)
+            found = await catalog.available(connection, lambda text: say(f"copyhold: {text}"))
             if output != "text":
                 print_document({"apiVersion": "v1", "kind": "List", "items": found}, output)
             elif found:

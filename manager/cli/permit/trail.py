@@ -27,7 +27,7 @@ async def trail(reader: ClusterReader, permit: Manifest, keys_namespace: str) ->
     if not status_of(permit).get("transitions"):
         return ()
     try:
-        public = keys_in([await read_public_keys(reader, keys_namespace)], keys_place(keys_namespace))
+        public = await cluster_keys(reader, keys_namespace)
     except Problem as problem:
         return (
             StyledLine("audit trail", "bold"),
@@ -37,13 +37,24 @@ async def trail(reader: ClusterReader, permit: Manifest, keys_namespace: str) ->
     return verdict(permit, public).lines
 
 
-def verdict(permit: Manifest, public: Mapping[str, bytes], *, known: str = "") -> TrailReport:
-    """Check a permit; `known` is the hash of a transition that must be in its trail. Pure."""
+async def cluster_keys(reader: ClusterReader, keys_namespace: str) -> Mapping[str, bytes]:
+    """The cluster's public keys by ID. Raises a Problem if they cannot be read."""
+    return keys_in([await read_public_keys(reader, keys_namespace)], keys_place(keys_namespace))
+
+
+def check_entries(permit: Manifest, public: Mapping[str, bytes], *, known: str = "") -> tuple[list[Finding], dict[int, str]]:
+    """What fails verification, and `ok`, `BROKEN` or `-` for each entry of the audit trail. Pure."""
     # A broken trail comes first: nothing that it says proves anything.
     findings = sorted(check(permit, public, known=known), key=lambda each: each.part != FindingPart.TRAIL)
     broken = next((each.index for each in findings if each.part == FindingPart.TRAIL), None)
     count = len(_transitions(permit))
     words = {index: "ok" if broken is None or index < broken else "BROKEN" if index == broken else "-" for index in range(count)}
+    return findings, words
+
+
+def verdict(permit: Manifest, public: Mapping[str, bytes], *, known: str = "") -> TrailReport:
+    """Check a permit; `known` is the hash of a transition that must be in its trail. Pure."""
+    findings, words = check_entries(permit, public, known=known)
     lines = (StyledLine("audit trail", "bold"), *_links(permit, words, "-"), *_summary(permit, findings))
     return TrailReport(lines, f"{place_of(permit)}: {findings[0]}" if findings else "")
 

@@ -45,7 +45,7 @@ def verify(access: Access, permit: str, keys: str | None, known: str, keys_names
     """
     from manager.cli.permit import client
     from manager.cli.permit import export as exports
-    from manager.cli.permit.trail import verdict, verdict_of_lines
+    from manager.cli.permit.trail import cluster_keys, verdict, verdict_of_lines
 
     async def work() -> int:
         archive = exports.read_archive(permit) if exports.is_file(permit) else None
@@ -59,8 +59,7 @@ def verify(access: Access, permit: str, keys: str | None, known: str, keys_names
                 if archive is None:
                     found = await client.fetch(connection, permit)
                 if public is None:
-                    source = exports.keys_place(keys_namespace)
-                    public = exports.keys_in([await exports.read_public_keys(connection.cluster, keys_namespace)], source)
+                    public = await cluster_keys(connection.cluster, keys_namespace)
         said = verdict_of_lines(lines, public, known=known) if found is None else verdict(found, public, known=known)
         put(said.lines)
         if said.broken:
