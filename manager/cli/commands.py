@@ -31,6 +31,7 @@ from manager.cli.common import (
     yes_option,
 )
 from manager.cli.completion import completion
+from manager.cli.console.command import console
 from manager.cli.explain import explain
 from manager.cli.family_options import (
     chart_addresses_option,
@@ -251,8 +252,8 @@ def up(
     """Start a local cluster with Copyhold, to try it with kubectl.
 
     The cluster is an API server inside this process. It needs no Docker and runs no containers. The first line of the output is
-    the `export KUBECONFIG=...` command for a second terminal. After that, the command shows what the controller does, until you
-    press Ctrl-C.
+    the `export KUBECONFIG=...` command for a second terminal. The third line has the address of a web console, in which you can
+    act as each user of the loaded files. After that, the command shows what the controller does, until you press Ctrl-C.
 
     --load reads folders recursively, applies Namespaces and CRDs first, and reports each file that it skips.
 
@@ -426,5 +427,5 @@ def cel(expression: str, assignments: tuple[str, ...], declarations: tuple[str, 
     return 0
 
 
-for command in (completion, explain, import_, init, permit, plan, render, rollout, run, uninstall):
+for command in (completion, console, explain, import_, init, permit, plan, render, rollout, run, uninstall):
     main.add_command(command)

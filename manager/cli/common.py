@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Callable, Coroutine, Iterable, Iterator
-from contextlib import asynccontextmanager, contextmanager
+from contextlib import asynccontextmanager, contextmanager, suppress
 from dataclasses import replace
 from functools import wraps
 from pathlib import Path
@@ -285,6 +285,21 @@ async def connect(
 def say_warning(text: str) -> None:
     """Show a warning of the API server, as kubectl does."""
     say(f"Warning: {text}")
+
+
+async def until_signal(work: Coroutine[Any, Any, None]) -> None:
+    """Run it until it ends, or until SIGINT or SIGTERM cancels it. A second signal does not interrupt its cleanup."""
+    import asyncio
+    import signal
+
+    task, stop = asyncio.create_task(work), asyncio.Event()
+    for number in (signal.SIGINT, signal.SIGTERM):
+        asyncio.get_running_loop().add_signal_handler(number, stop.set)
+    task.add_done_callback(lambda _: stop.set())
+    await stop.wait()
+    task.cancel()
+    with suppress(asyncio.CancelledError):  # by the signal
+        await task
 
 
 def in_loop(work: Coroutine[Any, Any, T]) -> T:

@@ -1,11 +1,8 @@
 """The command `copyhold up`: runs an embedded cluster. Imports are deferred so that the kubectl hint is printed immediately."""
 
-import asyncio
-import contextlib
 import os
 import shlex
-import signal
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -14,15 +11,17 @@ import click
 
 from apis.intent import Family, Identity
 from apis.kind import NATIVE
+from apis.meta import Ref
 from apis.problems import Invalid
 from apis.reasons import Reason
 from manager.app.connect import endpoint
-from manager.cli.common import say
+from manager.cli.common import say, until_signal
 from manager.embedded import kubeconfig
 from manager.embedded.cluster import Embedded
 from manager.embedded.storage.journal import InUse
-from manager.examples.load import Load, example_tenants, load
+from manager.examples.load import Load, example_tenants, example_users, load
 from manager.render.wire import TEMPLATE_STEPS
+from manager.transport.endpoint import As, Endpoint
 from policy.account import Accounts, by_family
 from policy.chart_addresses import Network
 from policy.tenancy import TenantSource
@@ -59,17 +58,7 @@ async def up(settings: UpSettings) -> int:
     loaded = load(settings.load)
     place = settings.kubeconfig or kubeconfig.default()
     kubeconfig.check(place)
-    stop = asyncio.Event()
-    loop = asyncio.get_running_loop()
-    for number in (signal.SIGINT, signal.SIGTERM):
-        loop.add_signal_handler(number, stop.set)
-    work = asyncio.create_task(_work(settings, loaded, place))
-    stopped = asyncio.create_task(stop.wait())
-    await asyncio.wait((work, stopped), return_when=asyncio.FIRST_COMPLETED)
-    for task in (work, stopped):
-        task.cancel()
-    with contextlib.suppress(asyncio.CancelledError):
-        await work
+    await until_signal(_work(settings, loaded, place))
     return 0
 
 
@@ -95,9 +84,30 @@ async def _work(settings: UpSettings, loaded: Load, place: Path) -> None:
             tenants = settings.tenants or example_tenants(settings.load)
             options = Options(accounts, families=settings.families | loaded.families, tenants=tenants)
             head = f"{_export(place)}   {cluster.url}"
-            await live(head, where, options, [loaded.setup], charts, settings.max_template_steps)
+            async with _console(settings, loaded, where) as console_line:
+                await live(head, where, options, [loaded.setup], charts, settings.max_template_steps, console_line)
         finally:
             await charts.close()
+
+
+@asynccontextmanager
+async def _console(settings: UpSettings, loaded: Load, where: Endpoint) -> AsyncIterator[Callable[[], str]]:
+    """Serve the console for the administrator and the example's users. Yields a function for the line with its address."""
+    from manager.cli.console.server import serving
+    from manager.cli.console.viewer import Viewer
+
+    endpoints = {"": where}
+    for user, groups in example_users(settings.load, loaded.setup).items():
+        try:
+            endpoints[user] = replace(where, credentials=As(where.credentials, user, groups))
+        except Invalid:
+            say(f"copyhold: the console cannot switch to the user {user}, because the name or a group is not printable ASCII")
+    namespaces = [ref.namespace for ref in map(Ref.of, loaded.setup.objects) if ref.kind == "RoleBinding" and ref.namespace]
+    viewers = {user: Viewer(each, namespaces, settings.namespace) for user, each in endpoints.items()}
+    line = "# web console: {}".format
+    async with serving(viewers, lambda address: click.echo(line(address))) as guard:
+        click.echo(line(guard.address))
+        yield lambda: line(guard.address)
 
 
 @asynccontextmanager

@@ -200,7 +200,7 @@ def _done(verb: Verb, reason: Reason) -> str:
 def board(head: str, parents: Sequence[ParentRow], last: Iterable[ActivityLine], now: datetime, height: int) -> RenderableType:
     """The whole view. `height` is that of the terminal in lines."""
     lines = list(last)
-    room = max(height - FIXED - len(lines) - len(parents), 0)
+    room = max(height - FIXED - head.count("\n") - len(lines) - len(parents), 0)
     share = room // max(len(parents), 1)
     shown = [part for parent in parents for part in _parent(parent, now, share)]
     return Group(

@@ -56,14 +56,15 @@ async def live(
     setups: Sequence[Setup],
     charts: Charts,
     max_template_steps: int = TEMPLATE_STEPS,
+    console_line: Callable[[], str] = str,
 ) -> None:
-    """Work until it is cancelled. `head` is the first line of the view. Raises the problems that keep it from going on."""
+    """Work until it is cancelled. The view starts with `head` and `console_line`. Raises the problems that stop it."""
     client = Client(endpoint)
     try:
         cluster = ApiCluster(client)
         namespace = options.accounts.manager_namespace
         await install(cluster, namespace=namespace, allowed=options.accounts.nameable, update=True, families=options.families)
-        view = _View(head)
+        view = _View(lambda: f"{head}\n{console_line()}".strip())
         recorder = Recorder(cluster, Metrics(), instance=socket.gethostname())
         webhook = LocalWebhook(namespace, observer=PermitObserver(_heard(view.watcher, recorder)))
         for manifest in webhook.home:
@@ -163,7 +164,7 @@ async def _apply(client: DynamicClient, manifest: Manifest, where: str, *, await
 class _View:
     """The board on a terminal; elsewhere a line for each thing that happens."""
 
-    def __init__(self, head: str) -> None:
+    def __init__(self, head: Callable[[], str]) -> None:
         self._head = head
         self._console = Console(highlight=False)
         self._news = asyncio.Event()
@@ -195,4 +196,4 @@ class _View:
 
     def _board(self, controller: InProcess) -> RenderableType:
         parents = rows(controller.cache.parents.values(), controller.states, self.watcher.news)
-        return board(self._head, parents, self.watcher.last, datetime.now(UTC), self._console.height)
+        return board(self._head(), parents, self.watcher.last, datetime.now(UTC), self._console.height)

@@ -13,6 +13,7 @@ from manager.dryrun.files import name_of, read_text
 from manager.dryrun.manifests import Found, Skipped, is_script, scan
 from manager.examples.example import CLUSTER, EXPECT, PARENT, Setup, accounts_of, script
 from manager.examples.script import Script
+from manager.examples.users import users_of
 from manager.inspect.inputs import check_served, copyhold_objects
 from policy.plan.order import rank
 from policy.ssa.payload import SERVER_SET
@@ -67,6 +68,11 @@ def example_tenants(paths: Iterable[str]) -> TenantSource:
     """Capsule, if an example folder among these paths uses its Tenants. Raises Invalid."""
     capsule = any(each.tenants is TenantSource.CAPSULE for each in _scripts(paths))
     return TenantSource.CAPSULE if capsule else TenantSource.COPYHOLD
+
+
+def example_users(paths: Iterable[str], setup: Setup) -> dict[str, tuple[str, ...]]:
+    """The users that the example folders among these paths or the loaded bindings name, with their groups. Raises Invalid."""
+    return users_of(_scripts(paths), setup.objects)
 
 
 def _scripts(paths: Iterable[str]) -> list[Script]:

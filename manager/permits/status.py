@@ -92,10 +92,15 @@ def is_requester(permit: Manifest, actor: Mapping[str, Any]) -> bool:
     return same((permit.get("spec") or {}).get("requester") or {}, actor)
 
 
+def grants_access(permit: Manifest) -> bool:
+    """Whether the permit is Active, or has targets that are not revoked yet."""
+    return phase_of(permit) == Phase.ACTIVE or holds(status_of(permit))
+
+
 def is_recent(permit: Manifest, seconds: float, now: datetime) -> bool:
     """Whether the permit still grants access, or was created or had a transition in the last `seconds`."""
     status = status_of(permit)
-    if phase_of(permit) == Phase.ACTIVE or holds(status):
+    if grants_access(permit):
         return True
     times = [permit["metadata"]["creationTimestamp"], *(each["timestamp"] for each in status.get("transitions") or ())]
     return any((now - parse_time(time)).total_seconds() <= seconds for time in times)

@@ -78,14 +78,14 @@ def allows(rows: Iterable[Mapping[str, Any]], verb: str, group: str, resource: s
     `resource` is a plural, or `pods/log` for a subresource. `*` asks for some verb, group or resource, `pods/*` for some
     subresource of pods, `*/scale` for that subresource of something: any overlap counts.
     """
-    return any(amounts_to_all(row) or _overlaps(row, (verb,), (group,), (resource,)) for row in rows)
+    return any(amounts_to_all(row) or overlaps(row, (verb,), (group,), (resource,)) for row in rows)
 
 
 def amounts_to_all(row: Mapping[str, Any]) -> bool:
     """Is it not known what a row gives, or does it give a power by which one gets every other right?"""
     # `impersonate:user-info` and the like (KEP-5284) are kinds of impersonate.
     plain = {**row, "verbs": [verb.partition(":")[0] for verb in row.get("verbs") or ()]}
-    return bool(row.get("unresolved")) or any(_overlaps(plain, *power) for power in _POWERS)
+    return bool(row.get("unresolved")) or any(overlaps(plain, *power) for power in _POWERS)
 
 
 def visible(rows: Iterable[Mapping[str, Any]]) -> list[Manifest]:
@@ -101,7 +101,8 @@ def _sorted(rows: Mapping[tuple[str, str, str, bytes], Manifest]) -> list[Manife
     return [row for _, row in sorted(rows.items())]
 
 
-def _overlaps(row: Mapping[str, Any], verbs: Sequence[str], groups: Sequence[str], resources: Sequence[str]) -> bool:
+def overlaps(row: Mapping[str, Any], verbs: Sequence[str], groups: Sequence[str], resources: Sequence[str]) -> bool:
+    """Whether a row has one of the verbs on one of the resources of one of the API groups."""
     return (
         _common(row.get("verbs") or (), verbs)
         and _common(row.get("apiGroups") or (), groups)

@@ -27,6 +27,9 @@ _PODS: Final[dict[tuple[str, str], tuple[str, ...]]] = {
 }
 """Where a workload has the spec of its Pods."""
 
+WORKLOADS: Final = tuple((group, f"{kind.lower()}s") for group, kind in _PODS)
+"""The API groups and resources of Pods, and of the kinds that create Pods."""
+
 _TOKEN_TYPE: Final = "kubernetes.io/service-account-token"  # noqa: S105 - the name of a type
 _BOOTSTRAP_TYPE: Final = "bootstrap.kubernetes.io/token"
 _TOKEN_OF: Final = "kubernetes.io/service-account.name"  # noqa: S105 - the key of an annotation

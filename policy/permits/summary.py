@@ -40,9 +40,14 @@ def summarize(permit: Manifest, transition: Manifest) -> Manifest:
     }
 
 
+def time_limit(duration: str | None) -> str:
+    """The duration, or an empty string if it sets no limit. A duration of zero sets none."""
+    return duration if duration and duration.strip("0.hmsdw") else ""
+
+
 def length_of(summary: Manifest) -> str:
     """The requested duration as a phrase, such as `for 30m`."""
-    if (summary["duration"] or "").strip("0.hmsdw"):
+    if time_limit(summary["duration"]):
         return f"for {summary['duration']}"
     return "for the template's default duration" if summary["grants"] is None else "without a time limit"
 

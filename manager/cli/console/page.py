@@ -1,0 +1,141 @@
+"""One request for a page: its user, its links, its form and its rendering. Jinja2 escapes every value."""
+
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from math import ceil
+from typing import Any, Generic, TypeVar
+from unicodedata import category
+
+from aiohttp import web
+from jinja2 import ChainableUndefined, Environment, PackageLoader
+from yarl import URL
+
+from apis.problems import Blocked, Forbidden, Gone, Invalid, Problem, Stale
+from apis.reasons import Reason
+from manager.cli.console.viewer import Viewer
+from manager.cli.permit.describe import approvers
+from manager.cli.permit.prompts import format_value
+from manager.cli.yaml_output import to_yaml
+from manager.permits.status import count_approvals, phase_end, span, who
+from policy.kube.timestamps import format_time
+from policy.permits.risks import risks_of
+from policy.permits.summary import time_limit
+from policy.plan.failures import counted
+
+T = TypeVar("T")
+
+ROWS = 50
+NAMESPACE = "[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?"
+
+_STATUS = ((Forbidden, 403), (Gone, 404), (Invalid, 422), (Blocked, 409), (Stale, 409))
+_JOINERS = "\N{ZERO WIDTH JOINER}\N{ZERO WIDTH NON-JOINER}"  # Persian, Indic scripts and emoji need them
+
+
+def visible(text: str) -> str:
+    """Replace the characters that could hide or reorder what a reviewer reads."""
+
+    def replaced(found: re.Match[str]) -> str:
+        return "\N{REPLACEMENT CHARACTER}" if category(found[0]) in ("Cc", "Cf", "Cs") else found[0]
+
+    return re.sub(f"[^\t\n\r -~{_JOINERS}]", replaced, text)
+
+
+def _utc(time: datetime | str) -> str:
+    return (format_time(time) if isinstance(time, datetime) else str(time)).replace("T", " ").replace("Z", " UTC")
+
+
+def _explained(problem: Problem) -> str:
+    """The message, without what the API server puts before the words of Copyhold's webhook."""
+    return str(problem).split('copyhold.dev" denied the request: ', 1)[-1]
+
+
+_TEMPLATES = Environment(
+    loader=PackageLoader(__package__), autoescape=True, undefined=ChainableUndefined, trim_blocks=True, lstrip_blocks=True
+)
+_TEMPLATES.filters |= {each.__name__: each for each in (approvers, count_approvals, counted, format_value, phase_end, risks_of)}
+_TEMPLATES.filters |= {"explained": _explained, "span": span, "time_limit": time_limit, "utc": _utc, "who": who, "yaml": to_yaml}
+
+
+def http_status(problem: Problem) -> int:
+    """The status of a page that reports a problem. With 503, an open page keeps its content and shows that it is disconnected."""
+    return next((status for kind, status in _STATUS if isinstance(problem, kind)), 503)
+
+
+@dataclass(frozen=True, slots=True)
+class Slice(Generic[T]):
+    """A part of a long list, and the links to its neighbours."""
+
+    shown: Sequence[T]
+    first: int
+    total: int
+    previous: str
+    next: str
+
+
+@dataclass(frozen=True, slots=True)
+class Page:
+    """A request. In `copyhold up`, the query parameter `as` selects one of several users, so each tab can have its own."""
+
+    request: web.Request
+    viewers: Mapping[str, Viewer]
+    user: str
+    form: Mapping[str, Sequence[str]]
+
+    @property
+    def viewer(self) -> Viewer:
+        """The connection of the selected user."""
+        return self.viewers[self.user]
+
+    @property
+    def namespace(self) -> str:
+        """The namespace in the path or in the query, if any. Raises Invalid."""
+        name = self.request.match_info.get("namespace") or self.query("namespace")
+        if name and not re.fullmatch(NAMESPACE, name):
+            raise Invalid(Reason.INVALID, f"{name[:80]!r} is not the name of a namespace: use lowercase letters, digits and -")
+        return name
+
+    @property
+    def is_refresh(self) -> bool:
+        """Whether an open page is updating itself, as opposed to an action of the user."""
+        return "Copyhold-Refresh" in self.request.headers
+
+    def query(self, name: str) -> str:
+        """A query parameter, or an empty string."""
+        return self.request.query.get(name, "").strip()
+
+    def field(self, name: str) -> str:
+        """A field of the submitted form, or an empty string."""
+        return "".join(self.form.get(name, ())[:1]).strip()
+
+    def url(self, *parts: str, **query: str | int) -> str:
+        """A link that keeps the selected user."""
+        filled = {name: value for name, value in {"as": self.user, **query}.items() if value}
+        return str(URL.build(path="/" + "/".join(filter(None, parts)), query=filled))
+
+    def here(self, **changes: str | int) -> str:
+        """A link to this page with other query parameters."""
+        query = {name: value for name, value in {**self.request.query, **changes}.items() if value}
+        return str(URL.build(path="/" + self.request.path.lstrip("/"), query=query))
+
+    def slice(self, items: Sequence[T], parameter: str = "page", size: int = ROWS) -> Slice[T]:
+        """The part of a list that a query parameter selects. Another page of rows starts with its first columns."""
+        last, wanted = max(ceil(len(items) / size), 1), self.query(parameter)
+        number = min(int(wanted), last) if re.fullmatch("[1-9][0-9]{0,8}", wanted) else 1
+        links = (self.here(**{"columns": "", parameter: str(to)}) if 1 <= to <= last else "" for to in (number - 1, number + 1))
+        return Slice(items[(number - 1) * size : number * size], (number - 1) * size + 1, len(items), *links)
+
+    def render(self, template_name: str, problem: Problem | None = None, /, **values: Any) -> web.Response:
+        """The response with a page, which reports the problem if there is one."""
+        notices: list[tuple[str, str]] = []
+        if not self.is_refresh:
+            notices, self.viewer.notices = self.viewer.notices, []
+        values |= {"page": self, "now": self.viewer.now(), "notices": notices, "problem": problem}
+        text = visible(_TEMPLATES.get_template(f"{template_name}.html").render(values))
+        return web.Response(text=text, content_type="text/html", status=200 if problem is None else http_status(problem))
+
+    def redirect(self, notice: str, *parts: str) -> web.Response:
+        """Continue on another page after a change, so that a reload does not repeat the change."""
+        self.viewer.notices.insert(0, ("good", notice))
+        return web.Response(status=303, headers={"Location": self.url(*parts)})

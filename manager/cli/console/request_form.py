@@ -1,0 +1,86 @@
+"""The pages on which a user chooses a template and requests a permit."""
+
+from collections.abc import Mapping
+
+from aiohttp import web
+
+from apis.meta import Manifest
+from apis.problems import Forbidden, Gone, Invalid, Problem
+from apis.reasons import Reason
+from manager.cli.console.fields import duration_of, fields_of, read_params, start_of
+from manager.cli.console.page import Page
+from manager.cli.console.viewer import Viewer
+from manager.cli.permit import catalog, client
+from manager.cli.permit.describe_template import terms
+from manager.permits.status import place_of
+
+CATALOG_SECONDS = 5.0
+
+
+async def _catalog(viewer: Viewer, namespace: str) -> tuple[list[Manifest], list[str]]:
+    """The templates of a namespace, and what the list leaves out."""
+
+    async def load() -> tuple[list[Manifest], list[str]]:
+        gaps: list[str] = []
+        try:
+            return await catalog.available(viewer.session(namespace), gaps.append), gaps
+        except Forbidden:
+            remedy = "Enter another namespace, or ask an administrator for the role copyhold-permit-requester."
+            return [], [f"You may not request permits or list templates in namespace {namespace}. {remedy}"]
+        except Gone as problem:
+            return [], [str(problem)]
+
+    return await viewer.cached(("templates", namespace), load, seconds=CATALOG_SECONDS)
+
+
+async def choose(page: Page) -> web.Response:
+    """The templates that the user can request in a namespace."""
+    namespace = page.namespace or page.viewer.namespaces[0]
+    templates, gaps = await _catalog(page.viewer, namespace)
+    namespaces = await page.viewer.all_namespaces()
+    return page.render("catalog", namespace=namespace, namespaces=namespaces, templates=templates, gaps=gaps, terms=terms)
+
+
+async def _template(page: Page) -> Manifest:
+    kind, name = page.request.match_info["kind"], page.request.match_info["name"]
+    templates, gaps = await _catalog(page.viewer, page.namespace)
+    for template in templates:
+        if (template["kind"], template["metadata"]["name"]) == (kind, name):
+            return template
+    raise Gone(" ".join([f"{kind} {name} does not exist, is not Ready, or is not offered in namespace {page.namespace}.", *gaps]))
+
+
+def _form(page: Page, template: Manifest, problem: Problem | None, errors: Mapping[str, str]) -> web.Response:
+    fields = fields_of(template["spec"].get("paramSchema"))
+    return page.render("request", problem, template=template, fields=fields, errors=errors, terms=terms)
+
+
+async def show(page: Page) -> web.Response:
+    """The empty form for a template."""
+    template = page.viewer.forms[page.request.path] = await _template(page)
+    return _form(page, template, None, {})
+
+
+async def submit(page: Page) -> web.Response:
+    """Create the permit. After a refusal, show the form again with the user's values."""
+    template = page.viewer.forms.get(page.request.path) or await _template(page)  # an outage must not lose the values
+    params, errors = read_params(fields_of(template["spec"].get("paramSchema")), page.form)
+    if errors:
+        return _form(page, template, Invalid(Reason.INVALID, "Correct the marked parameters."), errors)
+    try:
+        spec = {
+            "template": {"kind": template["kind"], "name": template["metadata"]["name"]},
+            "params": params or None,
+            "reason": page.field("reason") or None,
+            "duration": duration_of(page.field("duration")) if page.field("duration") else None,
+            "startTime": start_of(page.field("start")) if page.field("start") else None,
+        }
+        return await create(page, page.field("name"), spec)
+    except Problem as problem:
+        return _form(page, template, problem, {})
+
+
+async def create(page: Page, name: str | None, spec: Manifest) -> web.Response:
+    """Create a permit in the namespace of the page, and continue on its own page. Raises the server's refusal."""
+    made = await client.create(page.viewer.session(page.namespace), client.new_permit(page.namespace, name, spec))
+    return page.redirect(f"You requested {place_of(made)}.", "permits", page.namespace, made["metadata"]["name"])

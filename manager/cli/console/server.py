@@ -1,0 +1,96 @@
+"""The console's HTTP server and all of its routes. No route passes a request on to the API server."""
+
+import asyncio
+import socket
+from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
+from contextlib import AsyncExitStack, asynccontextmanager
+from functools import partial
+from os import strerror
+from pathlib import Path
+from urllib.parse import parse_qs
+
+from aiohttp import web
+
+from apis.problems import Gone, Invalid, Problem
+from apis.reasons import Reason
+from manager.cli.console import permit_list, request_form, resources, review
+from manager.cli.console.guard import HOST, Guard, add_headers
+from manager.cli.console.page import Page, http_status
+from manager.cli.console.viewer import Viewer
+
+View = Callable[[Page], Awaitable[web.Response]]
+
+LOADING_SECONDS = 1.5
+"""After this time a browser gets a placeholder, which fetches the page in the background."""
+
+STATIC = {"console.css": "text/css", "console.js": "text/javascript", "icon.svg": "image/svg+xml"}
+
+
+async def _not_found(_page: Page) -> web.Response:
+    raise Gone("the console has no page with this address")
+
+
+ROUTES: tuple[tuple[str, str, View], ...] = (
+    ("GET", "/", permit_list.show),
+    ("GET", "/permits", permit_list.show),
+    ("GET", "/permits/{namespace}/{name}", review.show),
+    ("POST", "/permits/{namespace}/{name}", review.act),
+    ("GET", "/request", request_form.choose),
+    ("GET", "/request/{namespace}/{kind}/{name}", request_form.show),
+    ("POST", "/request/{namespace}/{kind}/{name}", request_form.submit),
+    ("GET", "/resources", resources.list_parents),
+    ("GET", "/resources/{kind}/{name}", resources.show_parent),
+    ("GET", "/resources/{kind}/{namespace}/{name}", resources.show_parent),
+    ("GET", "/{other:.*}", _not_found),
+)
+
+
+@asynccontextmanager
+async def serving(viewers: Mapping[str, Viewer], announce: Callable[[str], None], port: int = 0) -> AsyncIterator[Guard]:
+    """Serve the console within the block, and close the viewers after it. The default user has the name "". Raises Invalid."""
+    async with AsyncExitStack() as stack:
+        for viewer in viewers.values():
+            stack.push_async_callback(viewer.close)
+        try:
+            listener = stack.enter_context(socket.create_server((HOST, port)))
+        except OSError as error:
+            why = f"cannot serve the console on {HOST}:{port} ({strerror(error.errno or 0)})"
+            raise Invalid(Reason.INVALID, f"{why}: choose another --port, or leave it out for a free one") from error
+        guard = Guard(listener.getsockname()[1], announce)
+        app = web.Application(middlewares=[guard.check])
+        app.on_response_prepare.append(add_headers)
+        for name, content_type in STATIC.items():
+            body = Path(__file__).with_name("static").joinpath(name).read_bytes()
+            app.router.add_get(f"/static/{name}", partial(_static, body, content_type))
+        app.add_routes(web.route(method, path, partial(_respond, viewers, view)) for method, path, view in ROUTES)
+        runner = web.AppRunner(app, access_log=None, shutdown_timeout=1.0)  # an access log would contain the token
+        await runner.setup()
+        stack.push_async_callback(runner.cleanup)
+        await web.SockSite(runner, listener).start()
+        yield guard
+
+
+async def _static(body: bytes, content_type: str, _request: web.Request) -> web.Response:
+    return web.Response(body=body, content_type=content_type, charset="utf-8")
+
+
+async def _respond(viewers: Mapping[str, Viewer], view: View, request: web.Request) -> web.Response:
+    user = request.query.get("as", "")
+    if user not in viewers:
+        raise web.HTTPForbidden(text="The console cannot act as this user. Remove the parameter `as` from the address.")
+    fields = parse_qs((await request.read()).decode(errors="replace"))
+    page = Page(request, viewers, user, {name: [each.replace("\r\n", "\n") for each in fields[name]] for name in fields})
+    if not page.is_refresh:
+        page.viewer.forget_problems()
+    waiting = request.method == "GET" and request.headers.get("Sec-Fetch-Mode") == "navigate"
+    try:
+        async with asyncio.timeout(LOADING_SECONDS if waiting else None):
+            if request.method == "POST":
+                page.viewer.session("").paused()
+            else:
+                await page.viewer.check_connection()
+            return await view(page)
+    except TimeoutError:
+        return page.render("loading")
+    except Problem as problem:
+        return page.render("error", problem, status=http_status(problem))

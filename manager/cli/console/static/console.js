@@ -1,0 +1,156 @@
+// Keeps a page up to date, and moves the selection in a grid. The server renders all content.
+
+const REFRESH_MS = 1500;
+const BACKGROUND_MS = 20000;
+const TIMEOUT_MS = 45000;
+
+const find = (selector, root = document) => root.querySelector(selector);
+const live = find("#live");
+
+let clockOffset = 0; // the API server's time minus this computer's
+let reviewed = null; // the revision of the permit that the page first offered for approval
+let selected = ""; // the ID of the cell that the user has selected
+let submitting = false;
+let wake = () => {};
+
+// Live updates
+
+/** Make an element equal to a new one. Unchanged nodes stay, and so do the focus, typed text and open sections. */
+function patch(old, fresh) {
+  if (old.nodeType !== Node.ELEMENT_NODE) {
+    if (old.nodeValue !== fresh.nodeValue) old.nodeValue = fresh.nodeValue;
+    return;
+  }
+  if (old.isEqualNode(fresh) || old.matches("#cell, textarea, input:not([type=hidden])")) return;
+  for (const name of new Set([...old.getAttributeNames(), ...fresh.getAttributeNames()])) {
+    const value = fresh.getAttribute(name);
+    if (name === "open" || value === old.getAttribute(name)) continue;
+    if (value === null) old.removeAttribute(name);
+    else old.setAttribute(name, value);
+  }
+  const key = (node) => `${node.nodeName}#${node.id ?? ""}`;
+  const unused = new Map([...old.childNodes].map((node) => [key(node), []]));
+  for (const node of old.childNodes) unused.get(key(node)).push(node);
+  const pairs = [...fresh.childNodes].map((node) => [unused.get(key(node))?.shift(), node]);
+  for (const node of [...unused.values()].flat()) node.remove();
+  pairs.forEach(([kept, node], index) => {
+    if (kept) patch(kept, node);
+    if (old.childNodes[index] !== (kept ?? node)) old.insertBefore(kept ?? node, old.childNodes[index] ?? null);
+  });
+}
+
+function show(page) {
+  const revision = find("[data-revision]", page)?.dataset.revision;
+  if (reviewed && revision && revision !== reviewed) {
+    // The content must not change below the Approve button.
+    find("#changed").hidden = false;
+    for (const button of live.querySelectorAll("form button")) button.disabled = true;
+    return;
+  }
+  const focused = document.activeElement;
+  document.title = page.title;
+  patch(live, find("#live", page));
+  settle();
+  if (document.activeElement !== focused) (document.getElementById(focused.id) ?? focused).focus({ preventScroll: true });
+}
+
+function settle() {
+  clockOffset = Date.parse(live.dataset.now) - Date.now();
+  if (find("[data-reviewing]")) reviewed ??= find("[data-revision]").dataset.revision;
+  tick();
+  showCell();
+}
+
+/** Fetch this page again. Returns why that failed, or an empty string. */
+async function refresh() {
+  let response, text;
+  try {
+    response = await fetch(location.href, { headers: { "Copyhold-Refresh": "1" }, signal: AbortSignal.timeout(TIMEOUT_MS) });
+    text = await response.text();
+  } catch {
+    return "The console does not answer. Check that its command still runs in the terminal.";
+  }
+  if (!response.headers.get("Content-Type")?.startsWith("text/html")) return text;
+  const page = new DOMParser().parseFromString(text, "text/html");
+  if (response.status === 503 && !find("#loading, #error")) return find("#error p", page).textContent;
+  if (!submitting && !find("#request")) show(page); // a request form is never replaced
+  return "";
+}
+
+async function keepFresh() {
+  for (let pause = find("#loading") ? 0 : REFRESH_MS; ; pause = document.hidden ? BACKGROUND_MS : REFRESH_MS) {
+    await new Promise((resolve) => setTimeout((wake = resolve), pause));
+    const failure = await refresh();
+    setText(find("#disconnected span"), failure);
+    find("#disconnected").hidden = !failure;
+    document.body.classList.toggle("stale", Boolean(failure));
+  }
+}
+
+/** Screen readers announce every write to a live region, even of the same text. */
+function setText(element, text) {
+  if (element.textContent !== text) element.textContent = text;
+}
+
+// Countdowns
+
+function tick() {
+  for (const time of live.querySelectorAll(".countdown")) {
+    const left = Math.round((Date.parse(time.dateTime) - Date.now() - clockOffset) / 1000);
+    const size = Math.abs(left);
+    const counts = [size / 86400, (size / 3600) % 24, (size / 60) % 60, size % 60].map(Math.floor);
+    const text = counts.map((count, index) => count + "dhms"[index]).slice(counts.findIndex(Boolean)).slice(0, 2).join(" ");
+    setText(time, left >= 0 ? `in ${text}` : `now, overdue by ${text}`);
+    time.classList.toggle("bad", left < 60);
+  }
+}
+
+// The grid
+
+function showCell() {
+  const cell = (selected && document.getElementById(selected)) || find(".grid button");
+  if (find("#cell")) find("#cell").hidden = !cell;
+  if (!cell) return;
+  for (const other of live.querySelectorAll(".grid [tabindex='0']")) other.tabIndex = -1;
+  cell.tabIndex = 0;
+  for (const field of live.querySelectorAll("[data-shows]")) setText(field, cell.dataset[field.dataset.shows]);
+  find("[data-shows=reason]").className = `badge ${cell.className}`;
+}
+
+function select({ target }) {
+  if (!target.matches(".grid button")) return;
+  selected = target.id;
+  showCell();
+}
+
+function move(event) {
+  const step = { ArrowUp: [-1, 0], ArrowDown: [1, 0], ArrowLeft: [0, -1], ArrowRight: [0, 1] }[event.key];
+  if (!step || event.altKey || event.metaKey || !event.target.matches(".grid button")) return;
+  event.preventDefault();
+  let place = event.target.parentElement;
+  do place = find(".grid").rows[place.parentElement.rowIndex + step[0]]?.cells[place.cellIndex + step[1]];
+  while (place && !find("button", place));
+  if (place) find("button", place).focus();
+}
+
+// Forms
+
+function setSubmitting(value) {
+  submitting = value;
+  document.body.classList.toggle("busy", value);
+}
+
+document.addEventListener("submit", (event) => {
+  if (submitting) return event.preventDefault(); // a double click must not request two permits
+  setSubmitting(true);
+  setTimeout(setSubmitting, TIMEOUT_MS, false); // no event reports that the user has stopped the navigation
+});
+addEventListener("pageshow", () => setSubmitting(false));
+document.addEventListener("visibilitychange", () => wake());
+live.addEventListener("focusin", select);
+live.addEventListener("click", select); // Safari does not focus a clicked button
+live.addEventListener("keydown", move);
+
+settle();
+setInterval(tick, 500);
+keepFresh();

@@ -1,0 +1,173 @@
+"""Reads the cluster as one user. Open pages poll the console, so watches and a cache keep that load from the API server."""
+
+import asyncio
+import time
+import weakref
+from collections.abc import Awaitable, Callable, Hashable, Iterable
+from contextlib import suppress
+from dataclasses import dataclass, field
+from datetime import UTC, datetime
+from typing import Any, TypeVar, cast
+
+from apis.meta import Manifest
+from apis.problems import Blocked, Forbidden, Problem
+from manager.cli.common import say_warning
+from manager.cli.permit.options import HOME, Session
+from manager.kube.client import ApiCluster
+from manager.kube.clock import ServerTime
+from manager.kube.interfaces import Event, Listing, Resource
+from manager.kube.resources import NAMESPACES
+from manager.kube.watch import Replace, WatchState, follow
+from manager.transport.client import Client
+from manager.transport.endpoint import Endpoint
+from policy.permits.actors import actor_of
+from policy.plan.failures import some
+
+T = TypeVar("T")
+
+CACHE_SECONDS = 30.0
+HEARTBEAT_SECONDS = 4.0
+WATCH_SECONDS = 300.0
+"""How long a watch lasts. It is opened again only if a page still needs it."""
+
+MAX_NAMESPACES = 50
+"""Up to this number, each namespace is tried for a user who may list the namespaces, but not a kind in all of them."""
+
+
+@dataclass(frozen=True, slots=True)
+class Found:
+    """The objects that the user may list. `gap` says what is missing."""
+
+    items: list[Manifest] = field(default_factory=list)
+    gap: str = ""
+
+
+class Viewer:
+    """The connection of one user. `namespaces` are read if the user may not read all."""
+
+    def __init__(self, endpoint: Endpoint, namespaces: Iterable[str], keys_namespace: str) -> None:
+        self.now = ServerTime(lambda: datetime.now(UTC), time.monotonic)
+        self.cluster = ApiCluster(Client(endpoint), heard=self.now.heard, timeout=15.0, patience=3.0, warn=say_warning)
+        self.keys_namespace = keys_namespace
+        self.namespaces = list(dict.fromkeys(namespaces)) or [endpoint.namespace or HOME]
+        self.actor: Manifest = {}  # known after `check_connection`
+        self.notices: list[tuple[str, str]] = []  # the tone and the text of what the next page shows once
+        self.forms: dict[str, Manifest] = {}  # by path: the template of each request form that was shown
+        self._cache: dict[Hashable, tuple[str, asyncio.Future[Any]]] = {}
+        self._watched: dict[tuple[Resource, str], tuple[dict[str, Manifest], asyncio.Task[None]]] = {}
+        self._tasks: set[asyncio.Future[Any]] = set()
+
+    async def close(self) -> None:
+        """End all requests and watches."""
+        for task in self._tasks:
+            task.cancel()
+        await asyncio.gather(*self._tasks, return_exceptions=True)
+        await self.cluster.client.close(1.0)
+
+    def session(self, namespace: str) -> Session:
+        """The connection in the form that the permit commands use."""
+        return Session(self.cluster, namespace, self.now)
+
+    def remember(self, namespace: str) -> None:
+        """Include a namespace in later lists, because the user has access to it."""
+        if namespace and namespace not in self.namespaces:
+            self.namespaces.append(namespace)
+
+    async def check_connection(self) -> None:
+        """Raise a Problem if the API server does not answer or refuses the credentials. A silent watch would hide that."""
+        try:
+            await self.cached("heartbeat", lambda: self.cluster.get_raw("/version"), seconds=HEARTBEAT_SECONDS)
+        except Problem:
+            for _, task in self._watched.values():
+                task.cancel()
+            raise
+        self.actor = self.actor or actor_of(await self.cluster.user_info())
+
+    async def cached(
+        self, key: Hashable, load: Callable[[], Awaitable[T]], *, version: str = "", seconds: float = CACHE_SECONDS
+    ) -> T:
+        """The result of `load`, shared for some seconds or until the version changes. A refusal is kept for CACHE_SECONDS."""
+
+        def forget(loaded: weakref.ref[asyncio.Future[T]]) -> None:
+            if key in self._cache and self._cache[key][1] is loaded():
+                del self._cache[key]
+
+        def expire(task: asyncio.Future[T]) -> None:
+            if not task.cancelled():
+                delay = CACHE_SECONDS if isinstance(task.exception(), Blocked) else 0 if task.exception() else seconds
+                task.get_loop().call_later(delay, forget, weakref.ref(task))  # the timer must not keep a replaced grid alive
+
+        if key not in self._cache or self._cache[key][0] != version:
+            self._cache[key] = version, self._start(load())
+            self._cache[key][1].add_done_callback(expire)
+        return cast(T, await asyncio.shield(self._cache[key][1]))
+
+    def forget_problems(self) -> None:
+        """Drop the cached refusals, so that a permission that was just granted counts."""
+        for key, (_, task) in list(self._cache.items()):
+            if task.done() and isinstance(task.exception() or task.result(), Problem):
+                del self._cache[key]
+
+    def _start(self, work: Awaitable[T]) -> asyncio.Task[T]:
+        task = asyncio.ensure_future(work)
+        self._tasks.add(task)
+        task.add_done_callback(self._tasks.discard)
+        return task
+
+    async def all_namespaces(self) -> list[str]:
+        """The namespaces of the cluster or, if the user may not list them, the known ones."""
+        listed = await self._objects(NAMESPACES, "")
+        return sorted(self.namespaces if listed is None else (each["metadata"]["name"] for each in listed))
+
+    async def find(self, resource: Resource, namespace: str = "") -> Found:
+        """The objects in one namespace, or in all namespaces that the user may read."""
+        items, denied = await self._objects(resource, namespace), f"You may not list {resource.kind}s"
+        if items is not None:
+            self.remember(namespace)
+            return Found(items)
+        if namespace or not resource.namespaced:
+            return Found(gap=f"{denied} in namespace {namespace}." if namespace else f"{denied}.")
+        listed = await self.all_namespaces()
+        names = listed if len(listed) <= MAX_NAMESPACES else sorted(self.namespaces)
+        lists = await asyncio.gather(*(self._objects(resource, name) for name in names))
+        read = [name for name, each in zip(names, lists, strict=True) if each is not None]
+        rest = f"so this page shows only {some(read, 8)}" if read else f"or in {some(names)}"
+        gap = f"{denied} across the cluster, {rest}. Enter a namespace to read another one."
+        return Found([item for each in lists for item in each or ()], gap)
+
+    async def _objects(self, resource: Resource, namespace: str) -> list[Manifest] | None:
+        """The current objects, or None if the user may not list them."""
+        key = resource, namespace
+
+        async def load() -> list[Manifest]:
+            listing = await self.cluster.list(resource, namespace)
+            objects = {each["metadata"]["uid"]: each for each in listing.items}
+            task = self._start(self._watch(resource, namespace, listing, objects))
+            self._watched[key] = objects, task
+            task.add_done_callback(lambda _: self._watched.pop(key))
+            return listing.items
+
+        if key in self._watched:
+            return list(self._watched[key][0].values())
+        try:
+            return await self.cached(key, load, seconds=HEARTBEAT_SECONDS)
+        except Forbidden:
+            return None
+
+    async def _watch(self, resource: Resource, namespace: str, start: Listing, objects: dict[str, Manifest]) -> None:
+        """Keep the objects up to date, until the first problem. The next page then lists them again, and reports a failure."""
+
+        def changed(change: Replace | Event) -> None:
+            if isinstance(change, Event) and change.type == "DELETED":
+                objects.pop(change.object["metadata"]["uid"], None)
+            elif isinstance(change, Event):
+                objects[change.object["metadata"]["uid"]] = change.object
+
+        def on_state(_state: WatchState, problem: Problem | None) -> None:
+            if problem is not None:
+                self._watched[resource, namespace][1].cancel()
+
+        with suppress(TimeoutError):  # the regular end
+            await asyncio.wait_for(
+                follow(self.cluster, resource, changed, on_state, namespace=namespace, start=start), WATCH_SECONDS
+            )

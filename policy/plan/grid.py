@@ -1,0 +1,94 @@
+"""Arranges the targets of a parent as a grid of namespaces by targets, failures first."""
+
+from collections import Counter, defaultdict
+from collections.abc import Collection, Iterable, Mapping
+from dataclasses import dataclass, replace
+from typing import NamedTuple
+
+from apis.record import Record
+from policy.plan.states import Standing, State, assess
+
+
+class Column(NamedTuple):
+    """The targets that correspond in all namespaces. `name` may contain `<namespace>` or `<tenant>`."""
+
+    kind: str
+    name: str
+    group: str
+
+
+class Cell(NamedTuple):
+    """One target."""
+
+    record: Record
+    state: State
+    remedy: str
+
+
+@dataclass(frozen=True, slots=True)
+class Row:
+    """The targets in one namespace, or the cluster-scoped ones. `standing` is what the parent reports about their unit."""
+
+    namespace: str
+    cells: Mapping[Column, Cell]
+    standing: Standing | None = None
+
+
+def rows_of(records: Collection[Record], units: Mapping[str, Standing], *, units_are_namespaces: bool) -> list[Row]:
+    """The rows, the worst first. A namespace among the `units` has a row even if it has no target yet."""
+    votes = Counter(column for record in records for column in _candidates(record))
+    found: defaultdict[str, dict[Column, Cell]] = defaultdict(dict, {unit: {} for unit in units if units_are_namespaces})
+    for record in sorted(records, key=lambda each: each.key):
+        cells = found[record.ref.namespace]
+        column = max((each for each in _candidates(record) if each not in cells), key=votes.__getitem__, default=None)
+        # RBAC names may contain `<`, so even the literal name can be taken. No name contains a slash.
+        cells[column or Column(record.ref.kind, f"/{record.ref.name}", record.ref.group)] = Cell(record, *assess(record))
+    rows = []
+    for namespace, cells in found.items():
+        own = {cell.record.unit for cell in cells.values()} or {namespace}
+        rows.append(Row(namespace, cells, min((units[unit] for unit in own if unit in units), default=None)))
+    return sorted(rows, key=_urgency)
+
+
+def _candidates(record: Record) -> list[Column]:
+    """The columns that a target fits, its literal name first. Without patterns, `<namespace>-quota` would fill a diagonal."""
+    ref = record.ref
+    parts = (("<namespace>", ref.namespace), ("<tenant>", record.tenant)) if ref.namespace else ()
+    names = [ref.name.replace(part, mark, 1) for mark, part in parts if part and part in ref.name]
+    return [Column(ref.kind, name, ref.group) for name in (ref.name, *names)]
+
+
+def _urgency(row: Row) -> tuple[State, str, str]:
+    standing = row.standing or Standing(State.APPLIED, "")
+    return min([standing.state, *(cell.state for cell in row.cells.values())]), standing.label, row.namespace
+
+
+def matching(rows: Iterable[Row], query: str, state: State | None) -> list[Row]:
+    """The rows with only the cells that have this state, and each word in their namespace, tenant, kind, name or reason."""
+    words = query.lower().split()
+    if not words and state is None:
+        return list(rows)
+
+    def fits(found: State, *texts: str) -> bool:
+        text = " ".join(texts).lower()
+        return state in (None, found) and all(word in text for word in words)
+
+    kept = []
+    for row in rows:
+        cells = {
+            column: cell
+            for column, cell in row.cells.items()
+            if fits(cell.state, str(cell.record.key), cell.record.tenant, cell.record.reason)
+        }
+        if cells or (row.standing and fits(row.standing.state, row.namespace, row.standing.label)):
+            kept.append(replace(row, cells=cells))
+    return sorted(kept, key=_urgency)
+
+
+def columns_of(rows: Iterable[Row]) -> list[Column]:
+    """The columns that these rows use, the worst first."""
+    worst: dict[Column, State] = {}
+    for row in rows:
+        for column, cell in row.cells.items():
+            worst[column] = min(cell.state, worst.get(column, cell.state))
+    return sorted(worst, key=lambda column: (worst[column], column))

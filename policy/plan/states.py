@@ -1,0 +1,94 @@
+"""Reduces the status of a parent, of its units and of its targets to a few states, and names the remedy for a target."""
+
+from collections.abc import Mapping
+from enum import IntEnum
+from typing import NamedTuple
+
+from apis.kind import Parent
+from apis.meta import CONFIRM_PRUNE, Manifest
+from apis.reasons import AUTHOR, Reason
+from apis.record import Record
+from policy.plan.rollout import Progress
+
+
+class State(IntEnum):
+    """How much attention something needs, the most first."""
+
+    FAILED = 0
+    WAITING = 1
+    SKIPPED = 2
+    APPLIED = 3
+
+
+class Standing(NamedTuple):
+    """A state, its label and its explanation."""
+
+    state: State
+    label: str
+    message: str = ""
+
+
+_RETRIED = State.WAITING, "None. Copyhold tries again."
+_DELETED = State.WAITING, "Wait for the deletion. If it lasts, check the finalizers of the object and of its namespace."
+_FORGOTTEN = State.WAITING, "None. The target no longer exists, and Copyhold removes it from the inventory."
+_REASONS: Mapping[Reason, tuple[State, str]] = {
+    **dict.fromkeys(AUTHOR, (State.FAILED, "Correct the parent or its Template. Copyhold does not retry until then.")),
+    Reason.FOREIGN: (State.FAILED, "Delete the unmanaged object, or adopt it with policy.creation: Merge."),
+    Reason.FIELD_TAKEN: (State.FAILED, "Remove the field from the template, or set policy.force: true."),
+    Reason.FORBIDDEN: (State.FAILED, "Check that the parent's ServiceAccount exists, and grant it the missing permission."),
+    Reason.ACCOUNT_MISSING: (State.FAILED, "Create the ServiceAccount, or set spec.serviceAccount."),
+    Reason.REFUSED: (State.FAILED, "Change the target, or the admission rule or quota that refuses it."),
+    Reason.KIND_UNKNOWN: (State.FAILED, "Correct kind or apiVersion, or install the CRD."),
+    Reason.CONTESTED: (State.FAILED, "Stop the other client. kubectl get --show-managed-fields shows who writes."),
+    Reason.CONDITION_FAILED: (State.FAILED, "Correct policy.condition. copyhold cel evaluates it for an object."),
+    Reason.UNHEALTHY: (State.FAILED, "Run kubectl describe on the target, and correct the failure that it reports."),
+    Reason.PRUNE_BLOCKED: (State.FAILED, f"Revert the change, or confirm the removal with the annotation {CONFIRM_PRUNE}."),
+    Reason.CONTROLLER_TAKEN: (State.FAILED, "Remove the other controller from the owner references, or use another name."),
+    Reason.TAKEN_OVER: (State.FAILED, "Use another name, because another instance manages the object."),
+    Reason.WAITING: (State.WAITING, "Wait. Copyhold has not applied the target yet."),
+    Reason.PROGRESSING: (State.WAITING, "Wait. If the target does not become healthy, run kubectl describe on it."),
+    Reason.ROLLOUT_PENDING: (State.WAITING, "Wait for its wave. If the rollout is halted, correct, revert or resume it."),
+    Reason.NAMESPACE_CORDONED: (State.WAITING, "Set spec.cordoned: false on the Capsule Tenant."),
+    Reason.AWAITING_RESTORE: (State.WAITING, "Wait. A restore from a backup may still create the target."),
+    Reason.UNAVAILABLE: _RETRIED,
+    Reason.STALE: _RETRIED,
+    Reason.TERMINATING: _DELETED,
+    Reason.DELETING: _DELETED,
+    Reason.CONDITION_NOT_MET: (State.SKIPPED, "None. Copyhold applies the target when policy.condition is true."),
+}
+
+
+def assess(record: Record) -> tuple[State, str]:
+    """The state of a target, and what the user should do about it."""
+    other = (State.APPLIED, "") if record.ok else (State.FAILED, "Follow the message, and read the parent's Ready condition.")
+    return _FORGOTTEN if record.gone else _REASONS.get(record.reason, other)
+
+
+def parent_standing(parent: Parent) -> Standing:
+    """The state of a parent. A Ready condition for an earlier generation does not count."""
+    ready: Manifest = next((each for each in parent.status.get("conditions") or () if each.get("type") == "Ready"), {})
+    reason, message = ready.get("reason") or "", ready.get("message") or ""
+    if parent.deleting:
+        return Standing(State.WAITING, Reason.DELETING, message)
+    if parent.cordoned:
+        return Standing(State.SKIPPED, Reason.CORDONED, f"spec.cordoned is set, so nothing is applied or pruned; {message}")
+    if not ready or parent.status.get("observedGeneration", parent.generation) != parent.generation:
+        return Standing(State.WAITING, Reason.WAITING, "the controller has not observed the latest change yet")
+    if ready.get("status") == "True":
+        return Standing(State.APPLIED, "Ready", message)
+    return Standing(State.FAILED if ready.get("status") == "False" else State.WAITING, reason, message)
+
+
+def unit_standings(status: Manifest) -> dict[str, Standing]:
+    """What a rollout or a template instance reports about whole units. Their records do not show a failure to render."""
+    progress = Progress.of(status)
+    return {
+        **dict.fromkeys(progress.pending, Standing(State.WAITING, "later wave")),
+        **dict.fromkeys(progress.current, Standing(State.WAITING, "current wave")),
+        **dict.fromkeys(progress.failures, Standing(State.FAILED, "rollout failed")),
+        **{
+            unit: Standing(State.FAILED, each.get("reason") or Reason.FAILED, each.get("message") or "")
+            for unit, each in (status.get("deployedNamespaces") or {}).items()
+            if each.get("status") == Reason.FAILED
+        },
+    }
