@@ -10,7 +10,7 @@ from policy.permits import reasons, restore
 from policy.permits.actors import SYSTEM, requester_of
 from policy.permits.conditions import PRUNED, READY_BY_PHASE, enter_phase, with_ready
 from policy.permits.reasons import TransitionReason
-from policy.permits.schedule import kept_until, phase_of, rules_of
+from policy.permits.schedule import kept_until, phase_of, rules_of, time_limit
 from policy.permits.snapshot import Snapshot
 from policy.permits.transition import Transition
 
@@ -160,12 +160,9 @@ def _approved(status: Manifest, now: datetime) -> Manifest:
 
 
 def _length(request: Manifest) -> float | None:
-    """Seconds of access; None for no end. 0 says no end too, which a template with `maxDuration` does not give."""
-    length = extended_seconds(request.get("duration") or "0")
-    longest = request.get("maxDuration")
-    if longest and not 0 < length <= extended_seconds(longest):
-        return extended_seconds(longest)
-    return length or None
+    """Seconds of access; None for no end."""
+    limit = time_limit(request)
+    return extended_seconds(limit) if limit else None
 
 
 def _not_begun(status: Manifest) -> Manifest:

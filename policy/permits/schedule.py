@@ -103,6 +103,13 @@ def phase_of(status: Manifest) -> Phase | None:
     return Phase(status["phase"]) if status.get("phase") else None
 
 
+def time_limit(request: Manifest) -> str:
+    """The duration of the access; empty for no end. 0 means no end too, unless the template has a `maxDuration`."""
+    duration, longest = str(request.get("duration") or "0"), str(request.get("maxDuration") or "")
+    length = extended_seconds(duration)
+    return duration if 0 < length <= extended_seconds(longest or duration) else longest
+
+
 def holds(status: Manifest) -> bool:
     """Is any target recorded? A target is recorded before it is made, and until it is known to be gone."""
     return bool(status.get("processedItems") or (status.get("records") or {}).get("count"))

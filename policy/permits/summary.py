@@ -6,6 +6,7 @@ from apis.copyhold.permitstatus import ActorType, Phase
 from apis.meta import Manifest
 from policy.kube.canonical import canonical
 from policy.permits.reasons import TransitionReason, approved_by
+from policy.permits.schedule import time_limit
 
 MAX_PARAMS = 16 << 10
 """Bytes of parameters beyond which a summary omits them."""
@@ -40,14 +41,9 @@ def summarize(permit: Manifest, transition: Manifest) -> Manifest:
     }
 
 
-def time_limit(duration: str | None) -> str:
-    """The duration, or an empty string if it sets no limit. A duration of zero sets none."""
-    return duration if duration and duration.strip("0.hmsdw") else ""
-
-
 def length_of(summary: Manifest) -> str:
     """The requested duration as a phrase, such as `for 30m`."""
-    if time_limit(summary["duration"]):
+    if time_limit(summary):
         return f"for {summary['duration']}"
     return "for the template's default duration" if summary["grants"] is None else "without a time limit"
 

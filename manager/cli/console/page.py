@@ -21,7 +21,7 @@ from manager.cli.yaml_output import to_yaml
 from manager.permits.status import count_approvals, phase_end, span, who
 from policy.kube.timestamps import format_time
 from policy.permits.risks import risks_of
-from policy.permits.summary import time_limit
+from policy.permits.schedule import time_limit
 from policy.plan.failures import counted
 
 T = TypeVar("T")

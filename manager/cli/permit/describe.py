@@ -15,7 +15,7 @@ from manager.cli.permit import grants as grant_lines
 from manager.permits.status import count_approvals, digest_of, phase_of, place_of, status_of, time_left, who
 from policy.permits.conditions import ready_of
 from policy.permits.grants import amounts_to_all
-from policy.permits.summary import time_limit
+from policy.permits.schedule import time_limit
 
 
 class StyledLine(NamedTuple):
@@ -93,7 +93,7 @@ def _given(permit: Manifest, now: datetime) -> Iterator[tuple[str, str]]:
     request, active = status.get("request") or {}, status.get("active") or {}
     account = request.get("impersonation") or status.get("serviceAccount") or {}
     yield "runner", f"ServiceAccount {account.get('namespace', '')}/{account.get('name', '')}" if account else ""
-    yield "duration", f"{time_limit(request.get('duration')) or 'until a user ends it'}{_most(request)}" if request else ""
+    yield "duration", f"{time_limit(request) or 'until a user ends it'}{_most(request)}" if request else ""
     yield "start", f"not before {request['startTime']}" if request.get("startTime") else ""
     yield "active", f"from {active.get('from')} until {active.get('until') or 'a user ends it'}" if active else ""
     yield "left", time_left(permit, now)

@@ -160,3 +160,19 @@ def test_columns_are_as_wide_as_what_stands_in_them() -> None:
     rows = list(table([permit("a", reason="\u65e5\u672c"), permit("much-longer", reason="x" * 100)], NOW, namespaces=False))
     assert rows[1].index("alice") == rows[2].index("alice") == rows[0].index("REQUESTER")
     assert rows[2].endswith("x" * 59 + "\u2026")
+
+
+@pytest.mark.parametrize(
+    ("duration", "longest", "text"),
+    [
+        ("0", None, "until a user ends it"),
+        ("0ns", None, "until a user ends it"),
+        ("0s", "8h", "8h (at most 8h)"),
+        ("10m", None, "10m"),
+    ],
+)
+def test_the_shown_duration_is_the_granted_one(duration: str, longest: str | None, text: str) -> None:
+    """A reviewer must not read a request for unlimited access as a request for no time."""
+    one = requested()
+    one["status"]["request"] |= {"duration": duration, "maxDuration": longest}
+    assert f"  duration   {text}" in texts(one)
