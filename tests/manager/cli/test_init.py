@@ -13,6 +13,7 @@ from manager.cli.commands import main
 from manager.examples import catalog
 from manager.examples.example import setup
 from manager.examples.load import load
+from tests.support.console import signed_in
 from tests.support.tether import tethered
 from tests.support.timeouts import scaled
 from tests.support.wheel import install_wheel
@@ -82,7 +83,11 @@ def test_the_wheel_works_in_an_empty_folder(tmp_path: Path) -> None:
     assert [result.returncode for result in results] == [0, 2, 0], results
     with subprocess.Popen(tethered(python, "-m", "manager.cli", "up", "--load", "demo"), stdout=subprocess.PIPE, **place) as up:
         try:
+            address = next(line.split()[-1] for line in up.stdout if line.startswith("# web console: "))
             assert any("reconciled 6 targets" in line for line in up.stdout)
+            with signed_in(address) as console:
+                assert "baseline" in console.get("/resources").text
+                assert console.get("/static/console.js").status_code == 200
         finally:
             up.send_signal(signal.SIGINT)
     assert up.returncode == 0

@@ -25,6 +25,7 @@ from manager.cli.commands import main
 from manager.embedded import kubeconfig
 from manager.kube.dynamic import DynamicClient
 from tests.support.api import Api, eventually, ref
+from tests.support.console import signed_in
 from tests.support.tether import tethered
 from tests.support.timeouts import scaled
 
@@ -164,6 +165,22 @@ def test_a_terminal_gets_a_live_view(start: Callable[..., Up]) -> None:
     up.says(r"DependencyNotReady: .*schema is not Ready")
     up.says(r"Conflict.*ConfigMap depot/schema.*Foreign")
     up.says(r"Ready.*ConfigMap solar-dev/tenant.*created")
+    assert up.end() == 0
+
+
+def test_the_console_acts_as_each_user_of_the_example(start: Callable[..., Up]) -> None:
+    """The API server sees the selected user, with the groups from the example's steps."""
+    up = start("--load", ROOT / "examples" / "permit-break-glass")
+    path, form = "/request/payments/GlobalResourcePermitTemplate/break-glass", {"reason": "INC-7", "name": "outage"}
+    with signed_in(up.says(r"# web console: (\S+)\n")[1]) as console, up.api() as api:
+        asked = ref("copyhold.dev/v1alpha1", "ResourcePermit", "outage", "payments")
+        asked["spec"] = {"template": {"kind": "GlobalResourcePermitTemplate", "name": "break-glass"}, "reason": "INC-7"}
+        eventually(lambda: api.as_user("alice", groups=["engineers", "break-glass"]).create(asked, dryRun="All").expect(201), 30)
+        assert f"{path}?as=alice" in console.get("/request?as=alice").text
+        assert console.post(f"{path}?as=mallory", data=form).status_code == 403
+        assert "approval conditions" in console.post(f"{path}?as=dave", data=form).text
+        assert "You requested payments/outage." in console.post(f"{path}?as=alice", data=form).text
+        assert api.get(asked).body["spec"]["requester"]["name"] == "alice"
     assert up.end() == 0
 
 

@@ -1,0 +1,125 @@
+"""The states of pages that a running controller reaches only slowly, or never."""
+
+import asyncio
+import re
+from dataclasses import replace
+from unittest.mock import AsyncMock
+
+import pytest
+
+from apis.problems import Forbidden, Unavailable
+from apis.reasons import Reason
+from apis.record import Record
+from manager.cli.console import review, server
+from manager.cli.console.page import visible
+from manager.cli.console.preview import diff_lines
+from manager.kube.resources import CONFIG_MAPS
+from policy.inventory import StoredInventory, plan_write
+from tests.manager.cli.permit.fake_cluster import KEY_ID, PUBLIC, active
+from tests.support.build import ref
+from tests.support.console import MARKUP
+
+GRID = "/resources/globaltenantresources.copyhold.dev/wide"
+
+
+def serve_objects(served, objects: dict) -> None:
+    """Let the console read these objects by name. Any other name is forbidden."""
+
+    async def get(_resource, _namespace, name):
+        if name not in objects:
+            raise Forbidden(f"{name} is forbidden")
+        return objects[name]
+
+    served.viewer.cluster.resource = AsyncMock(return_value=CONFIG_MAPS)
+    served.viewer.cluster.get = get
+
+
+@pytest.mark.parametrize(("namespaces", "cells"), [(1000, 500), (1, 25)])
+async def test_a_page_of_10000_targets_is_small_and_starts_with_the_failure(served, namespaces: int, cells: int) -> None:
+    """A user who may not read TargetRecords still sees the failure, and is told what is missing."""
+    refs = [ref(f"item-{number // namespaces}", namespace=f"team-{number % namespaces}") for number in range(10_000)]
+    records = {each.key: Record(each, "configmaps", False, each.namespace, "", ok=True, reason=Reason.SUCCEEDED) for each in refs}
+    records[refs[-1].key] = replace(records[refs[-1].key], ok=False, reason=Reason.REFUSED, message=MARKUP)
+    plan = plan_write("uid", StoredInventory(), records, inline=True, room=100_000)
+    parent = {"metadata": {"name": "wide", "uid": "uid", "resourceVersion": "1"}, "status": plan.status}
+    shards = {
+        each.name: {
+            "metadata": {"name": each.name},
+            "shard": each.number,
+            "count": each.count,
+            "digest": each.digest,
+            "data": each.data,
+        }
+        for each in plan.puts
+    }
+
+    async def targets(query: str) -> list[str]:
+        text = (await served.client.get(f"{GRID}?{query}")).raise_for_status().text
+        assert "<img src=x" not in text
+        return re.findall('data-target="([^"]*)"', text)
+
+    serve_objects(served, {"wide": parent, **shards})
+    first, second = await targets("page=x"), await targets("page=2&columns=2")
+    assert (len(first), len(second), first[0]) == (cells, cells, str(refs[-1].key))
+    assert not set(first) & set(second)
+    assert await targets("state=failed") == await targets("q=refused&page=99") == first[:1]
+
+    parent["metadata"]["resourceVersion"] = "2"
+    serve_objects(served, {"wide": parent})
+    assert await targets("") == first[:1]
+    assert re.search("may not read TargetRecords.*only 1 of 10000 targets", (await served.client.get(GRID)).text)
+
+
+@pytest.mark.parametrize(
+    ("forged", "keys", "verdict"),
+    [
+        (False, {KEY_ID: PUBLIC}, "Signatures verified"),
+        (True, {KEY_ID: PUBLIC}, "Verification failed"),
+        (False, Forbidden("no keys"), "Not verified"),
+    ],
+)
+async def test_only_a_checked_and_intact_trail_is_called_verified(served, monkeypatch, forged, keys, verdict) -> None:
+    """A forged entry is also reported above the content."""
+    permit = active()
+    permit["metadata"]["resourceVersion"] = "1"
+    permit["status"]["transitions"][1] |= {"message": "forged"} if forged else {}
+    serve_objects(served, {"x": permit})
+    monkeypatch.setattr(review, "cluster_keys", AsyncMock(side_effect=[keys]))
+    text = (await served.client.get("/permits/shop/x")).text
+    assert re.findall("Signatures verified|Verification failed|Not verified", text) == [verdict]
+    assert ("Do not trust its content" in text) == forged
+
+
+async def test_a_slow_server_gives_a_placeholder_and_a_failing_one_503(served, monkeypatch) -> None:
+    """The placeholder does not cancel the request."""
+    answer = asyncio.get_running_loop().create_future()
+    served.viewer.cluster.get_raw = lambda _path: answer
+    monkeypatch.setattr(server, "LOADING_SECONDS", 0)
+    assert 'id="loading"' in (await served.client.get("/", headers={"Sec-Fetch-Mode": "navigate"})).text
+    answer.set_exception(Unavailable("connection refused"))
+    response = await served.client.get("/")
+    assert response.status_code == 503
+    assert "connection refused" in response.text
+
+
+async def test_a_refused_list_is_repeated_only_when_the_user_acts(served) -> None:
+    """An open page must not fill the audit log. After the permission is granted, one list and its watch serve all requests."""
+    viewer, allowed = served.viewer, AsyncMock(wraps=served.viewer.cluster.list)
+    viewer.cluster.list = denied = AsyncMock(side_effect=Forbidden("no"))
+    assert all([(await viewer.find(CONFIG_MAPS, "default")).gap for _ in range(3)])
+    viewer.cluster.list = allowed
+    await served.client.get("/missing")
+    assert not any([(await viewer.find(CONFIG_MAPS, "default")).gap for _ in range(3)])
+    assert (denied.call_count, allowed.call_count) == (1, 1)
+
+
+def test_characters_that_hide_or_reorder_text_are_replaced() -> None:
+    """Other scripts, their spaces and line breaks stay."""
+    assert visible("a\u202eb\u200bc\x1b\ud800") == "a\ufffdb\ufffdc\ufffd\ufffd"
+    assert visible(text := "障害\u3000対応\né\u00a0👩\u200d💻") == text
+
+
+def test_a_changed_list_is_compared_as_a_whole() -> None:
+    """The paths of its items become one hunk."""
+    row = {"verb": "Adopt", "paths": [".users[1]", ".users[2]"]}
+    assert list(diff_lines(row, {"users": ["a", "c"]}, {"users": ["a", "b", "c"]})) == ["@ .users", "  - a", "- - b", "  - c"]

@@ -1,0 +1,38 @@
+"""Which grants are marked as dangerous."""
+
+import pytest
+
+from policy.permits.grants import RBAC, unresolved
+from policy.permits.risks import Risk, risks_of
+
+
+@pytest.mark.parametrize(
+    ("verb", "group", "resource", "labels"),
+    [
+        ("get", "", "pods/log", ""),
+        ("delete", "", "pods", ""),
+        ("get", "example.com", "secrets", ""),
+        ("patch", "apps", "deployments/scale", ""),
+        ("list", "", "secrets", "Secrets"),
+        ("watch", "*", "secrets", "Secrets"),
+        ("get", "", "pods/exec", "exec"),
+        ("create", "", "*/attach", "exec"),
+        ("get", "", "nodes/proxy", "exec"),
+        ("bind", RBAC, "clusterroles", "escalate"),
+        ("impersonate", "", "users", "escalate"),
+        ("create", "", "serviceaccounts/token", "escalate"),
+        ("patch", "batch", "cronjobs", "workloads"),
+        ("get", "", "*", "Secrets exec"),
+        ("*", "*", "*", "escalate Secrets exec workloads"),
+    ],
+)
+def test_a_rule_has_these_risks(verb: str, group: str, resource: str, labels: str) -> None:
+    """Wildcards count, and a grant without a namespace is also cluster-wide."""
+    grant = {"subject": "User/alice", "verbs": [verb], "apiGroups": [group], "resources": [resource]}
+    assert [risk.label for risk in risks_of([grant | {"namespace": "shop"}])] == labels.split()
+    assert [risk.label for risk in risks_of([grant, grant])] == [*labels.split(), "cluster-wide"]
+
+
+def test_an_unresolved_grant_is_marked() -> None:
+    """It has no verbs or resources."""
+    assert risks_of([unresolved("*", "unknown", namespace="shop")]) == [Risk.UNRESOLVED]

@@ -1,0 +1,81 @@
+"""The states of parents and targets, and their places in the grid."""
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from apis.copyhold.globaltenantresource import KIND
+from apis.kind import Parent
+from apis.reasons import Reason
+from apis.record import Record
+from policy.plan.grid import columns_of, matching, rows_of
+from policy.plan.states import State, assess, parent_standing, unit_standings
+from tests.support.build import ref
+
+
+def record(namespace: str, name: str, tenant: str = "", reason: Reason = Reason.SUCCEEDED) -> Record:
+    """The record of a ConfigMap."""
+    return Record(
+        ref(name, namespace=namespace), "configmaps", False, namespace, tenant, ok=reason == Reason.SUCCEEDED, reason=reason
+    )
+
+
+@pytest.mark.parametrize(
+    ("targets", "columns"),
+    [
+        (["red red-quota", "blue blue-quota"], ["<namespace>-quota"]),
+        (["x solar-admin solar", "y solar-admin solar", "z wind-admin wind"], ["<tenant>-admin"]),
+        (["default default-deny", "shop default-deny"], ["default-deny"]),
+        (["shop shop-quota"], ["shop-quota"]),
+    ],
+)
+def test_corresponding_targets_share_a_column(targets: list[str], columns: list[str]) -> None:
+    """A placeholder is used only where it joins more targets than the name does."""
+    rows = rows_of([record(*each.split()) for each in targets], {}, units_are_namespaces=True)
+    assert [column.name for column in columns_of(rows)] == columns
+
+
+WORDS = st.sampled_from(["", "a", "b"])
+
+
+@given(st.dictionaries(st.tuples(WORDS, st.sampled_from(["a", "b", "ab", "<namespace>", "<tenant>"])), WORDS))
+def test_each_target_has_one_cell(targets: dict[tuple[str, str], str]) -> None:
+    """No target hides another."""
+    rows = rows_of([record(*place, tenant) for place, tenant in targets.items()], {}, units_are_namespaces=True)
+    assert sorted((row.namespace, cell.record.ref.name) for row in rows for cell in row.cells.values()) == sorted(targets)
+
+
+def test_failed_units_come_first_even_without_targets() -> None:
+    """A namespace whose template fails to render has no record."""
+    units = unit_standings({"rollout": {"pending": ["b"], "failures": ["z"]}})
+    rows = rows_of([record("a", "x"), record("y", "x", reason=Reason.FOREIGN)], units, units_are_namespaces=True)
+    assert [row.namespace for row in rows] == ["y", "z", "b", "a"]
+    assert [row.namespace for row in matching(rows, "", State.FAILED)] == ["y", "z"]
+    assert rows_of([], units, units_are_namespaces=False) == []
+
+
+def test_a_target_that_is_not_ok_is_never_shown_as_applied() -> None:
+    """It has a remedy for every reason."""
+    for reason in set(Reason) - {Reason.SUCCEEDED}:
+        state, remedy = assess(record("a", "x", reason=reason))
+        assert state is not State.APPLIED
+        assert remedy
+
+
+@pytest.mark.parametrize(
+    ("change", "label"),
+    [
+        ({}, "Ready"),
+        ({"metadata": {"generation": 2}}, "Waiting"),
+        ({"status": {}}, "Waiting"),
+        ({"spec": {"cordoned": True}}, "Cordoned"),
+        ({"metadata": {"generation": 1, "deletionTimestamp": "2027-01-01T00:00:00Z"}}, "Deleting"),
+    ],
+)
+def test_a_parent_is_ready_only_for_its_current_spec(change: dict, label: str) -> None:
+    """The Ready condition stays True in the other cases too."""
+    ready = {
+        "metadata": {"generation": 1},
+        "status": {"observedGeneration": 1, "conditions": [{"type": "Ready", "status": "True"}]},
+    }
+    assert parent_standing(Parent(KIND, ready | change)).label == label

@@ -1,0 +1,77 @@
+"""The actions of the web console and what it withholds, over HTTP."""
+
+from collections.abc import Callable
+
+from tests.support.api import ref
+from tests.support.console import Console, path_of, press, signed_in
+from tests.support.permits import Permits
+from tests.support.stage import config_map, group
+
+Start = Callable[..., Console]
+
+
+def test_only_the_permit_that_was_shown_is_approved(permits: Permits, console: Start) -> None:
+    """Not another digest, no digest, or another permit with the same name. A denial works for any digest."""
+    permits.stage.manager(permits=True)
+    permit = permits.asked(permits.template(defaultDuration="1h", keepFor="1h", approvals={"required": 2}))
+    with signed_in(console(permits.bob).address) as bob:
+        shown = bob.get(path_of(permit))
+        refused = [press(bob, shown, "approve", digest=""), press(bob, shown, "approve", uid="another")]
+        permits.approve(permit, by=permits.reviewer("carol"), request={"duration": "8h"})
+        for response in (*refused, press(bob, shown, "approve")):
+            assert response.status_code == 409
+            assert "so nothing was sent" in response.text
+        assert len(permits.stage.read(permit)["status"]["review"]["approvals"]) == 1
+        assert "You denied" in press(bob, shown, "deny", message="too long").text
+    review = permits.reaches(permit, "Denied")["status"]["review"]
+    assert (review["reviewer"]["name"], review["message"]) == (permits.bob, "too long")
+
+
+def test_a_requester_extends_and_ends_a_permit(permits: Permits, console: Start) -> None:
+    """The requester may not write the status. The follow-up is Active already, so the console warns that access continues."""
+    permits.stage.manager(permits=True)
+    permits.stage.grant_user(
+        permits.alice, [{"apiGroups": ["copyhold.dev"], "resources": ["resourcepermits"], "verbs": ["patch"]}], permits.home
+    )
+    template = permits.template("auto", group(config_map("{{ request.name }}")), defaultDuration="4m", approvals={"auto": True})
+    permit = permits.asked(template, "Active", reason="INC-7")
+    with signed_in(console(permits.alice).address) as alice:
+        shown = alice.get(path_of(permit))
+        name = press(alice, shown, "extend", duration="2h").url.path.split("/")[-1]
+        follow_up = permits.reaches(ref(permit["apiVersion"], permit["kind"], name, permits.home), "Active")
+        permits.stage.made.append(follow_up)
+        assert [follow_up["spec"][field] for field in ("extends", "duration", "reason")] == [
+            permit["metadata"]["name"],
+            "2h",
+            "INC-7",
+        ]
+        assert f"{name} is still Active" in press(alice, shown, "end").text
+        permits.ended(permit)
+        assert "unless its template sets keepFor" in alice.get(shown.url).text
+        mine = alice.get("/permits?list=mine").text
+        assert path_of(follow_up) in mine
+        assert f"so this page shows only {permits.home}" in mine
+        assert "You may not list GlobalTenantResources." in alice.get("/resources").text
+
+
+def test_an_administrator_sees_current_values_but_no_secret(permits: Permits, console: Start) -> None:
+    """Neither in the preview, nor through a path of the Kubernetes API, nor by naming another kind."""
+    stage = permits.stage
+    stage.manager(permits=True)
+    secret = ref("v1", "Secret", "database", permits.home)
+    stage.create(secret | {"stringData": {"password": "sesame-old"}})
+    stage.create(config_map("settings", {"level": "info"}, permits.home))
+    targets = secret | {"stringData": {"password": "sesame-new"}}, config_map("settings", {"level": "debug"})
+    permit = permits.asked(permits.template("rotate", group(*targets, policy={"creation": "Merge", "force": True})))
+    with signed_in(console().address) as admin:
+        text = admin.get(path_of(permit)).text
+        assert all(line in text for line in ("- info", "+ debug", "@ .data.password", "+ (hidden)"))
+        assert not any(value in text for value in ("sesame", "c2VzYW1l", "hmac-sha256"))
+        for path, status in {
+            f"/api/v1/namespaces/{permits.home}/secrets/database": 404,
+            f"/resources/secrets/{permits.home}/database": 404,
+            f"/permits/{permits.home}/..%2Fsecrets%2Fdatabase": 422,
+            "/permits?namespace=../secrets": 422,
+            "/static/..%2Fguard.py": 404,
+        }.items():
+            assert admin.get(path).status_code == status, path

@@ -1,0 +1,167 @@
+"""The web console in Chromium. Each user runs `copyhold console` with a kubeconfig of their own."""
+
+import os
+import re
+import shutil
+from collections.abc import Callable, Iterator
+
+import pytest
+from playwright.sync_api import Browser, Page, expect, sync_playwright
+
+from tests.support.api import eventually, ref
+from tests.support.console import MARKUP, Console, origin_of, path_of
+from tests.support.permits import Permits, role_binding
+from tests.support.stage import config_map, group
+from tests.support.timeouts import scaled
+
+CHROMIUM = shutil.which("chromium")
+if CHROMIUM is None and not os.environ.get("CI"):
+    pytest.skip("the browser tests of the console need chromium on PATH", allow_module_level=True)
+
+WAIT_MS = scaled(20) * 1000
+LOOPBACK_ONLY = ["--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
+
+Start = Callable[..., Console]
+Visit = Callable[..., Page]
+
+
+@pytest.fixture(scope="module")
+def browser() -> Iterator[Browser]:
+    """Playwright runs an event loop in this thread, so it must end before the next module."""
+    assert CHROMIUM, "chromium is not on PATH"
+    expect.set_options(timeout=WAIT_MS)
+    with sync_playwright() as playwright:
+        yield playwright.chromium.launch(executable_path=CHROMIUM, args=["--disable-gpu", *LOOPBACK_ONLY])
+
+
+@pytest.fixture
+def visit(browser: Browser, console: Start) -> Iterator[Visit]:
+    """Opens a console in a new profile. No page may raise an error, violate its policy or load from another origin."""
+    faults: list[object] = []
+
+    def open_(served: Console, width: int = 1280) -> Page:
+        origin = origin_of(served.address)
+        page = browser.new_page(base_url=origin, viewport={"width": width, "height": 800})
+        page.set_default_timeout(WAIT_MS)
+        page.on("pageerror", lambda error: faults.append(error))
+        page.on("console", lambda said: "Content Security Policy" in said.text and faults.append(said.text))
+        page.on("request", lambda request: request.url.startswith(origin) or faults.append(request.url))
+        page.goto(served.address)
+        return page
+
+    yield open_
+    for context in browser.contexts:
+        context.close()
+    assert faults == []
+
+
+def check_layout(page: Page) -> None:
+    """The page has no injected element, and is not wider than the screen."""
+    assert page.locator("main img, main script").count() == 0
+    assert page.evaluate("() => document.documentElement.scrollWidth - innerWidth") <= 0
+
+
+@pytest.mark.essential
+def test_a_permit_is_requested_reviewed_approved_and_expires(permits: Permits, console: Start, visit: Visit) -> None:
+    """Neither user reloads a page. The requester's name, reason and parameter contain markup, and the reviewer has a phone."""
+    manager, requester = permits.stage.manager(permits=True), permits.requester(MARKUP)
+    schema = {"type": "object", "required": ["note"], "properties": {"note": {"type": "string"}, "count": {"type": "integer"}}}
+    binding = role_binding("temporary", permits.home, "cluster-admin", "{{ request.username }}")
+    targets = group(binding, config_map("note", {"note": "{{ params.note }}"}))
+    template = permits.template("debug", targets, paramSchema=schema, defaultDuration="1h", keepFor="24h")
+    alice, bob = visit(console(requester)), visit(console(permits.bob), width=360)
+    expect(bob.get_by_text("Nothing to review")).to_be_visible()
+
+    alice.get_by_role("link", name="New request").click()
+    alice.get_by_role("link", name=template["metadata"]["name"]).click()
+    for label, value in {"note": MARKUP, "count": "3", "Reason": MARKUP, "Duration": "soon"}.items():
+        alice.get_by_label(label).fill(value)
+    alice.keyboard.press("Enter")
+    expect(alice.get_by_role("alert")).to_contain_text("The duration 'soon'")
+    alice.get_by_label("Duration").fill("30m")
+    alice.keyboard.press("Enter")
+    expect(alice.locator(".phase")).to_have_text("Requested")
+    expect(alice.get_by_role("button", name="Approve")).to_have_count(0)
+    permit = permits.stage.read(ref(template["apiVersion"], "ResourcePermit", alice.url.split("/")[-1], permits.home))
+    permits.stage.made.append(permit)
+    assert permit["spec"]["params"] == {"note": MARKUP, "count": 3}
+
+    expect(bob.locator(".excerpt")).to_have_text(MARKUP)
+    check_layout(bob)
+    bob.get_by_role("link", name=permit["metadata"]["name"]).click()
+    expect(bob.locator("h2")).to_contain_text(["Access", "Reason", "Preview", "Manifests", "Signatures verified"])
+    expect(bob.locator(".lead")).to_contain_text("for 30m")
+    expect(bob.locator(".grants td")).to_contain_text([requester, "do anything", "all resources", permits.home])
+    expect(bob.locator(".risk")).to_have_text(["escalate", "Secrets", "exec", "workloads"])
+    for place in ("#reason blockquote", "#reason pre", "#preview", "#manifests", "#trail"):
+        expect(bob.locator(place)).to_contain_text("<script>alert(2)</script>{{ 7 * 7 }}")
+    check_layout(bob)
+    bob.get_by_role("button", name="Approve").press("Enter")
+
+    expect(alice.locator(".clock")).to_have_text(re.compile(r"Ends\s+in 2\dm \d+s"))
+    review = permits.stage.read(permit)["status"]["review"]
+    assert (review["reviewer"]["name"], review["digest"]) == (permits.bob, permit["status"]["request"]["digest"])
+    eventually(lambda: permits.as_(requester).list("v1", "Pod", permits.home).expect(200))
+    bob.goto("/permits?list=active")
+    expect(bob.locator(".phase")).to_have_text("Active")
+
+    async def reconcile(controller) -> None:
+        controller.gained()
+
+    manager.clock.forward(hours=1)
+    manager.call(reconcile)
+    expect(alice.locator(".phase")).to_have_text("Expired")
+    expect(bob.get_by_text("No active permits")).to_be_visible()
+    eventually(lambda: permits.as_(requester).list("v1", "Pod", permits.home).expect(403))
+
+
+def test_an_open_review_keeps_the_comment_and_never_swaps_the_request(permits: Permits, console: Start, visit: Visit) -> None:
+    """Another approval updates the page. Another duration changes the digest, and the page asks for a new review."""
+    permits.stage.manager(permits=True)
+    permit = permits.asked(permits.template(defaultDuration="1h", approvals={"required": 3}))
+    page = visit(console(permits.bob))
+    page.goto(path_of(permit))
+    page.get_by_label("Comment").fill("half a sentence")
+    permits.approve(permit, by=permits.reviewer("carol"))
+    expect(page.locator("#decision")).to_contain_text("1 of 3")
+    expect(page.get_by_label("Comment")).to_be_focused()
+    expect(page.get_by_label("Comment")).to_have_value("half a sentence")
+
+    permits.approve(permit, by=permits.reviewer("dave"), request={"duration": "0ns"})
+    expect(page.get_by_role("alert")).to_contain_text("has changed since you opened it")
+    expect(page.get_by_role("button", name="Approve")).to_be_disabled()
+    page.get_by_role("link", name="Review the new version").click()
+    expect(page.locator(".lead")).to_contain_text("no time limit")
+    expect(page.get_by_role("button", name="Approve")).to_be_enabled()
+
+
+def test_a_failing_target_is_first_in_the_grid_until_it_is_fixed(permits: Permits, console: Start, visit: Visit) -> None:
+    """The cell has the reason and the remedy, the arrow keys move the selection, and a stopped console is reported."""
+    stage = permits.stage
+    stage.manager()
+    good, bad = stage.namespace("a"), stage.namespace("z")
+    unmanaged = stage.api.create(config_map("settings", namespace=bad)).expect(201).body
+    targets = group(config_map("limits"), config_map("settings"), namespaceNames={"include": [good, bad]})
+    parent = stage.global_resource("baseline", targets, scope="AllNamespaces", rollout={"batchSize": 1, "interval": "0s"})
+    stage.ready(parent, "False")
+    served = console()
+    page = visit(served, width=360)
+    page.goto(f"/resources?q={stage.mark}")
+    page.get_by_role("link", name=parent["metadata"]["name"]).click()
+    expect(page.get_by_role("rowheader")).to_contain_text([bad, good])
+    expect(page.locator(".grid button")).to_have_class(["failed", "applied", "applied", "applied"])
+    expect(page.locator("#rollout")).to_contain_text(re.compile(r"Halted\s+1 of 2 updated"))
+    expect(page.locator("#cell [data-shows]")).to_contain_text([f"{bad}/settings", "Foreign", "exists", "creation: Merge"])
+    check_layout(page)
+    page.locator(".grid button.failed").press("ArrowDown")
+    expect(page.locator("#cell h2")).to_have_text(f"ConfigMap {good}/settings")
+
+    stage.api.delete(unmanaged).expect(200)
+    stage.edit(parent, rollout=None)
+    expect(page.locator("h1")).to_contain_text("Ready")
+    expect(page.locator(".grid button")).to_have_class(["applied"] * 4)
+    expect(page.get_by_role("button", name=f"ConfigMap {good}/settings")).to_be_focused()
+
+    served.process.terminate()
+    served.process.wait()
+    expect(page.get_by_role("alert")).to_contain_text("Disconnected")
