@@ -2,6 +2,7 @@
 
 import os
 import shlex
+import sys
 from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, replace
@@ -105,7 +106,7 @@ async def _console(settings: UpSettings, loaded: Load, where: Endpoint) -> Async
     namespaces = [ref.namespace for ref in map(Ref.of, loaded.setup.objects) if ref.kind == "RoleBinding" and ref.namespace]
     viewers = {user: Viewer(each, namespaces, settings.namespace) for user, each in endpoints.items()}
     line = "# web console: {}".format
-    async with serving(viewers, lambda address: click.echo(line(address))) as guard:
+    async with serving(viewers, lambda address: click.echo(line(address), sys.stdout)) as guard:  # the live view wraps stdout
         click.echo(line(guard.address))
         yield lambda: line(guard.address)
 

@@ -4,7 +4,8 @@ from collections.abc import Iterable, Mapping
 from enum import Enum
 from typing import Any
 
-from policy.permits.grants import ALL, amounts_to_all, overlaps
+from apis.meta import GROUP
+from policy.permits.grants import ALL, RBAC, amounts_to_all, overlaps
 from policy.permits.indirect_grants import WORKLOADS
 
 
@@ -13,6 +14,7 @@ class Risk(Enum):
 
     UNRESOLVED = "unresolved", "Copyhold cannot determine these permissions, so they count as all permissions."
     ESCALATE = "escalate", "The subject can obtain more permissions: by escalate, bind, impersonate or a ServiceAccount token."
+    GRANTS = "grants access", "The subject can write roles, bindings or permit templates, or review permits. The result can last."
     SECRETS = "Secrets", "The subject has access to Secrets. A copied credential outlives the permit."
     EXEC = "exec", "The subject can run commands in containers or connect to them. An open session outlives the permit."
     WORKLOADS = "workloads", "The subject can create or change Pods, which can use the namespace's Secrets and ServiceAccounts."
@@ -26,6 +28,10 @@ class Risk(Enum):
 # Any verb counts, because a WebSocket connection needs only `get`.
 _EXEC = ("pods/exec", "pods/attach", "pods/portforward", "pods/proxy", "pods/ephemeralcontainers", "nodes/proxy")
 _WRITE = ("create", "update", "patch")
+_GRANTING = (
+    (_WRITE, (RBAC,), ("roles", "rolebindings", "clusterroles", "clusterrolebindings")),
+    ((*_WRITE, "review"), (GROUP,), ("resourcepermittemplates", "globalresourcepermittemplates", "resourcepermits/status")),
+)
 
 
 def risks_of(grants: Iterable[Mapping[str, Any]]) -> list[Risk]:
@@ -34,10 +40,16 @@ def risks_of(grants: Iterable[Mapping[str, Any]]) -> list[Risk]:
     return [risk for risk in Risk if risk in found]
 
 
+def worst_first(grants: Iterable[Mapping[str, Any]]) -> list[Mapping[str, Any]]:
+    """The rows, ordered by their risks."""
+    return sorted(grants, key=lambda grant: tuple(_checks(grant).values()), reverse=True)
+
+
 def _checks(grant: Mapping[str, Any]) -> dict[Risk, bool]:
     return {
         Risk.UNRESOLVED: bool(grant.get("unresolved")),
         Risk.ESCALATE: not grant.get("unresolved") and amounts_to_all(grant),
+        Risk.GRANTS: any(overlaps(grant, *rule) for rule in _GRANTING),
         Risk.SECRETS: overlaps(grant, (ALL,), ("",), ("secrets",)),
         Risk.EXEC: overlaps(grant, (ALL,), ("",), _EXEC),
         Risk.WORKLOADS: any(overlaps(grant, _WRITE, (group,), (plural,)) for group, plural in WORKLOADS),

@@ -5,7 +5,7 @@ from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
-from apis.record import Record
+from apis.record import SHARED, Record
 from policy.plan.states import Standing, State, assess
 
 
@@ -27,7 +27,7 @@ class Cell(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """The targets in one namespace, or the cluster-scoped ones. `standing` is what the parent reports about their unit."""
+    """The targets in one namespace, or the cluster-scoped ones of one unit. `standing` is the state of their unit."""
 
     namespace: str
     cells: Mapping[Column, Cell]
@@ -39,7 +39,7 @@ def rows_of(records: Collection[Record], units: Mapping[str, Standing], *, units
     votes = Counter(column for record in records for column in _candidates(record))
     found: defaultdict[str, dict[Column, Cell]] = defaultdict(dict, {unit: {} for unit in units if units_are_namespaces})
     for record in sorted(records, key=lambda each: each.key):
-        cells = found[record.ref.namespace]
+        cells = found[record.ref.namespace or _cluster_row(record)]
         column = max((each for each in _candidates(record) if each not in cells), key=votes.__getitem__, default=None)
         # RBAC names may contain `<`, so even the literal name can be taken. No name contains a slash.
         cells[column or Column(record.ref.kind, f"/{record.ref.name}", record.ref.group)] = Cell(record, *assess(record))
@@ -50,10 +50,14 @@ def rows_of(records: Collection[Record], units: Mapping[str, Standing], *, units
     return sorted(rows, key=_urgency)
 
 
+def _cluster_row(record: Record) -> str:
+    return "(cluster-scoped)" if record.unit in ("", SHARED) else f"{record.unit} (cluster-scoped)"
+
+
 def _candidates(record: Record) -> list[Column]:
     """The columns that a target fits, its literal name first. Without patterns, `<namespace>-quota` would fill a diagonal."""
     ref = record.ref
-    parts = (("<namespace>", ref.namespace), ("<tenant>", record.tenant)) if ref.namespace else ()
+    parts = ("<tenant>", record.tenant), ("<namespace>", ref.namespace or record.unit)
     names = [ref.name.replace(part, mark, 1) for mark, part in parts if part and part in ref.name]
     return [Column(ref.kind, name, ref.group) for name in (ref.name, *names)]
 

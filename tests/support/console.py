@@ -37,28 +37,28 @@ def running(kubeconfig: Path) -> Iterator[Console]:
             process.terminate()
         errors = process.communicate(timeout=scaled(20))[1]
     assert process.returncode == 0, errors
-    assert all(line.startswith(("Open this address", "Warning: ")) for line in errors.splitlines()), errors
+    assert all(line.startswith("Open this address") for line in errors.splitlines()), errors
 
 
-def origin_of(address: str) -> str:
+def root_of(address: str) -> str:
     """The address without its token."""
-    return address.partition("/?")[0]
+    return address.partition("?")[0]
 
 
 @contextmanager
 def signed_in(address: str) -> Iterator[httpx.Client]:
     """A client with a session."""
-    origin = origin_of(address)
+    origin = "/".join(address.split("/")[:3])
     with httpx.Client(
-        base_url=origin, headers={"Origin": origin}, follow_redirects=True, trust_env=False, timeout=scaled(30)
+        base_url=root_of(address), headers={"Origin": origin}, follow_redirects=True, trust_env=False, timeout=scaled(30)
     ) as client:
         assert client.get(address, follow_redirects=False).status_code == 303
         yield client
 
 
 def path_of(permit: Manifest) -> str:
-    """The path of a permit's page."""
-    return f"/permits/{permit['metadata']['namespace']}/{permit['metadata']['name']}"
+    """The path of a permit's page, below the root."""
+    return f"permits/{permit['metadata']['namespace']}/{permit['metadata']['name']}"
 
 
 def press(client: httpx.Client, shown: httpx.Response, action: str, **fields: str) -> httpx.Response:

@@ -1,6 +1,7 @@
 """Chooses an input for each parameter of a template, and reads the submitted values. The API server validates them."""
 
 import json
+import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
@@ -15,6 +16,7 @@ from policy.kube.timestamps import format_time, parse_time
 OTHERS = "params"
 """The input for the parameters that an open-ended schema does not name."""
 
+_YAML_LIST = re.compile(r"\[.*\]|- .*", re.DOTALL)
 _SCALARS = ("string", "integer", "number")
 _LONG = 256  # a string with a greater maxLength gets several lines
 
@@ -72,7 +74,7 @@ class Field:
             if self.needed:
                 raise InvalidValue("a value is required")
             return None
-        if self.widget == "lines" and not text.lstrip().startswith(("[", "- ")):
+        if self.widget == "lines" and not _YAML_LIST.fullmatch(text.strip()):
             return [parse_value(self._item, line.strip()) for line in text.splitlines() if line.strip()]
         return self.options[text] if self.options else parse_value(self.parameter, text)
 

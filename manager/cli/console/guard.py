@@ -1,12 +1,14 @@
 """Admits only the browser that opened the printed address, and only requests that the console's own pages make."""
 
 import secrets
+import string
 from collections.abc import Callable
 
 from aiohttp import web
 from aiohttp.typedefs import Handler
 
 HOST = "127.0.0.1"
+COOKIE = "copyhold-console"
 
 HEADERS = {
     "Content-Security-Policy": (
@@ -33,15 +35,16 @@ class Guard:
         self._port = port
         self._announce = announce
         self._hosts = {name if port == 80 else f"{name}:{port}" for name in (HOST, "localhost")}
-        self._cookie = f"copyhold-console-{port}"  # all ports of a host share their cookies
+        # A browser sends a cookie to every port of its host. Only a path that other servers cannot guess keeps it from them.
+        self.root = _random(10)
         self._session = secrets.token_urlsafe()
-        self._token = secrets.token_hex(16)
+        self._token = _random(22)
         self._used: set[str] = set()
 
     @property
     def address(self) -> str:
         """The address with the latest token."""
-        return f"http://{HOST}:{self._port}/?token={self._token}"
+        return f"http://{HOST}:{self._port}/{self.root}/?token={self._token}"
 
     @web.middleware
     async def check(self, request: web.Request, handler: Handler) -> web.StreamResponse:
@@ -51,7 +54,7 @@ class Guard:
             raise web.HTTPForbidden(text=f"The Host header is not that of the Copyhold console. Use {HOST}:{self._port}.")
         if origin != f"http://{host}" and (origin is not None or request.method not in ("GET", "HEAD")):
             raise web.HTTPForbidden(text="The Origin header is not that of the Copyhold console. Use the console's own pages.")
-        known = _equal(request.cookies.get(self._cookie, ""), self._session)
+        known = _equal(request.cookies.get(COOKIE, ""), self._session)
         # A page on another port is the same site, so SameSite does not keep the cookie from its requests.
         foreign = request.headers.get("Sec-Fetch-Site", "none") not in ("none", "same-origin")
         if request.method == "GET" and "token" in request.query:
@@ -59,24 +62,31 @@ class Guard:
         if foreign:
             raise web.HTTPForbidden(text="Other sites may not open the Copyhold console. Paste the address into the address bar.")
         if not known:
-            raise web.HTTPForbidden(text="This browser has no session. Open the address that Copyhold printed in the terminal.")
+            raise web.HTTPForbidden(text="This request has no session. Open the address that Copyhold printed in the terminal.")
+        if not request.path.startswith(f"/{self.root}/"):
+            raise web.HTTPSeeOther(f"/{self.root}/")
         return await handler(request)
 
     def _redeem(self, token: str, *, known: bool, foreign: bool) -> web.Response:
         if token in self._used and not known:
             if self._token in self._used:
-                self._token = secrets.token_hex(16)
+                self._token = _random(22)
                 self._announce(self.address)
             raise web.HTTPForbidden(text="This address has been used already. Copyhold has printed a new one in the terminal.")
         if token not in self._used and not _equal(token, self._token):
             raise web.HTTPForbidden(text="The token is wrong. Open the address that Copyhold printed in the terminal.")
         self._used.add(token)
         if foreign:  # a link in a web terminal: the browser would not send the cookie along a redirect
-            response = web.Response(text="Opening the Copyhold console.", headers={"Refresh": "0; url=/"})
+            response = web.Response(text="Opening the Copyhold console.", headers={"Refresh": f"0; url=/{self.root}/"})
         else:
-            response = web.Response(status=303, headers={"Location": "/"})
-        response.set_cookie(self._cookie, self._session, httponly=True, samesite="Strict")
+            response = web.Response(status=303, headers={"Location": f"/{self.root}/"})
+        response.set_cookie(COOKIE, self._session, path=f"/{self.root}", httponly=True, samesite="Strict")
         return response
+
+
+def _random(length: int) -> str:
+    """Only letters and digits, because a terminal leaves a final `-` out of a link."""
+    return "".join(secrets.choice(string.ascii_letters + string.digits) for _ in range(length))
 
 
 def _equal(given: str, secret: str) -> bool:

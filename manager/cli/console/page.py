@@ -52,7 +52,12 @@ def _explained(problem: Problem) -> str:
 
 
 _TEMPLATES = Environment(
-    loader=PackageLoader(__package__), autoescape=True, undefined=ChainableUndefined, trim_blocks=True, lstrip_blocks=True
+    loader=PackageLoader(__package__),
+    autoescape=True,
+    undefined=ChainableUndefined,
+    trim_blocks=True,
+    lstrip_blocks=True,
+    auto_reload=False,
 )
 _TEMPLATES.filters |= {each.__name__: each for each in (approvers, count_approvals, counted, format_value, phase_end, risks_of)}
 _TEMPLATES.filters |= {"explained": _explained, "span": span, "time_limit": time_limit, "utc": _utc, "who": who, "yaml": to_yaml}
@@ -97,6 +102,11 @@ class Page:
         return name
 
     @property
+    def root(self) -> str:
+        """The path with which all addresses start."""
+        return f"/{self.request.match_info['root']}/"
+
+    @property
     def is_refresh(self) -> bool:
         """Whether an open page is updating itself, as opposed to an action of the user."""
         return "Copyhold-Refresh" in self.request.headers
@@ -112,12 +122,12 @@ class Page:
     def url(self, *parts: str, **query: str | int) -> str:
         """A link that keeps the selected user."""
         filled = {name: value for name, value in {"as": self.user, **query}.items() if value}
-        return str(URL.build(path="/" + "/".join(filter(None, parts)), query=filled))
+        return str(URL.build(path=self.root + "/".join(filter(None, parts)), query=filled))
 
     def here(self, **changes: str | int) -> str:
         """A link to this page with other query parameters."""
         query = {name: value for name, value in {**self.request.query, **changes}.items() if value}
-        return str(URL.build(path="/" + self.request.path.lstrip("/"), query=query))
+        return str(URL.build(path=self.request.path, query=query))
 
     def slice(self, items: Sequence[T], parameter: str = "page", size: int = ROWS) -> Slice[T]:
         """The part of a list that a query parameter selects. Another page of rows starts with its first columns."""

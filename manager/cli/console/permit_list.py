@@ -5,7 +5,8 @@ import asyncio
 from aiohttp import web
 
 from apis.copyhold.permitstatus import Phase
-from apis.problems import Unavailable
+from apis.meta import Manifest
+from apis.problems import Problem, Unavailable
 from manager.cli.console.page import Page
 from manager.cli.console.review import refusal
 from manager.cli.permit import client
@@ -13,14 +14,27 @@ from manager.permits.status import grants_access, is_requester, phase_of
 from policy.permits.schedule import UNDECIDED
 from policy.plan.failures import counted
 
+CHECK_SECONDS = 5.0
+"""How long a list waits for its dry runs. They continue after that, so that a slow webhook does not hide the Active permits."""
+
+
+async def _approval_refusal(page: Page, permit: Manifest) -> Problem | None:
+    try:
+        return await asyncio.wait_for(refusal(page.viewer, permit, Phase.APPROVED), CHECK_SECONDS)
+    except TimeoutError:
+        return Unavailable("the API server has not answered yet")
+
 
 async def show(page: Page) -> web.Response:
     """One list, and the sizes of all."""
     viewer = page.viewer
     found = await viewer.find(await client.resource(viewer.session("")), page.namespace)
     permits = sorted(found.items, key=lambda each: (each["metadata"]["creationTimestamp"], each["metadata"]["name"]))
+    if page.request.headers.get("Cache-Control") in ("max-age=0", "no-cache"):  # a reload: the user's roles may have changed
+        for each in permits:
+            viewer.forget((each["metadata"]["uid"], Phase.APPROVED))
     undecided = [each for each in permits if phase_of(each) in UNDECIDED]
-    refusals = await asyncio.gather(*(refusal(viewer, each, Phase.APPROVED) for each in undecided))
+    refusals = await asyncio.gather(*(_approval_refusal(page, each) for each in undecided))
     gaps = [found.gap]
     if unknown := [each for each in refusals if isinstance(each, Unavailable)]:
         gaps.append(f"Copyhold could not check whether you can approve {counted(len(unknown), 'permit')}: {unknown[0]}")

@@ -27,16 +27,18 @@ async def _catalog(viewer: Viewer, namespace: str) -> tuple[list[Manifest], list
         except Forbidden:
             remedy = "Enter another namespace, or ask an administrator for the role copyhold-permit-requester."
             return [], [f"You may not request permits or list templates in namespace {namespace}. {remedy}"]
-        except Gone as problem:
-            return [], [str(problem)]
+        except Gone:
+            return [], [f"Namespace {namespace} does not exist."]
 
     return await viewer.cached(("templates", namespace), load, seconds=CATALOG_SECONDS)
 
 
 async def choose(page: Page) -> web.Response:
     """The templates that the user can request in a namespace."""
-    namespace = page.namespace or page.viewer.namespaces[0]
+    namespace = page.namespace or page.viewer.home
     templates, gaps = await _catalog(page.viewer, namespace)
+    if templates:
+        page.viewer.home = namespace
     namespaces = await page.viewer.all_namespaces()
     return page.render("catalog", namespace=namespace, namespaces=namespaces, templates=templates, gaps=gaps, terms=terms)
 

@@ -1,12 +1,14 @@
 """The page of one permit, and its actions: approve, deny, end, retry and extend."""
 
 import asyncio
+from datetime import datetime
+from functools import partial
 
 from aiohttp import web
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
-from apis.problems import Blocked, Gone, Invalid, Problem, Stale
+from apis.problems import Blocked, Gone, Invalid, Problem, Stale, Unavailable
 from apis.reasons import Reason
 from manager.cli.console.fields import duration_of
 from manager.cli.console.page import Page
@@ -16,10 +18,23 @@ from manager.cli.console.viewer import Viewer
 from manager.cli.permit import client
 from manager.cli.permit.trail import check_entries, cluster_keys
 from manager.cli.permit.transition import request_transition
-from manager.permits.status import approval_objection, digest_of, is_requester, phase_of, place_of, remaining_access, status_of
+from manager.permits.status import (
+    approval_objection,
+    digest_of,
+    is_requester,
+    phase_of,
+    place_of,
+    remaining_access,
+    status_of,
+    was_withdrawn,
+)
 from policy.permits.conditions import ready_of
-from policy.permits.risks import risks_of
+from policy.permits.extension import ended_early
+from policy.permits.risks import worst_first
 from policy.permits.schedule import UNDECIDED
+
+DRY_RUN_SECONDS = 300.0
+"""How long a dry run counts for an unchanged permit. Each one is a write in the API server's audit log."""
 
 ACTIONS = {
     "approve": (Phase.APPROVED, "approved"),
@@ -41,26 +56,32 @@ _OFFERED: dict[str, tuple[str, ...]] = {
 async def refusal(viewer: Viewer, permit: Manifest, phase: Phase) -> Problem | None:
     """Why the user cannot request a phase, or why that is unknown. None if the API server would accept the request."""
     metadata = permit["metadata"]
+    load = partial(client.refusal, viewer.session(metadata["namespace"]), permit, phase)
+    try:
+        return await viewer.cached((metadata["uid"], phase), load, version=metadata["resourceVersion"], seconds=DRY_RUN_SECONDS)
+    except Problem as problem:
+        return Unavailable(f"the dry run failed, so check that Copyhold's controller is running ({problem})")
 
-    async def load() -> Problem | None:
-        try:
-            return await client.refusal(viewer.session(metadata["namespace"]), permit, phase)
-        except Problem as problem:
-            return problem
 
-    return await viewer.cached((metadata["uid"], phase), load, version=metadata["resourceVersion"])
+async def _refusals(page: Page, permit: Manifest) -> dict[str, Problem | str | None]:
+    """For each action of the permit's phase, why the user cannot take it."""
+
+    async def one(phase: Phase) -> Problem | str | None:
+        if not page.is_refresh:
+            page.viewer.forget((permit["metadata"]["uid"], phase))
+        why = await refusal(page.viewer, permit, phase)
+        return "you need a reviewer role in this namespace" if why and client.lacks_permission(why) else why
+
+    offered = _OFFERED.get(phase_of(permit), ("end",))
+    return dict(zip(offered, await asyncio.gather(*(one(ACTIONS[each][0]) for each in offered)), strict=True))
 
 
 async def show(page: Page, problem: Problem | None = None) -> web.Response:
     """What the permit grants, and what the user can do with it. `problem` is why the last action failed."""
-    viewer, permit = page.viewer, await _fetch(page)
-    status, offered = status_of(permit), _OFFERED.get(phase_of(permit), ("end",))
-    refusals = await asyncio.gather(*(refusal(viewer, permit, ACTIONS[each][0]) for each in offered))
-    reasons = {
-        action: "you need a reviewer role in this namespace" if client.lacks_permission(why) else why
-        for action, why in zip(offered, refusals, strict=True)
-        if why is not None
-    }
+    viewer = page.viewer
+    neighbours = await viewer.find(await client.resource(viewer.session("")), page.namespace)  # its watch also sees the deletion
+    permit, deleted = await _fetch(page)
+    status, refusals = status_of(permit), {} if deleted else await _refusals(page, permit)
     return page.render(
         "permit",
         problem,
@@ -68,24 +89,35 @@ async def show(page: Page, problem: Problem | None = None) -> web.Response:
         ready=ready_of(status),
         mine=is_requester(permit, viewer.actor),
         undecided=phase_of(permit) in UNDECIDED,
-        allowed=[each for each in offered if each not in reasons],
-        refused=reasons,
-        grants=sorted(status.get("grants") or (), key=lambda each: not risks_of([each])),
+        deleted=deleted,
+        allowed=[action for action, why in refusals.items() if why is None],
+        refused=refusals,
+        follow_ups=[each for each in neighbours.items if each["spec"].get("extends") == permit["metadata"]["name"]],
+        never_starts=not neighbours.gap and _never_starts(permit, neighbours.items, viewer.now()),
+        grants=worst_first(status.get("grants") or ()),
         preview=await preview(viewer, permit),
         without_secret_values=without_secret_values,
         trail=await _trail(viewer, permit),
     )
 
 
-async def _fetch(page: Page) -> Manifest:
+def _never_starts(permit: Manifest, neighbours: list[Manifest], now: datetime) -> bool:
+    request = status_of(permit).get("request") or {}
+    extended = next((each for each in neighbours if each["metadata"]["name"] == request.get("extends")), None)
+    return "extends" in request and phase_of(permit) in (*UNDECIDED, Phase.APPROVED) and ended_early(request, extended, now)
+
+
+async def _fetch(page: Page) -> tuple[Manifest, bool]:
+    """The permit, and whether it is the last version of a deleted one. Without that, a requester could miss a denial."""
     name = page.request.match_info["name"]
     try:
-        permit = await client.fetch(page.viewer.session(page.namespace), name)
+        return await client.fetch(page.viewer.session(page.namespace), name), False
     except Gone:
+        for permit in page.viewer.deleted:
+            if place_of(permit) == f"{page.namespace}/{name}":
+                return permit, True
         why = "Copyhold deletes a permit when it ends or is denied, unless its template sets keepFor."
         raise Gone(f"ResourcePermit {page.namespace}/{name} does not exist. {why}") from None
-    page.viewer.remember(page.namespace)
-    return permit
 
 
 async def _trail(viewer: Viewer, permit: Manifest) -> Manifest:
@@ -105,7 +137,7 @@ async def _trail(viewer: Viewer, permit: Manifest) -> Manifest:
 
 async def act(page: Page) -> web.Response:
     """Carry out the submitted action. After a refusal, show the permit as it is now."""
-    permit = await _fetch(page)
+    permit, _ = await _fetch(page)
     try:
         _check_unchanged(page, permit)
         if page.field("action") == "extend":
@@ -137,7 +169,11 @@ async def _transition(page: Page, permit: Manifest) -> web.Response:
     if phase == Phase.EXPIRED:
         page.viewer.notices += [("warn", text) for text in await _remaining_access(page, stored)]
     deleted = phase in (Phase.DENIED, Phase.EXPIRED) and not (status_of(stored).get("request") or {}).get("keepFor")
-    return page.redirect(f"You {done} {place_of(permit)}.", "permits", *(() if deleted else (page.namespace, name)))
+    return page.redirect(
+        f"You {'withdrew' if was_withdrawn(stored) else done} {place_of(permit)}.",
+        "permits",
+        *(() if deleted else (page.namespace, name)),
+    )
 
 
 async def _remaining_access(page: Page, ended: Manifest) -> list[str]:

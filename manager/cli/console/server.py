@@ -61,8 +61,8 @@ async def serving(viewers: Mapping[str, Viewer], announce: Callable[[str], None]
         app.on_response_prepare.append(add_headers)
         for name, content_type in STATIC.items():
             body = Path(__file__).with_name("static").joinpath(name).read_bytes()
-            app.router.add_get(f"/static/{name}", partial(_static, body, content_type))
-        app.add_routes(web.route(method, path, partial(_respond, viewers, view)) for method, path, view in ROUTES)
+            app.router.add_get(f"/{guard.root}/static/{name}", partial(_static, body, content_type))
+        app.add_routes(web.route(method, "/{root}" + path, partial(_respond, viewers, view)) for method, path, view in ROUTES)
         runner = web.AppRunner(app, access_log=None, shutdown_timeout=1.0)  # an access log would contain the token
         await runner.setup()
         stack.push_async_callback(runner.cleanup)
@@ -93,4 +93,4 @@ async def _respond(viewers: Mapping[str, Viewer], view: View, request: web.Reque
     except TimeoutError:
         return page.render("loading")
     except Problem as problem:
-        return page.render("error", problem, status=http_status(problem))
+        return page.render("error", problem, status=http_status(problem), installed=problem.reason != Reason.KIND_UNKNOWN)

@@ -3,6 +3,7 @@
 import asyncio
 import time
 import weakref
+from collections import deque
 from collections.abc import Awaitable, Callable, Hashable, Iterable
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -10,8 +11,8 @@ from datetime import UTC, datetime
 from typing import Any, TypeVar, cast
 
 from apis.meta import Manifest
-from apis.problems import Blocked, Forbidden, Problem
-from manager.cli.common import say_warning
+from apis.problems import Blocked, Forbidden, Problem, Unavailable
+from manager.cli.permit.client import PERMIT
 from manager.cli.permit.options import HOME, Session
 from manager.kube.client import ApiCluster
 from manager.kube.clock import ServerTime
@@ -47,12 +48,14 @@ class Viewer:
 
     def __init__(self, endpoint: Endpoint, namespaces: Iterable[str], keys_namespace: str) -> None:
         self.now = ServerTime(lambda: datetime.now(UTC), time.monotonic)
-        self.cluster = ApiCluster(Client(endpoint), heard=self.now.heard, timeout=15.0, patience=3.0, warn=say_warning)
+        self.cluster = ApiCluster(Client(endpoint), heard=self.now.heard, timeout=15.0, patience=3.0)
         self.keys_namespace = keys_namespace
         self.namespaces = list(dict.fromkeys(namespaces)) or [endpoint.namespace or HOME]
+        self.home = self.namespaces[0]  # where the user last found templates
         self.actor: Manifest = {}  # known after `check_connection`
         self.notices: list[tuple[str, str]] = []  # the tone and the text of what the next page shows once
         self.forms: dict[str, Manifest] = {}  # by path: the template of each request form that was shown
+        self.deleted: deque[Manifest] = deque(maxlen=100)  # the last versions of deleted permits, the newest first
         self._cache: dict[Hashable, tuple[str, asyncio.Future[Any]]] = {}
         self._watched: dict[tuple[Resource, str], tuple[dict[str, Manifest], asyncio.Task[None]]] = {}
         self._tasks: set[asyncio.Future[Any]] = set()
@@ -68,7 +71,7 @@ class Viewer:
         """The connection in the form that the permit commands use."""
         return Session(self.cluster, namespace, self.now)
 
-    def remember(self, namespace: str) -> None:
+    def add_namespace(self, namespace: str) -> None:
         """Include a namespace in later lists, because the user has access to it."""
         if namespace and namespace not in self.namespaces:
             self.namespaces.append(namespace)
@@ -77,9 +80,13 @@ class Viewer:
         """Raise a Problem if the API server does not answer or refuses the credentials. A silent watch would hide that."""
         try:
             await self.cached("heartbeat", lambda: self.cluster.get_raw("/version"), seconds=HEARTBEAT_SECONDS)
-        except Problem:
+        except Problem as problem:
             for _, task in self._watched.values():
                 task.cancel()
+            if isinstance(problem, Forbidden):
+                raise Unavailable(
+                    f"the API server refuses your credentials ({problem}): log in again, and restart the console"
+                ) from None
             raise
         self.actor = self.actor or actor_of(await self.cluster.user_info())
 
@@ -88,14 +95,14 @@ class Viewer:
     ) -> T:
         """The result of `load`, shared for some seconds or until the version changes. A refusal is kept for CACHE_SECONDS."""
 
-        def forget(loaded: weakref.ref[asyncio.Future[T]]) -> None:
+        def drop(loaded: weakref.ref[asyncio.Future[T]]) -> None:
             if key in self._cache and self._cache[key][1] is loaded():
                 del self._cache[key]
 
         def expire(task: asyncio.Future[T]) -> None:
             if not task.cancelled():
                 delay = CACHE_SECONDS if isinstance(task.exception(), Blocked) else 0 if task.exception() else seconds
-                task.get_loop().call_later(delay, forget, weakref.ref(task))  # the timer must not keep a replaced grid alive
+                task.get_loop().call_later(delay, drop, weakref.ref(task))  # the timer must not keep a replaced grid alive
 
         if key not in self._cache or self._cache[key][0] != version:
             self._cache[key] = version, self._start(load())
@@ -105,8 +112,12 @@ class Viewer:
     def forget_problems(self) -> None:
         """Drop the cached refusals, so that a permission that was just granted counts."""
         for key, (_, task) in list(self._cache.items()):
-            if task.done() and isinstance(task.exception() or task.result(), Problem):
-                del self._cache[key]
+            if task.done() and task.exception():
+                self.forget(key)
+
+    def forget(self, key: Hashable) -> None:
+        """Drop one cached result."""
+        self._cache.pop(key, None)
 
     def _start(self, work: Awaitable[T]) -> asyncio.Task[T]:
         task = asyncio.ensure_future(work)
@@ -123,7 +134,7 @@ class Viewer:
         """The objects in one namespace, or in all namespaces that the user may read."""
         items, denied = await self._objects(resource, namespace), f"You may not list {resource.kind}s"
         if items is not None:
-            self.remember(namespace)
+            self.add_namespace(namespace)
             return Found(items)
         if namespace or not resource.namespaced:
             return Found(gap=f"{denied} in namespace {namespace}." if namespace else f"{denied}.")
@@ -160,6 +171,8 @@ class Viewer:
         def changed(change: Replace | Event) -> None:
             if isinstance(change, Event) and change.type == "DELETED":
                 objects.pop(change.object["metadata"]["uid"], None)
+                if resource.kind == PERMIT.kind and "status" in change.object:
+                    self.deleted.appendleft(change.object)
             elif isinstance(change, Event):
                 objects[change.object["metadata"]["uid"]] = change.object
 

@@ -3,7 +3,7 @@
 import pytest
 
 from policy.permits.grants import RBAC, unresolved
-from policy.permits.risks import Risk, risks_of
+from policy.permits.risks import Risk, risks_of, worst_first
 
 
 @pytest.mark.parametrize(
@@ -21,16 +21,21 @@ from policy.permits.risks import Risk, risks_of
         ("bind", RBAC, "clusterroles", "escalate"),
         ("impersonate", "", "users", "escalate"),
         ("create", "", "serviceaccounts/token", "escalate"),
+        ("create", RBAC, "rolebindings", "grants access"),
+        ("review", "copyhold.dev", "resourcepermittemplates", "grants access"),
+        ("create", "copyhold.dev", "resourcepermits", ""),
         ("patch", "batch", "cronjobs", "workloads"),
-        ("get", "", "*", "Secrets exec"),
-        ("*", "*", "*", "escalate Secrets exec workloads"),
+        ("get", "", "*", "Secrets,exec"),
+        ("*", "*", "*", "escalate,grants access,Secrets,exec,workloads"),
     ],
 )
 def test_a_rule_has_these_risks(verb: str, group: str, resource: str, labels: str) -> None:
     """Wildcards count, and a grant without a namespace is also cluster-wide."""
     grant = {"subject": "User/alice", "verbs": [verb], "apiGroups": [group], "resources": [resource]}
-    assert [risk.label for risk in risks_of([grant | {"namespace": "shop"}])] == labels.split()
-    assert [risk.label for risk in risks_of([grant, grant])] == [*labels.split(), "cluster-wide"]
+    local = grant | {"namespace": "shop"}
+    assert ",".join(risk.label for risk in risks_of([local])) == labels
+    assert risks_of([grant, grant]) == [*risks_of([local]), Risk.CLUSTER_WIDE]
+    assert worst_first([local, grant]) == [grant, local]
 
 
 def test_an_unresolved_grant_is_marked() -> None:

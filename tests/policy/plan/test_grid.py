@@ -1,5 +1,7 @@
 """The states of parents and targets, and their places in the grid."""
 
+from dataclasses import replace
+
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -35,6 +37,15 @@ def test_corresponding_targets_share_a_column(targets: list[str], columns: list[
     assert [column.name for column in columns_of(rows)] == columns
 
 
+def test_cluster_scoped_targets_have_a_row_for_each_unit() -> None:
+    """With scope Tenant, a single row would have a column for each tenant."""
+    rows = rows_of(
+        [replace(record("", f"{each}-owner", each), unit=each) for each in ("solar", "wind")], {}, units_are_namespaces=False
+    )
+    assert [row.namespace for row in rows] == ["solar (cluster-scoped)", "wind (cluster-scoped)"]
+    assert [column.name for column in columns_of(rows)] == ["<tenant>-owner"]
+
+
 WORDS = st.sampled_from(["", "a", "b"])
 
 
@@ -42,7 +53,9 @@ WORDS = st.sampled_from(["", "a", "b"])
 def test_each_target_has_one_cell(targets: dict[tuple[str, str], str]) -> None:
     """No target hides another."""
     rows = rows_of([record(*place, tenant) for place, tenant in targets.items()], {}, units_are_namespaces=True)
-    assert sorted((row.namespace, cell.record.ref.name) for row in rows for cell in row.cells.values()) == sorted(targets)
+    assert sorted((cell.record.ref.namespace, cell.record.ref.name) for row in rows for cell in row.cells.values()) == sorted(
+        targets
+    )
 
 
 def test_failed_units_come_first_even_without_targets() -> None:

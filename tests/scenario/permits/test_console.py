@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 
-from tests.support.api import ref
+from tests.support.api import eventually, ref
 from tests.support.console import Console, path_of, press, signed_in
 from tests.support.permits import Permits
 from tests.support.stage import config_map, group
@@ -48,10 +48,17 @@ def test_a_requester_extends_and_ends_a_permit(permits: Permits, console: Start)
         assert f"{name} is still Active" in press(alice, shown, "end").text
         permits.ended(permit)
         assert "unless its template sets keepFor" in alice.get(shown.url).text
+        later = press(alice, alice.get(path_of(follow_up)), "extend", duration="1h").url
+        permits.stage.made.append(
+            permits.reaches(ref(permit["apiVersion"], permit["kind"], later.path.split("/")[-1], permits.home), "Approved")
+        )
+        eventually(lambda: "Starts" in alice.get(later).text)
         mine = alice.get("/permits?list=mine").text
         assert path_of(follow_up) in mine
         assert f"so this page shows only {permits.home}" in mine
         assert "You may not list GlobalTenantResources." in alice.get("/resources").text
+        press(alice, alice.get(path_of(follow_up)), "end")
+        eventually(lambda: "ended early" in alice.get(later).text)
 
 
 def test_an_administrator_sees_current_values_but_no_secret(permits: Permits, console: Start) -> None:

@@ -9,7 +9,7 @@ import pytest
 from playwright.sync_api import Browser, Page, expect, sync_playwright
 
 from tests.support.api import eventually, ref
-from tests.support.console import MARKUP, Console, origin_of, path_of
+from tests.support.console import MARKUP, Console, path_of, root_of
 from tests.support.permits import Permits, role_binding
 from tests.support.stage import config_map, group
 from tests.support.timeouts import scaled
@@ -40,12 +40,12 @@ def visit(browser: Browser, console: Start) -> Iterator[Visit]:
     faults: list[object] = []
 
     def open_(served: Console, width: int = 1280) -> Page:
-        origin = origin_of(served.address)
-        page = browser.new_page(base_url=origin, viewport={"width": width, "height": 800})
+        root = root_of(served.address)
+        page = browser.new_page(base_url=root, viewport={"width": width, "height": 800})
         page.set_default_timeout(WAIT_MS)
         page.on("pageerror", lambda error: faults.append(error))
         page.on("console", lambda said: "Content Security Policy" in said.text and faults.append(said.text))
-        page.on("request", lambda request: request.url.startswith(origin) or faults.append(request.url))
+        page.on("request", lambda request: request.url.startswith(root) or faults.append(request.url))
         page.goto(served.address)
         return page
 
@@ -71,6 +71,7 @@ def test_a_permit_is_requested_reviewed_approved_and_expires(permits: Permits, c
     template = permits.template("debug", targets, paramSchema=schema, defaultDuration="1h", keepFor="24h")
     alice, bob = visit(console(requester)), visit(console(permits.bob), width=360)
     expect(bob.get_by_text("Nothing to review")).to_be_visible()
+    assert bob.context.cookies("http://127.0.0.1:8080/") == []  # what a port-forward would receive
 
     alice.get_by_role("link", name="New request").click()
     alice.get_by_role("link", name=template["metadata"]["name"]).click()
@@ -90,9 +91,9 @@ def test_a_permit_is_requested_reviewed_approved_and_expires(permits: Permits, c
     check_layout(bob)
     bob.get_by_role("link", name=permit["metadata"]["name"]).click()
     expect(bob.locator("h2")).to_contain_text(["Access", "Reason", "Preview", "Manifests", "Signatures verified"])
-    expect(bob.locator(".lead")).to_contain_text("for 30m")
+    expect(bob.locator(".lead")).to_contain_text("for 30m. It includes ClusterRole cluster-admin.")
     expect(bob.locator(".grants td")).to_contain_text([requester, "do anything", "all resources", permits.home])
-    expect(bob.locator(".risk")).to_have_text(["escalate", "Secrets", "exec", "workloads"])
+    expect(bob.locator(".risk")).to_have_text(["escalate", "grants access", "Secrets", "exec", "workloads"])
     for place in ("#reason blockquote", "#reason pre", "#preview", "#manifests", "#trail"):
         expect(bob.locator(place)).to_contain_text("<script>alert(2)</script>{{ 7 * 7 }}")
     check_layout(bob)
@@ -102,7 +103,7 @@ def test_a_permit_is_requested_reviewed_approved_and_expires(permits: Permits, c
     review = permits.stage.read(permit)["status"]["review"]
     assert (review["reviewer"]["name"], review["digest"]) == (permits.bob, permit["status"]["request"]["digest"])
     eventually(lambda: permits.as_(requester).list("v1", "Pod", permits.home).expect(200))
-    bob.goto("/permits?list=active")
+    bob.goto("permits?list=active")
     expect(bob.locator(".phase")).to_have_text("Active")
 
     async def reconcile(controller) -> None:
@@ -116,7 +117,7 @@ def test_a_permit_is_requested_reviewed_approved_and_expires(permits: Permits, c
 
 
 def test_an_open_review_keeps_the_comment_and_never_swaps_the_request(permits: Permits, console: Start, visit: Visit) -> None:
-    """Another approval updates the page. Another duration changes the digest, and the page asks for a new review."""
+    """Another approval updates the page, another duration needs a new review, and a denial stays readable without keepFor."""
     permits.stage.manager(permits=True)
     permit = permits.asked(permits.template(defaultDuration="1h", approvals={"required": 3}))
     page = visit(console(permits.bob))
@@ -133,6 +134,12 @@ def test_an_open_review_keeps_the_comment_and_never_swaps_the_request(permits: P
     page.get_by_role("link", name="Review the new version").click()
     expect(page.locator(".lead")).to_contain_text("no time limit")
     expect(page.get_by_role("button", name="Approve")).to_be_enabled()
+    expect(page.locator("#decision")).to_contain_text("Approval no longer counts carol")
+    expect(page.get_by_label("Comment")).to_have_value("half a sentence")
+
+    permits.patch(permit, by=permits.reviewer("erin"), phase="Denied", review={"message": "too long"}).expect(200)
+    expect(page.get_by_text("the last version of a deleted permit")).to_be_visible()
+    expect(page.locator("#live .notice.bad")).to_contain_text("too long")
 
 
 def test_a_failing_target_is_first_in_the_grid_until_it_is_fixed(permits: Permits, console: Start, visit: Visit) -> None:
@@ -146,7 +153,7 @@ def test_a_failing_target_is_first_in_the_grid_until_it_is_fixed(permits: Permit
     stage.ready(parent, "False")
     served = console()
     page = visit(served, width=360)
-    page.goto(f"/resources?q={stage.mark}")
+    page.goto(f"resources?q={stage.mark}")
     page.get_by_role("link", name=parent["metadata"]["name"]).click()
     expect(page.get_by_role("rowheader")).to_contain_text([bad, good])
     expect(page.locator(".grid button")).to_have_class(["failed", "applied", "applied", "applied"])

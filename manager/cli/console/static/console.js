@@ -3,6 +3,7 @@
 const REFRESH_MS = 1500;
 const BACKGROUND_MS = 20000;
 const TIMEOUT_MS = 45000;
+const DRAFT = location.pathname + location.search; // the key of a comment, which must survive a failed action
 
 const find = (selector, root = document) => root.querySelector(selector);
 const live = find("#live");
@@ -57,6 +58,7 @@ function show(page) {
 function settle() {
   clockOffset = Date.parse(live.dataset.now) - Date.now();
   if (find("[data-reviewing]")) reviewed ??= find("[data-revision]").dataset.revision;
+  for (const comment of live.querySelectorAll("[name=message]")) comment.value ||= sessionStorage.getItem(DRAFT) ?? "";
   tick();
   showCell();
 }
@@ -147,10 +149,12 @@ document.addEventListener("submit", (event) => {
 });
 addEventListener("pageshow", () => setSubmitting(false));
 document.addEventListener("visibilitychange", () => wake());
+live.addEventListener("input", ({ target }) => target.name === "message" && sessionStorage.setItem(DRAFT, target.value));
 live.addEventListener("focusin", select);
 live.addEventListener("click", select); // Safari does not focus a clicked button
 live.addEventListener("keydown", move);
 
+if (find("main > .notice.good")) sessionStorage.removeItem(DRAFT);
 settle();
 setInterval(tick, 500);
 keepFresh();

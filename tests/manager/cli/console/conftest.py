@@ -9,7 +9,7 @@ import pytest
 from manager.cli.console.server import serving
 from manager.cli.console.viewer import Viewer
 from tests.realserver.access import Access
-from tests.support.console import origin_of
+from tests.support.console import root_of
 from tests.support.controller import endpoint
 from tests.support.timeouts import scaled
 
@@ -29,7 +29,7 @@ async def served(embedded: Access) -> AsyncIterator[Served]:
     viewer, printed = Viewer(endpoint(embedded), (), "copyhold-system"), []
     async with (
         serving({"": viewer}, printed.append) as guard,
-        httpx.AsyncClient(base_url=origin_of(guard.address), trust_env=False, verify=False, timeout=scaled(30)) as client,
+        httpx.AsyncClient(base_url=root_of(guard.address), trust_env=False, verify=False, timeout=scaled(30)) as client,
     ):
         printed.append(guard.address)
         await client.get(guard.address)

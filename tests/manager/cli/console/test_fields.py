@@ -24,6 +24,7 @@ VERBS = {"type": "array", "items": {"type": "string", "enum": ["get", "list"]}}
         ({"x-kubernetes-int-or-string": True}, "text", ["80"], 80),
         (STRINGS, "lines", ["no\n\n 1 \n"], ["no", "1"]),
         (STRINGS, "lines", ["[]"], []),
+        (STRINGS, "lines", ["[::1]:80"], ["[::1]:80"]),
         (STRINGS, "lines", ["- a\n- b"], ["a", "b"]),
         (VERBS, "checkboxes", ['"get"', '"list"'], ["get", "list"]),
         (VERBS, "checkboxes", [], None),

@@ -15,8 +15,8 @@ EVERY_ROUTE = [(method, re.sub(r"{.*?}", "x", path)) for method, path, _ in ROUT
     ("header", "value"),
     [
         ("Cookie", ""),
-        ("Cookie", "copyhold-console-{port}=guess"),
-        ("Cookie", 'copyhold-console-{port}="\\351"'),
+        ("Cookie", "copyhold-console=guess"),
+        ("Cookie", 'copyhold-console="\\351"'),
         ("Host", "evil.example:{port}"),
         ("Host", "127.0.0.1.evil.example:{port}"),
         ("Host", "127.0.0.1"),
@@ -55,8 +55,8 @@ async def test_a_token_works_once(served) -> None:
     _, new = served.printed
     assert (await client.get(new, headers={"Host": "evil.example"})).status_code == 403
     response = await client.get(new)
-    assert response.headers["Location"] == "/"
-    assert {"HttpOnly", "SameSite=Strict"} <= set(response.headers["Set-Cookie"].split("; "))
+    assert response.headers["Location"] == client.base_url.path
+    assert {"HttpOnly", "SameSite=Strict", f"Path={client.base_url.path[:-1]}"} <= set(response.headers["Set-Cookie"].split("; "))
     assert new.split("=")[1] not in response.headers["Set-Cookie"]
 
 

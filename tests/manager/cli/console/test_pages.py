@@ -13,6 +13,7 @@ from apis.record import Record
 from manager.cli.console import review, server
 from manager.cli.console.page import visible
 from manager.cli.console.preview import diff_lines
+from manager.cli.console.viewer import Found
 from manager.kube.resources import CONFIG_MAPS
 from policy.inventory import StoredInventory, plan_write
 from tests.manager.cli.permit.fake_cluster import KEY_ID, PUBLIC, active
@@ -32,6 +33,7 @@ def serve_objects(served, objects: dict) -> None:
 
     served.viewer.cluster.resource = AsyncMock(return_value=CONFIG_MAPS)
     served.viewer.cluster.get = get
+    served.viewer.find = AsyncMock(return_value=Found())
 
 
 @pytest.mark.parametrize(("namespaces", "cells"), [(1000, 500), (1, 25)])
@@ -90,16 +92,19 @@ async def test_only_a_checked_and_intact_trail_is_called_verified(served, monkey
     assert ("Do not trust its content" in text) == forged
 
 
-async def test_a_slow_server_gives_a_placeholder_and_a_failing_one_503(served, monkeypatch) -> None:
+@pytest.mark.parametrize(
+    ("problem", "text"), [(Unavailable("no answer"), "no answer"), (Forbidden("Unauthorized"), "log in again")]
+)
+async def test_a_slow_server_gives_a_placeholder_and_a_failing_one_503(served, monkeypatch, problem, text) -> None:
     """The placeholder does not cancel the request."""
     answer = asyncio.get_running_loop().create_future()
     served.viewer.cluster.get_raw = lambda _path: answer
     monkeypatch.setattr(server, "LOADING_SECONDS", 0)
     assert 'id="loading"' in (await served.client.get("/", headers={"Sec-Fetch-Mode": "navigate"})).text
-    answer.set_exception(Unavailable("connection refused"))
+    answer.set_exception(problem)
     response = await served.client.get("/")
     assert response.status_code == 503
-    assert "connection refused" in response.text
+    assert text in response.text
 
 
 async def test_a_refused_list_is_repeated_only_when_the_user_acts(served) -> None:
