@@ -45,6 +45,7 @@ nav:
       - guides/copy-a-secret.md
       - guides/rollouts.md
       - guides/use-permits.md
+      - guides/console.md
       - guides/notifications.md
       - guides/gitops.md
       - guides/monitoring.md
