@@ -93,7 +93,7 @@ class Viewer:
     async def cached(
         self, key: Hashable, load: Callable[[], Awaitable[T]], *, version: str = "", seconds: float = CACHE_SECONDS
     ) -> T:
-        """The result of `load`, shared for some seconds or until the version changes. A refusal is kept for CACHE_SECONDS."""
+        """The result of `load`, shared for some seconds or until the version changes. A problem is shared too."""
 
         def drop(loaded: weakref.ref[asyncio.Future[T]]) -> None:
             if key in self._cache and self._cache[key][1] is loaded():
@@ -101,7 +101,8 @@ class Viewer:
 
         def expire(task: asyncio.Future[T]) -> None:
             if not task.cancelled():
-                delay = CACHE_SECONDS if isinstance(task.exception(), Blocked) else 0 if task.exception() else seconds
+                error = task.exception()
+                delay = seconds if error is None else CACHE_SECONDS if isinstance(error, Blocked) else HEARTBEAT_SECONDS
                 task.get_loop().call_later(delay, drop, weakref.ref(task))  # the timer must not keep a replaced grid alive
 
         if key not in self._cache or self._cache[key][0] != version:
@@ -110,7 +111,7 @@ class Viewer:
         return cast(T, await asyncio.shield(self._cache[key][1]))
 
     def forget_problems(self) -> None:
-        """Drop the cached refusals, so that a permission that was just granted counts."""
+        """Drop the cached problems, so that a permission that was just granted counts."""
         for key, (_, task) in list(self._cache.items()):
             if task.done() and task.exception():
                 self.forget(key)
