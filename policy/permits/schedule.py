@@ -106,7 +106,10 @@ def phase_of(status: Manifest) -> Phase | None:
 def time_limit(request: Manifest) -> str:
     """The duration of the access; empty for no end. 0 means no end too, unless the template has a `maxDuration`."""
     duration, longest = str(request.get("duration") or "0"), str(request.get("maxDuration") or "")
-    length = extended_seconds(duration)
+    try:
+        length = extended_seconds(duration)
+    except ValueError:  # a forged status must still be shown, with its failed verification
+        return duration
     return duration if 0 < length <= extended_seconds(longest or duration) else longest
 
 

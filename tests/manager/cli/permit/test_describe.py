@@ -169,6 +169,7 @@ def test_columns_are_as_wide_as_what_stands_in_them() -> None:
         ("0ns", None, "until a user ends it"),
         ("0s", "8h", "8h (at most 8h)"),
         ("10m", None, "10m"),
+        ("forged", None, "forged"),
     ],
 )
 def test_the_shown_duration_is_the_granted_one(duration: str, longest: str | None, text: str) -> None:
