@@ -16,7 +16,7 @@ from apis.reasons import Reason
 from manager.cli.common import plain
 from manager.cli.watching import first_version
 from manager.kube.client import ApiCluster
-from policy.permits.conditions import ready_of
+from policy.kube.conditions import ready_of
 from policy.plan.rollout import Phase, Progress, resume_request
 
 BAR = 20

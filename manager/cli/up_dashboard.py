@@ -20,6 +20,7 @@ from manager.cli.common import plain
 from manager.permits.status import phase_of, who
 from manager.reconcile.executor import Outcome
 from manager.reconcile.state import ParentState
+from policy.kube.conditions import ready_of
 from policy.plan.decide import Verb
 from policy.plan.failures import counted
 
@@ -164,8 +165,7 @@ def rows(
 
 
 def _row(parent: Parent, state: ParentState | None, news: Mapping[tuple[str, Key], LastActivity]) -> ParentRow:
-    conditions = parent.status.get("conditions") or ()
-    ready: Manifest = next((one for one in conditions if one.get("type") == "Ready"), {})
+    ready = ready_of(parent.status)
     records = state.records if state is not None else {}
     targets = [_target(record, news.get((parent.uid, key))) for key, record in records.items()]
     targets.sort(key=lambda target: (target.ok, target.key))

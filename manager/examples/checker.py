@@ -9,7 +9,7 @@ from manager.examples.diff import difference, field, fingerprint, format_value, 
 from manager.examples.script import ConditionIs, Expect, ObjectRef, Owners, Permission, PhaseIs, Value
 from manager.kube.dynamic import DynamicClient
 from manager.permits.status import phase_of, status_of
-from policy.permits.conditions import ready_of
+from policy.kube.conditions import ready_of
 
 
 class ExampleChecker:

@@ -41,3 +41,8 @@ def unsaved(problem: Problem) -> str:
 def cut(message: str, longest: int) -> str:
     """A message that ends in time, and shows that it was cut."""
     return message if len(message) <= longest else message[: longest - 4] + " ..."
+
+
+def ready_of(status: Manifest) -> Manifest:
+    """The Ready condition, or an empty dict if the status has none."""
+    return next((each for each in status.get("conditions") or () if each.get("type") == "Ready"), {})

@@ -5,7 +5,7 @@ from datetime import datetime
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from apis.reasons import Reason
-from policy.kube.conditions import condition
+from policy.kube.conditions import condition, ready_of
 from policy.kube.timestamps import format_time
 
 _GENERATION = 1  # the spec of a permit never changes
@@ -25,11 +25,6 @@ READY_BY_PHASE: dict[Phase, tuple[str, str, str]] = {
 
 PRUNED = ("True", Phase.EXPIRED, "managed resources were pruned")
 """What an expired permit says when all is gone."""
-
-
-def ready_of(status: Manifest) -> Manifest:
-    """The condition Ready; empty when nobody has said anything yet."""
-    return next((each for each in status.get("conditions") or () if each.get("type") == "Ready"), {})
 
 
 def with_ready(status: Manifest, now: datetime, value: str, reason: str, message: str) -> Manifest:

@@ -5,11 +5,12 @@ from datetime import datetime
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
+from policy.kube.conditions import ready_of
 from policy.kube.timestamps import format_time
 from policy.permits import reasons
 from policy.permits.actors import requester_of, same
 from policy.permits.approvals import benefits, check_reviewer, demand, required_approvals
-from policy.permits.conditions import enter_phase, ready_of
+from policy.permits.conditions import enter_phase
 from policy.permits.errors import Refused
 from policy.permits.reasons import TransitionReason
 from policy.permits.request import UserRequest, illegal, unsupported

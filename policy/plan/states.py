@@ -8,6 +8,7 @@ from apis.kind import Parent
 from apis.meta import CONFIRM_PRUNE, Manifest
 from apis.reasons import AUTHOR, Reason
 from apis.record import Record
+from policy.kube.conditions import ready_of
 from policy.plan.rollout import Progress
 
 
@@ -66,7 +67,7 @@ def assess(record: Record) -> tuple[State, str]:
 
 def parent_standing(parent: Parent) -> Standing:
     """The state of a parent. A Ready condition for an earlier generation does not count."""
-    ready: Manifest = next((each for each in parent.status.get("conditions") or () if each.get("type") == "Ready"), {})
+    ready = ready_of(parent.status)
     reason, message = ready.get("reason") or "", ready.get("message") or ""
     if parent.deleting:
         return Standing(State.WAITING, Reason.DELETING, message)

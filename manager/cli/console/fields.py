@@ -51,11 +51,6 @@ class Field:
         return "textarea" if self.parameter.schema.get("maxLength", 0) > _LONG else "text"
 
     @property
-    def needed(self) -> bool:
-        """Whether the user must provide a value."""
-        return self.parameter.required and not self.parameter.has_default
-
-    @property
     def preselected(self) -> list[str]:
         """The options that the default selects."""
         if not (self.options and self.parameter.has_default):
@@ -67,11 +62,11 @@ class Field:
         """The submitted value, or None to leave the parameter out. Raises InvalidValue."""
         if self.options and not self.options.keys() >= set(texts):
             raise InvalidValue("choose one of the options")
-        if self.widget == "checkboxes" and (texts or self.needed or self.preselected):
+        if self.widget == "checkboxes" and (texts or self.parameter.needed or self.preselected):
             return [self.options[each] for each in texts]
         text = "".join(texts[:1])
         if not text.strip():
-            if self.needed:
+            if self.parameter.needed:
                 raise InvalidValue("a value is required")
             return None
         if self.widget == "lines" and not _YAML_LIST.fullmatch(text.strip()):

@@ -19,8 +19,9 @@ CHECK_SECONDS = 5.0
 
 
 async def _approval_refusal(page: Page, permit: Manifest) -> Problem | None:
+    reloaded = page.request.headers.get("Cache-Control") in ("max-age=0", "no-cache")  # the user's roles may have changed
     try:
-        return await asyncio.wait_for(refusal(page.viewer, permit, Phase.APPROVED), CHECK_SECONDS)
+        return await asyncio.wait_for(refusal(page.viewer, permit, Phase.APPROVED, uncached=reloaded), CHECK_SECONDS)
     except TimeoutError:
         return Unavailable("the API server has not answered yet")
 
@@ -30,9 +31,6 @@ async def show(page: Page) -> web.Response:
     viewer = page.viewer
     found = await viewer.find(await client.resource(viewer.session("")), page.namespace)
     permits = sorted(found.items, key=lambda each: (each["metadata"]["creationTimestamp"], each["metadata"]["name"]))
-    if page.request.headers.get("Cache-Control") in ("max-age=0", "no-cache"):  # a reload: the user's roles may have changed
-        for each in permits:
-            viewer.forget((each["metadata"]["uid"], Phase.APPROVED))
     undecided = [each for each in permits if phase_of(each) in UNDECIDED]
     refusals = await asyncio.gather(*(_approval_refusal(page, each) for each in undecided))
     gaps = [found.gap]

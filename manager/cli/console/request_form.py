@@ -44,10 +44,14 @@ async def choose(page: Page) -> web.Response:
 
 
 async def _template(page: Page) -> Manifest:
+    """The template of a form. It is read once, so that polls send no dry run and an outage does not lose the user's values."""
+    if page.request.path in page.viewer.forms:
+        return page.viewer.forms[page.request.path]
     kind, name = page.request.match_info["kind"], page.request.match_info["name"]
     templates, gaps = await _catalog(page.viewer, page.namespace)
     for template in templates:
         if (template["kind"], template["metadata"]["name"]) == (kind, name):
+            page.viewer.forms[page.request.path] = template
             return template
     raise Gone(" ".join([f"{kind} {name} does not exist, is not Ready, or is not offered in namespace {page.namespace}.", *gaps]))
 
@@ -59,13 +63,14 @@ def _form(page: Page, template: Manifest, problem: Problem | None, errors: Mappi
 
 async def show(page: Page) -> web.Response:
     """The empty form for a template."""
-    template = page.viewer.forms[page.request.path] = await _template(page)
-    return _form(page, template, None, {})
+    if not page.is_refresh:
+        page.viewer.forms.pop(page.request.path, None)
+    return _form(page, await _template(page), None, {})
 
 
 async def submit(page: Page) -> web.Response:
     """Create the permit. After a refusal, show the form again with the user's values."""
-    template = page.viewer.forms.get(page.request.path) or await _template(page)  # an outage must not lose the values
+    template = await _template(page)
     params, errors = read_params(fields_of(template["spec"].get("paramSchema")), page.form)
     if errors:
         return _form(page, template, Invalid(Reason.INVALID, "Correct the marked parameters."), errors)

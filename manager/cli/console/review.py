@@ -28,7 +28,7 @@ from manager.permits.status import (
     status_of,
     was_withdrawn,
 )
-from policy.permits.conditions import ready_of
+from policy.kube.conditions import ready_of
 from policy.permits.extension import ended_early
 from policy.permits.risks import worst_first
 from policy.permits.schedule import UNDECIDED
@@ -53,12 +53,15 @@ _OFFERED: dict[str, tuple[str, ...]] = {
 """The actions that are worth a dry run in each phase. In any other phase, that is only `end`."""
 
 
-async def refusal(viewer: Viewer, permit: Manifest, phase: Phase) -> Problem | None:
+async def refusal(viewer: Viewer, permit: Manifest, phase: Phase, *, uncached: bool) -> Problem | None:
     """Why the user cannot request a phase, or why that is unknown. None if the API server would accept the request."""
     metadata = permit["metadata"]
+    key = metadata["uid"], phase
+    if uncached:
+        viewer.forget(key)
     load = partial(client.refusal, viewer.session(metadata["namespace"]), permit, phase)
     try:
-        return await viewer.cached((metadata["uid"], phase), load, version=metadata["resourceVersion"], seconds=DRY_RUN_SECONDS)
+        return await viewer.cached(key, load, version=metadata["resourceVersion"], seconds=DRY_RUN_SECONDS)
     except Problem as problem:
         return Unavailable(f"the dry run failed, so check that Copyhold's controller is running ({problem})")
 
@@ -67,9 +70,7 @@ async def _refusals(page: Page, permit: Manifest) -> dict[str, Problem | str | N
     """For each action of the permit's phase, why the user cannot take it."""
 
     async def one(phase: Phase) -> Problem | str | None:
-        if not page.is_refresh:
-            page.viewer.forget((permit["metadata"]["uid"], phase))
-        why = await refusal(page.viewer, permit, phase)
+        why = await refusal(page.viewer, permit, phase, uncached=not page.is_refresh)
         return "you need a reviewer role in this namespace" if why and client.lacks_permission(why) else why
 
     offered = _OFFERED.get(phase_of(permit), ("end",))

@@ -71,11 +71,6 @@ class Viewer:
         """The connection in the form that the permit commands use."""
         return Session(self.cluster, namespace, self.now)
 
-    def add_namespace(self, namespace: str) -> None:
-        """Include a namespace in later lists, because the user has access to it."""
-        if namespace and namespace not in self.namespaces:
-            self.namespaces.append(namespace)
-
     async def check_connection(self) -> None:
         """Raise a Problem if the API server does not answer or refuses the credentials. A silent watch would hide that."""
         try:
@@ -135,7 +130,8 @@ class Viewer:
         """The objects in one namespace, or in all namespaces that the user may read."""
         items, denied = await self._objects(resource, namespace), f"You may not list {resource.kind}s"
         if items is not None:
-            self.add_namespace(namespace)
+            if namespace and namespace not in self.namespaces:
+                self.namespaces.append(namespace)  # later lists include it
             return Found(items)
         if namespace or not resource.namespaced:
             return Found(gap=f"{denied} in namespace {namespace}." if namespace else f"{denied}.")

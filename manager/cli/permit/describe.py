@@ -13,7 +13,7 @@ from apis.copyhold.permitstatus import Phase
 from apis.meta import Key, Manifest
 from manager.cli.permit import grants as grant_lines
 from manager.permits.status import count_approvals, digest_of, phase_of, place_of, status_of, time_left, who
-from policy.permits.conditions import ready_of
+from policy.kube.conditions import ready_of
 from policy.permits.grants import amounts_to_all
 from policy.permits.schedule import time_limit
 

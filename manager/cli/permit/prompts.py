@@ -42,6 +42,11 @@ class SchemaProperty:
         return self.schema.get("default") is not None
 
     @property
+    def needed(self) -> bool:
+        """Whether the user must provide a value."""
+        return self.required and not self.has_default
+
+    @property
     def choices(self) -> tuple[Any, ...]:
         """The values of its `enum`; empty when there is none."""
         return tuple(self.schema.get("enum") or ())
@@ -80,7 +85,7 @@ def open_ended(schema: Mapping[str, Any] | None) -> bool:
 
 def missing(known: Sequence[SchemaProperty], given: Mapping[str, Any]) -> tuple[SchemaProperty, ...]:
     """What must be given, is not, and has no default."""
-    return tuple(each for each in known if each.required and each.name not in given and not each.has_default)
+    return tuple(each for each in known if each.needed and each.name not in given)
 
 
 def parse_assignments(assignments: Sequence[str], schema: Mapping[str, Any] | None) -> Manifest:

@@ -19,7 +19,7 @@ from manager.cli.permit.options import DONE, FAILED, OVER, Session
 from manager.cli.permit.trail import describe_transition
 from manager.cli.watching import first_version
 from manager.permits.status import count_approvals, phase_of, place_of, status_of
-from policy.permits.conditions import ready_of
+from policy.kube.conditions import ready_of
 
 ENDS: Mapping[str, int] = {Phase.ACTIVE: DONE, Phase.FAILED: FAILED, Phase.DENIED: OVER, Phase.EXPIRED: OVER}
 """The phases in which the wait is over, and the exit code of each."""

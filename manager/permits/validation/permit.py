@@ -7,7 +7,7 @@
 5. An approval is possible. Whatever depends on the grants is checked later, after rendering.
 """
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from datetime import datetime
 from typing import Any
 
@@ -17,6 +17,7 @@ from apis.meta import Manifest
 from apis.problems import Invalid
 from manager.permits.validation.params import validate
 from manager.permits.validation.template import EVERYWHERE, GLOBAL
+from policy.kube.conditions import ready_of
 from policy.kube.timestamps import parse_time
 from policy.permits.approvable import check_approvable, check_reason
 from policy.permits.approvals import demand, needs_grants
@@ -71,7 +72,7 @@ def check_offered(template: Manifest, namespace: str) -> None:
         raise Refused(409, f"template {name} is being deleted: name another in spec.template")
     if status.get("observedGeneration") != metadata.get("generation"):
         raise Refused(409, f"{what} is not ready: the template has just been written, try again in a moment")
-    ready: Mapping[str, Any] = next((one for one in status.get("conditions") or () if one.get("type") == "Ready"), {})
+    ready = ready_of(status)
     if ready.get("status") != "True":
         raise Refused(409, f"{what} is not ready: {ready.get('message') or 'it has no Ready condition'}")
     selected = status.get("namespaces") or ()

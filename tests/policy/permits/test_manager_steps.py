@@ -10,10 +10,11 @@ from hypothesis import strategies as st
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
+from policy.kube.conditions import ready_of
 from policy.kube.timestamps import LATEST, parse_time
 from policy.permits import lifecycle
 from policy.permits.actors import SYSTEM
-from policy.permits.conditions import READY_BY_PHASE, ready_of
+from policy.permits.conditions import READY_BY_PHASE
 from policy.permits.errors import Refused
 from tests.policy.permits.build import (
     ALICE,

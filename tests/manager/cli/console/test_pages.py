@@ -10,7 +10,7 @@ import pytest
 from apis.problems import Forbidden, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
-from manager.cli.console import review, server
+from manager.cli.console import request_form, review, server
 from manager.cli.console.page import visible
 from manager.cli.console.preview import diff_lines
 from manager.cli.console.viewer import Found
@@ -116,6 +116,15 @@ async def test_a_refused_list_is_repeated_only_when_the_user_acts(served) -> Non
     await served.client.get("/missing")
     assert not any([(await viewer.find(CONFIG_MAPS, "default")).gap for _ in range(3)])
     assert (denied.call_count, allowed.call_count) == (1, 1)
+
+
+async def test_an_open_request_form_does_not_read_its_template_again(served, monkeypatch) -> None:
+    """Each read is the dry run of a create. A reload reads it again."""
+    catalog = AsyncMock(return_value=([{"kind": "ResourcePermitTemplate", "metadata": {"name": "x"}, "spec": {}}], []))
+    monkeypatch.setattr(request_form, "_catalog", catalog)
+    for headers, reads in (({}, 1), ({"Copyhold-Refresh": "1"}, 1), ({}, 2)):
+        assert "Send request" in (await served.client.get("/request/shop/ResourcePermitTemplate/x", headers=headers)).text
+        assert catalog.call_count == reads
 
 
 def test_characters_that_hide_or_reorder_text_are_replaced() -> None:
