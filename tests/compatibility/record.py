@@ -1,106 +1,52 @@
-"""Records the `--data` folder of a release: run `python -m tests.compatibility.record VERSION` on the release's commit.
+"""Records a release in `releases/VERSION`: run `python -m tests.compatibility.record VERSION` on the release's commit.
 
-It runs `copyhold up` with `manifests/`, brings one permit into each phase of `PERMITS`, and packs the folder into
-`releases/VERSION.tar.xz`. The keys and tokens in that folder belong to no cluster but this one.
+To record an earlier commit, copy `tests/compatibility` into a checkout of that commit, and run the command there.
 """
 
-import os
+import lzma
+import shutil
 import subprocess
 import sys
-import tarfile
-import tempfile
-from collections.abc import Callable
-from contextlib import closing
-from datetime import UTC, datetime, timedelta
-from functools import partial
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
-import yaml
+from tests.compatibility import surface
+from tests.compatibility.features.record import record_features
+from tests.compatibility.outputs.commands import json_keys
+from tests.compatibility.record_data import record_data
+from tests.compatibility.recordings import HERE, ROOT, numbers
+from tests.compatibility.vocabulary import vocabulary
 
-from manager.embedded.storage.journal import Journal
-from manager.transport.pki import authority
-from tests.support.api import Api, Manifest, eventually, ref
-from tests.support.crds import conditions_of
-from tests.support.process import ROOT
-from tests.support.stage import RBAC, VERSION
-from tests.support.tether import tethered
-
-HERE = Path(__file__).parent
-NAMESPACE = "solar-dev"
-PERMITS = ("Requested", "Approved", "Active", "Denied", "Expired")
-"""Each permit is named after its phase, in lower case."""
-
-OPTIONS = (
-    *("--family", "stakater-legacy", "--family", "stakater-v1", "--family", "stakater-v2"),
-    *("--template-service-account", "platform/runner", "--template-v2-service-account", "platform/runner"),
-)
+PRODUCT = ("apis", "policy", "manager", "copyhold", "deploy")
 
 
-def permit(phase: str) -> Manifest:
-    """The permit that was recorded in this phase."""
-    return ref(VERSION, "ResourcePermit", phase.lower(), NAMESPACE)
+def _git(*words: str) -> bytes:
+    return subprocess.run(["git", *words], cwd=ROOT, stdout=subprocess.PIPE, check=True).stdout
 
 
-def binding(phase: str) -> Manifest:
-    """The RoleBinding that this permit grants."""
-    return ref(f"{RBAC}/v1", "RoleBinding", phase.lower(), NAMESPACE)
+def _write(path: Path, lines: set[str]) -> None:
+    path.write_text("".join(f"{line}\n" for line in sorted(lines)))
 
 
-def parents() -> list[Manifest]:
-    """The parents in `manifests/`."""
-    return list(yaml.safe_load_all((HERE / "manifests" / "parent.yaml").read_text()))
-
-
-def is_ready(api: Api, manifest: Manifest) -> bool:
-    """Whether the object has the condition Ready=True."""
-    return bool(conditions_of(api.get(manifest).expect(200).body)["Ready"]["status"] == "True")
-
-
-def reaches(api: Api, manifest: Manifest, phase: str) -> None:
-    """Wait until a permit is in a phase."""
-    eventually(lambda: api.get(manifest).expect(200).body["status"]["phase"] == phase)
-
-
-def _fill(api: Api, kubeconfig: Path) -> None:
-    def run(user: str, *words: str) -> None:
-        command = [sys.executable, "-m", "manager.cli", "permit", *words, "-n", NAMESPACE, "--as", user]
-        subprocess.run([*command, "--kubeconfig", str(kubeconfig)], cwd=ROOT, check=True)
-
-    for manifest in (*parents(), ref(VERSION, "ResourcePermitTemplate", "viewer", NAMESPACE)):
-        eventually(partial(is_ready, api, manifest))
-    for phase in PERMITS:
-        run("alice", "request", "viewer", "--name", phase.lower(), "--reason", "compatibility test")
-        reaches(api, permit(phase), "Requested")
-    run("bob", "approve", "approved", "--yes", "--start", f"{datetime.now(UTC) + timedelta(days=1):%FT%TZ}")
-    run("bob", "approve", "active", "--yes", "--wait")
-    run("bob", "approve", "expired", "--yes", "--wait")
-    run("bob", "expire", "expired")
-    run("bob", "deny", "denied", "--message", "not today")
-    for phase in PERMITS:
-        reaches(api, permit(phase), phase)
-    eventually(lambda: api.get(permit("Expired")).body["status"]["keepUntil"])
-
-
-def record(archive: Path, fill: Callable[[Api, Path], None], *options: str, source: Path = ROOT) -> None:
-    """Run `copyhold up` from the checkout `source`, call `fill` with its API and kubeconfig, and pack its data folder."""
-    with tempfile.TemporaryDirectory() as scratch:
-        data, kubeconfig, ca = (Path(scratch, name) for name in ("data", "kubeconfig", "ca.crt"))
-        # TLS checks the CA against the real time. The ten years that a new cluster gets would give the test an end date.
-        lasting = authority("copyhold-ca", datetime(2020, 1, 1, tzinfo=UTC), timedelta(days=200 * 365))
-        ca.write_text(lasting.certificate)
-        with closing(Journal(data)) as journal:
-            journal.keep("ca", lasting.dump())
-        up = tethered(sys.executable, "-m", "manager.cli", "up", "--data", str(data), "--kubeconfig", str(kubeconfig), *options)
-        with subprocess.Popen(up, cwd=source, env=os.environ | {"PYTHONPATH": str(source)}) as process:
-            try:
-                config = eventually(lambda: kubeconfig.exists() and yaml.safe_load(kubeconfig.read_text()))
-                with Api(config["clusters"][0]["cluster"]["server"], ca, config["users"][0]["user"]["token"]) as api:
-                    fill(api, kubeconfig)
-            finally:
-                process.terminate()
-        with tarfile.open(archive, "x:xz") as packed:
-            packed.add(data, "data")
+def main(version: str) -> None:
+    """Write the folder as a whole or not at all."""
+    target = HERE / "releases" / ".".join(map(str, numbers(version)))
+    if target.exists():
+        sys.exit(f"{target} exists, and a recording is never replaced: name a new version")
+    if _git("status", "--porcelain", "--", *PRODUCT):
+        sys.exit("the checkout has uncommitted changes of the product: run the command on the release's commit")
+    with TemporaryDirectory() as scratch:
+        folder = Path(scratch, "release")
+        folder.mkdir()
+        _write(folder / "surface.txt", surface.flags() | surface.fields() | surface.names())
+        _write(folder / "vocabulary.txt", vocabulary())
+        _write(folder / "json.txt", json_keys())
+        (folder / "deploy.tar.xz").write_bytes(lzma.compress(_git("archive", "HEAD", "deploy")))
+        shutil.copy(ROOT / "deploy/chart/values.yaml", folder)
+        record_data(folder / "data.tar.xz")
+        record_features(folder / "features.tar.xz")
+        shutil.copytree(folder, target)
 
 
 if __name__ == "__main__":
-    record(HERE / "releases" / f"{sys.argv[1]}.tar.xz", _fill, "--load", str(HERE / "manifests"), *OPTIONS)
+    main(*sys.argv[1:])

@@ -1,6 +1,6 @@
-"""Records permits in the states that `record.py` omits: run `python -m tests.compatibility.record_permits CHECKOUT`.
+"""Records permits in the states that `record_data.py` omits: run `python -m tests.compatibility.record_permits CHECKOUT`.
 
-The cluster, the webhook and the controller run from CHECKOUT, a copy of the source of release 9dc2ae4.
+The cluster, the webhook and the controller run from CHECKOUT, a copy of the source of release 0.1.0.
 Each permit has a template of its own name, which grants a RoleBinding with that fixed name.
 """
 
@@ -10,11 +10,12 @@ from pathlib import Path
 
 import yaml
 
-from tests.compatibility.record import HERE, NAMESPACE, binding, is_ready, permit, reaches, record
+from tests.compatibility.record_data import NAMESPACE, binding, is_ready, permit, reaches, record
+from tests.compatibility.recordings import HERE
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.stage import RBAC, VERSION
 
-ARCHIVE = HERE / "permits" / "9dc2ae4.tar.xz"
+ARCHIVE = HERE / "releases/0.1.0/permits.tar.xz"
 CONTEXT = ref("v1", "ConfigMap", "context", NAMESPACE)
 """The object that the permit `blocked` waits for."""
 
@@ -82,7 +83,7 @@ def _fill(api: Api, _kubeconfig: Path) -> None:
         reaches(api, permit(name), before)
         api.as_user("bob").merge_patch(permit(name), {"status": {"phase": after}}, subresource="status").expect(200)
 
-    for manifest in yaml.safe_load_all(ARCHIVE.with_name("cluster.yaml").read_text()):
+    for manifest in yaml.safe_load_all((HERE / "permits/cluster.yaml").read_text()):
         api.create(manifest).expect(201)
     eventually(lambda: api.list("admissionregistration.k8s.io/v1", "MutatingWebhookConfiguration").body["items"])
     for name in STATES:
@@ -100,4 +101,4 @@ def _fill(api: Api, _kubeconfig: Path) -> None:
 
 
 if __name__ == "__main__":
-    record(ARCHIVE, _fill, source=Path(sys.argv[1]).resolve())
+    record(ARCHIVE, _fill, "manager.cli", "up", source=Path(sys.argv[1]).resolve())

@@ -1,23 +1,14 @@
 """The CRDs are upgraded before the controller, so they must add nothing to the objects that the old replicas still read."""
 
-import tarfile
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-import pytest
 import yaml
 
 from apis.crd import crd
-from apis.kind import EVERY, Kind, kinds
-
-
-@pytest.fixture(scope="module")
-def released() -> dict[str, Any]:
-    """The CRDs of release 9dc2ae4, by name."""
-    with tarfile.open(Path(__file__).with_name("deploy-9dc2ae4.tar.xz")) as archive:
-        files = [archive.extractfile(member) for member in archive if member.isfile() and "files/crds/" in member.name]
-        return {found["metadata"]["name"]: found for found in (yaml.load(file, yaml.CSafeLoader) for file in files)}
+from apis.kind import EVERY, kinds
+from tests.compatibility.recordings import each_release, files_in
 
 
 def defaults(node: Any, path: tuple[str | int, ...] = ()) -> Iterator[tuple[tuple[str | int, ...], Any]]:
@@ -29,12 +20,15 @@ def defaults(node: Any, path: tuple[str | int, ...] = ()) -> Iterator[tuple[tupl
             yield from defaults(value, (*path, key))
 
 
-@pytest.mark.parametrize("kind", kinds(EVERY), ids=str)
-def test_a_crd_has_the_defaults_of_the_release(kind: Kind, released: dict[str, Any]) -> None:
+@each_release("deploy.tar.xz")
+def test_the_crds_have_the_defaults_of_the_release(recording: Path) -> None:
     """A new field needs `UNSTORED_DEFAULT`: the release refuses a spec with a field that it does not know.
 
-    The defaults inside `spec.rollout` reach only the objects that set this new field.
+    The defaults inside `spec.rollout` reach only the objects that set this field, which 0.1.0 does not have.
     """
-    assert {path: value for path, value in defaults(crd(kind)) if "rollout" not in path[:-1]} == dict(
-        defaults(released[kind.crd_name])
-    )
+    loaded = [yaml.load(text, yaml.CSafeLoader) for name, text in files_in(recording).items() if "files/crds/" in name]
+    released = dict(defaults({each["metadata"]["name"]: each for each in loaded}))
+    today = dict(defaults({kind.crd_name: crd(kind) for kind in kinds(EVERY)}))
+    if recording.parent.name == "0.1.0":
+        today = {path: value for path, value in today.items() if "rollout" not in path[:-1]}
+    assert today == released

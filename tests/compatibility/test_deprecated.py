@@ -24,7 +24,7 @@ from policy.plan.order import Plan
 from tests.support.build import item, live, parent, record
 
 ROOT = Path(__file__).parents[2]
-LIST = (Path(__file__).with_name("releases") / "0.1.0.txt").read_text().splitlines()
+LIST = (Path(__file__).with_name("releases") / "0.1.0/surface.txt").read_text().splitlines()
 RELEASED = [line.split()[1:3] for line in LIST if line.startswith("name ")]
 NOW = datetime(2026, 1, 1, tzinfo=UTC)
 
@@ -65,6 +65,7 @@ def test_every_old_attribute_is_a_property_of_its_class() -> None:
     assert {type(each) for each in found} == {property}
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("code", "warning"),
     [
@@ -82,6 +83,7 @@ def test_a_script_is_warned_at_its_own_line(code: str, warning: str) -> None:
     assert re.search(rf"^<string>:1: DeprecationWarning: .*{re.escape(warning)}$", done.stderr, re.MULTILINE)
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("module", ["manager.cli", "manager.embedded"])
 def test_the_released_main_modules_run_without_a_warning(module: str) -> None:
     """They are not deprecated."""

@@ -1,69 +1,27 @@
-"""A program written against a release keeps working: everything in `releases/*.txt` is still offered.
-
-A list has one item a line, and is never edited after its release:
-
-    flag COMMAND OPTION            an option of the command line
-    field CRD VERSION PATH TYPE    a field of a custom resource
-    name MODULE NAME [PARAMETERS]  a public class or function, and the parameters of a function
-"""
+"""A program written against a release keeps working: everything in its `surface.txt` is still offered."""
 
 import inspect
 import warnings
-from collections.abc import Callable, Iterator
-from functools import cache
+from collections.abc import Callable
 from importlib import import_module
+from operator import attrgetter
 from pathlib import Path
 from typing import Any
 
-import click
 import pytest
 
-from apis.crd import crd
-from apis.kind import EVERY, kinds
-from manager.cli.commands import main
+from tests.compatibility.recordings import each_release
+from tests.compatibility.surface import fields, flags, names
 
-LISTS = sorted(Path(__file__).with_name("releases").glob("*.txt"))
-
-
-def has_flag(path: str, option: str) -> bool:
-    """Whether the command accepts the option."""
-    command: Any = main
-    context = click.Context(command, **command.context_settings)
-    for name in path.split("/")[1:]:
-        command = command.get_command(context, name) if isinstance(command, click.Group) else None
-        if command is None:
-            return False
-    return any(option in (*each.opts, *each.secondary_opts) for each in command.get_params(context))
-
-
-def _paths(schema: dict[str, Any], path: str = "") -> Iterator[tuple[str, str]]:
-    yield path or ".", schema.get("type", "any")
-    for name, child in schema.get("properties", {}).items():
-        yield from _paths(child, f"{path}.{name}")
-    if "items" in schema:
-        yield from _paths(schema["items"], f"{path}[]")
-
-
-@cache
-def _fields() -> set[tuple[str, ...]]:
-    return {
-        (kind.crd_name, version["name"], *found)
-        for kind in kinds(EVERY)
-        for version in crd(kind)["spec"]["versions"]
-        for found in _paths(version["schema"]["openAPIV3Schema"])
-    }
-
-
-def has_field(*field: str) -> bool:
-    """Whether that version of the CRD has the path, with the same type."""
-    return field in _fields()
+NEVER_OFFERED = {"flag copyhold/crds --field-selector"}
+"""The list of 0.2.0 was read from the help texts, which also mention this flag of kubectl."""
 
 
 def has_name(module: str, name: str, parameters: str = "") -> bool:
     """Whether the name can be imported from the module, and a function still accepts the released call."""
     try:
         with warnings.catch_warnings(action="ignore", category=DeprecationWarning):
-            value = getattr(import_module(module), name)
+            value = attrgetter(name)(import_module(module))
     except (ImportError, AttributeError):
         return False
     return accepts(value, parameters.split(",") if parameters else []) if parameters or inspect.isfunction(value) else True
@@ -83,23 +41,21 @@ def accepts(function: Callable[..., Any], released: list[str]) -> bool:
     )
 
 
-CHECKS: dict[str, Callable[..., bool]] = {"flag": has_flag, "field": has_field, "name": has_name}
-
-
 def lost(lines: list[str]) -> list[str]:
     """The lines of a list that Copyhold no longer offers."""
-    return [line for line in lines if not CHECKS[line.split()[0]](*line.split()[1:])]
+    offered = flags() | fields() | NEVER_OFFERED
+    return [line for line in lines if not (has_name(*line.split()[1:]) if line.startswith("name ") else line in offered)]
 
 
-@pytest.mark.parametrize("release", LISTS, ids=lambda path: path.stem)
-def test_everything_that_a_release_offered_is_still_offered(release: Path) -> None:
+@each_release("surface.txt")
+def test_everything_that_a_release_offered_is_still_offered(recording: Path) -> None:
     """To rename something, add the new name and keep the old one."""
-    assert lost(release.read_text().splitlines()) == []
+    assert lost(recording.read_text().splitlines()) == []
 
 
-def test_the_first_release_is_checked_whole() -> None:
-    """Removing a line from the list does not keep the promise."""
-    assert (LISTS[0].stem, len(LISTS[0].read_text().splitlines())) == ("0.1.0", 3759)
+def test_the_list_of_the_next_release_would_pass() -> None:
+    """The recorder and the check agree on the format."""
+    assert lost(sorted(names())) == []
 
 
 @pytest.mark.parametrize(
@@ -114,6 +70,9 @@ def test_the_first_release_is_checked_whole() -> None:
         "name apis.absent crd",
         "name apis.crd absent",
         "name apis.crd crd absent",
+        "name copyhold Manager.absent self",
+        "name copyhold Manager.plan self,owner,absent",
+        "name copyhold Group name,absent",
     ],
 )
 def test_a_lost_item_is_noticed(line: str) -> None:

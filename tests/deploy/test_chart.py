@@ -3,7 +3,6 @@
 import json
 import shutil
 import subprocess
-import tomllib
 from collections.abc import Callable, Collection
 from pathlib import Path
 from typing import Any
@@ -19,6 +18,7 @@ from manager.render.helm.binary import HelmLimits
 from manager.render.helm.pull.job import PullLimits
 from manager.render.wire import WorkerLimits
 from policy.memory import MIB, Budget, Share, divide
+from tests.compatibility.recordings import each_release
 from tests.deploy.values import EVERYTHING, LEAST, SETS
 from tests.helm.assets import HELM, MODULE
 from tests.support.helm import CHART, Helm, Manifest, is_hook, named
@@ -26,7 +26,6 @@ from tests.support.programs import pinned
 from tests.support.timeouts import scaled
 
 DEPLOY = CHART.parent
-ROOT = DEPLOY.parent
 FAMILIES = sorted(path.parent for path in DEPLOY.glob("families/*/kustomization.yaml"))
 HELMS_OWN = ("app.kubernetes.io/instance", "app.kubernetes.io/version", "app.kubernetes.io/managed-by", "helm.sh/chart")
 
@@ -117,14 +116,6 @@ def test_the_chart_and_the_kustomize_base_are_the_same_manager(
         container(list(found.values()))["args"].sort()
     assert sorted(chart) == sorted(base)
     assert [name for name in base if chart[name] != base[name]] == []
-
-
-def test_the_version_is_one() -> None:
-    """The package's, the chart's, and that of the image."""
-    version = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["version"]
-    chart = yaml.safe_load((CHART / "Chart.yaml").read_text())
-    (image,) = yaml.safe_load((DEPLOY / "manager" / "kustomization.yaml").read_text())["images"]
-    assert {version} == {chart["version"], chart["appVersion"], image["newTag"]}
 
 
 # What Helm makes of it.
@@ -505,11 +496,14 @@ def test_the_crds_have_selectable_fields_where_the_server_has_them(helm: Helm, v
     assert rendered == {kind.crd_name: crd(kind, selectable=selectable)["spec"] for kind in kinds()}
 
 
+@each_release("values.yaml")
 @pytest.mark.parametrize("added", [{}, {"notifications": {"secrets": ["slack"]}, "grafanaDashboard": {"enabled": True}}])
-def test_an_upgrade_that_reuses_the_released_values_gets_the_new_defaults(helm: Helm, tmp_path: Path, added: Manifest) -> None:
+def test_an_upgrade_that_reuses_the_released_values_gets_the_new_defaults(
+    helm: Helm, tmp_path: Path, recording: Path, added: Manifest
+) -> None:
     """`helm upgrade --reuse-values` replaces the chart's defaults by the values of the installed release."""
     chart = shutil.copytree(CHART, tmp_path / "chart")
-    shutil.copy(ROOT / "tests/compatibility/values-9dc2ae4.yaml", chart / "values.yaml")
+    shutil.copy(recording, chart / "values.yaml")
     values = {"networkPolicy": {"apiServerPorts": [6443]}, "resources": {"limits": {"memory": "1Gi"}}} | added
     text = helm.said("template", "copyhold", str(chart), "--namespace", "copyhold-system", *helm.given(values))
     assert [each for each in yaml.load_all(text, yaml.CSafeLoader) if each] == helm.rendered(values)

@@ -1,15 +1,16 @@
-"""Install, upgrade from release 9dc2ae4 and uninstall with each tool, while Kubernetes fills the aggregated ClusterRoles."""
+"""Install, upgrade from each release and uninstall with each tool, while Kubernetes fills the aggregated ClusterRoles."""
 
 import shutil
 import subprocess
-import tarfile
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from importlib.metadata import version
 from pathlib import Path
 
 import pytest
 import yaml
 
+from tests.compatibility.recordings import each_release, files_in
 from tests.helm.assets import find as find_3
 from tests.helm4.assets import find as find_4
 from tests.realserver.access import Access
@@ -19,27 +20,24 @@ from tests.support.helm import CHART, Helm
 from tests.support.required_programs import found
 from tests.support.timeouts import scaled
 
-pytestmark = pytest.mark.soak
+pytestmark = [pytest.mark.soak, each_release("deploy.tar.xz")]
 
 RBAC = "rbac.authorization.k8s.io/v1"
-RELEASED = Path(__file__).parents[1] / "compatibility/deploy-9dc2ae4.tar.xz"
-"""The output of `git archive 9dc2ae4 deploy`."""
+REPOSITORY = "registry.example.com/copyhold"
 FAMILIES = ["stakater-v1", "stakater-legacy", "stakater-v2"]
 AGGREGATED = {"copyhold-watch", "copyhold-distributor", "copyhold-templates", "copyhold-templates-v2"}
 
 
 @pytest.fixture
-def checkouts(tmp_path: Path) -> tuple[Path, Path]:
+def checkouts(recording: Path, tmp_path: Path) -> tuple[Path, Path]:
     """The released and the current manifests, each with an overlay that enables all API groups."""
-    old, new = tmp_path / "old", tmp_path / "new"
-    with tarfile.open(RELEASED) as archive:
-        for member in filter(tarfile.TarInfo.isfile, archive):
-            content = archive.extractfile(member)
-            assert content is not None
-            (old / member.name).parent.mkdir(parents=True, exist_ok=True)
-            (old / member.name).write_bytes(content.read())
+    old, new = tmp_path / recording.parent.name, tmp_path / "new"
+    for name, content in files_in(recording).items():
+        (old / name).parent.mkdir(parents=True, exist_ok=True)
+        (old / name).write_bytes(content)
     shutil.copytree(CHART.parent, new / "deploy")
     overlay = {"resources": ["deploy/manager"], "components": [f"deploy/families/{name}" for name in (*FAMILIES, "account")]}
+    overlay["images"] = [{"name": "copyhold", "newName": REPOSITORY}]
     for folder in (old, new):
         (folder / "kustomization.yaml").write_text(yaml.safe_dump(overlay))
     return old, new
@@ -84,7 +82,7 @@ def cleared(api: Api) -> Iterator[set[str]]:
 def exercise(
     own: Access, checkouts: tuple[Path, Path], apply: Callable[[Path], object], remove: Callable[[], object], *, clears: bool
 ) -> None:
-    """Upgrade from the release, then install anew. `clears`: the tool sends `rules: null` for the field that was dropped."""
+    """Upgrade from the release, then install anew. `clears`: the tool sends `rules: null` for the field that 0.1.0 had."""
     old, new = checkouts
     with Api(own.url, own.ca, own.token) as api:
         for first in (old, new):
@@ -92,12 +90,13 @@ def exercise(
             eventually(lambda: filled(api))
             with cleared(api) as names:
                 apply(new)
-            assert names == (AGGREGATED if clears and first == old else set())
+            assert names == (AGGREGATED if clears and first.name == "0.1.0" else set())
             with cleared(api) as names:
                 apply(new)
             assert not names
             (deployment,) = api.list("apps/v1", "Deployment").expect(200).body["items"]
             assert deployment["spec"]["template"]["spec"]["securityContext"].keys() == {"runAsNonRoot", "seccompProfile"}
+            assert deployment["spec"]["template"]["spec"]["containers"][0]["image"] == f"{REPOSITORY}:{version('copyhold')}"
             remove()
             assert not roles(api)
 
@@ -107,7 +106,8 @@ def test_helm(own: Access, checkouts: tuple[Path, Path], pytestconfig: pytest.Co
     """No kubelet runs the uninstall hook here; `test_release.py` covers it."""
     helm = Helm(found(pytestconfig, find_3 if major == 3 else find_4), tmp_path, own.kubeconfig(tmp_path / "administrator"))
     place = ("--namespace", "tools")
-    options = (*place, "--install", "--create-namespace", "--reuse-values", *helm.given({"families": FAMILIES}))
+    values = helm.given({"families": FAMILIES, "image": {"repository": REPOSITORY}})
+    options = (*place, "--install", "--create-namespace", "--reuse-values", *values)
     exercise(
         own,
         checkouts,
@@ -115,6 +115,22 @@ def test_helm(own: Access, checkouts: tuple[Path, Path], pytestconfig: pytest.Co
         lambda: helm.said("uninstall", "platform", *place, "--no-hooks"),
         clears=major == 3,
     )
+
+
+@pytest.mark.parametrize("major", [3, 4])
+def test_helm_keeps_a_tag_that_was_set_until_it_is_cleared(own, checkouts, pytestconfig, tmp_path, major):
+    """The upgrade guide tells users to replace or clear it."""
+    helm = Helm(found(pytestconfig, find_3 if major == 3 else find_4), tmp_path, own.kubeconfig(tmp_path / "administrator"))
+    old, new = checkouts
+
+    def image(folder, *options):
+        helm.said("upgrade", "platform", str(folder / "deploy/chart"), "-n", "tools", "--install", "--create-namespace", *options)
+        with Api(own.url, own.ca, own.token) as api:
+            deployment = api.get(ref("apps/v1", "Deployment", "copyhold", "tools")).expect(200).body
+        return deployment["spec"]["template"]["spec"]["containers"][0]["image"]
+
+    assert image(old, "--set", "image.tag=mine") == image(new, "--reuse-values") == image(new) == "copyhold:mine"
+    assert image(new, "--reuse-values", "--set", "image.tag=") == f"copyhold:{version('copyhold')}"
 
 
 @pytest.mark.parametrize(

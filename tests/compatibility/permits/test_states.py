@@ -1,4 +1,4 @@
-"""Permits that release 9dc2ae4 stored in any state continue after an upgrade. `record_permits.py` wrote the folder."""
+"""Permits that release 0.1.0 stored in any state continue after an upgrade. `record_permits.py` wrote the folder."""
 
 import asyncio
 import base64
@@ -13,9 +13,9 @@ from manager.app.inprocess import InProcess, rest
 from manager.permits.controller.context import PermitObserver
 from manager.permits.snapshot.layout import targets_of
 from policy.permits.restore import is_copy
-from tests.compatibility.record import binding, permit, reaches
+from tests.compatibility.folder import Opened, open_archive
+from tests.compatibility.record_data import binding, permit, reaches
 from tests.compatibility.record_permits import ARCHIVE, CONTEXT, GRANTED, STATES, is_recorded, secret, state
-from tests.compatibility.test_stored import Opened, open_archive
 from tests.support.api import Api, Manifest, eventually, ref
 
 pytestmark = pytest.mark.soak

@@ -1,0 +1,235 @@
+"""What a release had begun continues after an upgrade: the folder `features.tar.xz`, written by `record.py` beside this file.
+
+The tests share one cluster. Each changes only its own objects, and none sets the clock to an earlier time than the last.
+"""
+
+import gzip
+import json
+from base64 import b64decode
+from contextlib import contextmanager
+from functools import partial
+
+import pytest
+from anyio.from_thread import start_blocking_portal
+
+from apis.meta import RESUME_ROLLOUT
+from manager.app.inprocess import rest
+from manager.permits.notifications.outbox import Outbox
+from manager.permits.notifications.sender import Sender
+from manager.telemetry.metrics import Metrics
+from tests.compatibility.controller import RECEIVER
+from tests.compatibility.features.record import (
+    BUILDER,
+    HALTED,
+    MERGING,
+    OWNERS,
+    RUNNING,
+    SPACES,
+    change,
+    outbox,
+    owner,
+    reconcile,
+    wait_for,
+)
+from tests.compatibility.folder import name, open_archive, unpack
+from tests.compatibility.record_data import NAMESPACE, binding, is_ready, permit, reaches
+from tests.compatibility.recordings import each_release
+from tests.support.api import eventually
+from tests.support.ownership import holders, marks
+from tests.support.receiver import Receiver
+from tests.support.stage import config_map
+
+pytestmark = each_release("features.tar.xz", since="0.2.0")
+
+REJECTED = "notification.copyhold.dev/rejected"
+
+
+class Upgraded:
+    """An opened folder and today's controller, which run in another thread. `changed` is what the upgrade alone has changed."""
+
+    def __init__(self, opened, portal):
+        self.opened, self.api, self.call = opened, opened.api, portal.call
+        self.controller = self.call(opened.upgrade)
+        self.changed = opened.changed()
+        self._minutes = 0
+
+    def at(self, hours, minutes=0):
+        """Move the clock to this time after the recording, and wait until every parent has been reconciled."""
+        step = hours * 60 + minutes - self._minutes
+        assert step >= 0, "an earlier test has moved the clock further"
+        self._minutes += step
+        self.call(self.controller.advance, step * 60)
+        self.call(rest, self.controller)
+
+    def versions(self, target):
+        """The version of a ConfigMap in each namespace, or `-` where it is absent."""
+        replies = (self.api.get(config_map(target, namespace=space)).expect(200, 404) for space in SPACES)
+        return " ".join(reply.body["data"]["v"] if reply.status == 200 else "-" for reply in replies)
+
+    def written(self, targets):
+        """The targets that are deleted, or that any request has changed since the recording."""
+        return {name(each) for each in targets if self.api.get(each).body != each}
+
+
+@contextmanager
+def upgrade(recording, folder):
+    """Open the recording, and start the controller."""
+    with start_blocking_portal() as portal, portal.wrap_async_context_manager(open_archive(recording, folder)) as opened:
+        yield Upgraded(opened, portal)
+
+
+@pytest.fixture(scope="module")
+def shared(recording, tmp_path_factory):
+    """The cluster of each release."""
+    with upgrade(recording, tmp_path_factory.mktemp("features")) as upgraded:
+        yield upgraded
+
+
+def test_the_folder_has_every_feature(recording, tmp_path):
+    """A recording that lacks one of them would pass the other tests and prove less."""
+    stored = {name(each): each for each in unpack(recording, tmp_path)[0]}
+    for parent, phase, failures in ((RUNNING, "Progressing", []), (HALTED, "Halted", ["solar-eu"])):
+        rollout = stored[name(parent)]["status"]["rollout"]
+        assert (rollout["phase"], rollout.get("failures", [])) == (phase, failures)
+        assert (rollout["earlier"], rollout["current"], rollout["pending"]) == (["solar-dev"], ["solar-eu"], list(SPACES[2:]))
+    assert "healthySince" in stored[name(RUNNING)]["status"]["rollout"]
+    assert stored["ConfigMap solar-eu/halted"]["data"] == {"v": "2"}
+
+    assert sum(key.startswith("merged-lists.") for key in marks(stored[name(BUILDER)])) == len(MERGING)
+
+    first, second = (stored[name(permit(each))] for each in ("first", "second"))
+    assert (first["status"]["phase"], second["status"]["phase"], second["spec"]["extends"]) == ("Active", "Approved", "first")
+
+    secrets = [each for each in stored.values() if each.get("type") == "copyhold.dev/notification"]
+    assert len(secrets) == len(first["status"]["transitions"]) + len(second["status"]["transitions"])
+    assert sum(REJECTED in marks(each) for each in secrets) == 1
+    assert any("notification.copyhold.dev/not-before" in marks(each) for each in secrets)
+    assert f"Secret copyhold-system/{RECEIVER}" not in stored
+
+    assert {each: len(stored[name(owner(each))]["status"]["processedItems"]) for each in OWNERS} == {"orders": 4, "stock": 1}
+
+
+def test_an_upgrade_changes_no_content(shared):
+    """No wave starts, no waiting target is pruned, and no list, permit, message or library target changes."""
+    assert shared.changed == []
+
+
+def test_a_running_rollout_continues_wave_by_wave(shared):
+    """The stored wave keeps its interval of an hour. A target that is no longer rendered is pruned with its wave."""
+    for minutes, running, retired in ((50, "2 2 1 1", "- - 1 1"), (65, "2 2 2 1", "- - - 1"), (130, "2 2 2 2", "- - - -")):
+        shared.at(0, minutes)
+        eventually(lambda wanted=(running, retired): (shared.versions("running"), shared.versions("retired")) == wanted)
+        wait_for(shared.api, RUNNING, updated=running.count("2"))
+        shared.call(rest, shared.controller)  # the interval has started before the clock moves again
+    shared.at(4)
+    wait_for(shared.api, RUNNING, phase="Complete", updated=4)
+    eventually(partial(is_ready, shared.api, RUNNING))
+
+
+def stays_halted(upgraded):
+    """The failed namespace is healthy again, so a controller that has lost the halt would go on."""
+    upgraded.at(4)
+    wait_for(upgraded.api, HALTED, phase="Halted", wave=2, pending=list(SPACES[2:]))
+    assert upgraded.versions("halted") == "2 2 1 1"
+    assert not upgraded.written(each for each in upgraded.opened.targets() if each["metadata"]["name"] == "halted")
+
+
+def test_a_halted_rollout_stays_halted_until_it_is_resumed(shared):
+    """It then continues in the waiting namespaces."""
+    stays_halted(shared)
+    shared.api.merge_patch(HALTED, {"metadata": {"annotations": {RESUME_ROLLOUT: "1"}}}).expect(200)
+    wait_for(shared.api, HALTED, phase="Complete")
+    assert shared.versions("halted") == "2 2 2 2"
+
+
+@pytest.mark.soak
+def test_a_halted_rollout_stays_halted_until_it_is_fixed(recording, tmp_path):
+    """The new rollout starts with the namespace that the stored one reports as failed."""
+    with upgrade(recording, tmp_path) as own:
+        stays_halted(own)
+        change(own.api, HALTED, "3", interval="1h")
+        wait_for(own.api, HALTED, phase="Progressing", wave=1, current=["solar-eu"], updated=1)
+        assert own.versions("halted") == "2 3 1 1"
+        change(own.api, HALTED, "3", interval="0s")
+        wait_for(own.api, HALTED, phase="Complete")
+        assert own.versions("halted") == "3 3 3 3"
+
+
+def test_parents_remove_only_their_own_entries_of_a_merged_list(shared):
+    """`own` was there before, both parents added `shared`, and a user adds `later`."""
+    api = shared.api
+
+    def entries():
+        return sorted(each["name"] for each in api.get(BUILDER).expect(200).body["imagePullSecrets"])
+
+    assert entries() == ["a", "b", "own", "shared"]
+    api.json_patch(BUILDER, [{"op": "add", "path": "/imagePullSecrets/-", "value": {"name": "later"}}]).expect(200)
+    for parent, left in zip(MERGING, (["b", "later", "own", "shared"], ["later", "own"]), strict=True):
+        api.delete(parent).expect(200, 202)
+        eventually(lambda parent=parent: api.get(parent).expect(404))
+        assert entries() == left
+    released = api.get(BUILDER).body
+    assert marks(released) | holders(released) == set()
+
+
+def test_a_library_owner_writes_nothing_and_finalizes_exactly_its_targets(shared):
+    """The created targets are deleted, the others are released, and the other owner keeps its target."""
+    api, kubeconfig = shared.api, shared.opened.kubeconfig
+    stored = {name(each): each for each in shared.opened.stored}
+    owners = [stored[name(owner(each))] for each in OWNERS]
+    targets = [each for each in shared.opened.targets() if any("/database/" in holder for holder in holders(each))]
+    for each in owners:
+        result = reconcile(kubeconfig, each)
+        assert (result.ready, result.changes, result.warnings) == (True, [], [])
+    assert not shared.written([*owners, *targets])
+
+    assert reconcile(kubeconfig, api.delete(owners[0]).expect(200, 202).body).finalized
+    api.get(owners[0]).expect(404)
+    assert not shared.written([owners[1], stored[f"ConfigMap {NAMESPACE}/stock"]])
+    left = [reply.body for reply in map(api.get, targets) if reply.status != 404]
+    assert {each["metadata"]["name"]: (each["data"], bool(marks(each) | holders(each))) for each in left} == {
+        "adopted": ({"owner": "application"}, False),
+        "orders-kept": ({"v": "1"}, False),
+        "stock": ({"v": "1"}, True),
+    }
+
+
+def test_the_outbox_is_delivered(shared):
+    """Each waiting message arrives once, signed and in the order of its permit. The rejected one stays."""
+    api, controller = shared.api, shared.controller
+    (rejected,) = (each for each in outbox(api) if REJECTED in marks(each))
+    waiting = [
+        json.loads(gzip.decompress(b64decode(each["data"]["message.json.gz"]))) for each in outbox(api) if each != rejected
+    ]
+    shared.at(4)
+    with Receiver().listen() as receiver:
+        api.create(receiver.secret(RECEIVER)).expect(201)
+        sender = Sender(Outbox(controller.ctx.cluster, "copyhold-system", RECEIVER), Metrics().notifications, controller.clock)
+        shared.call(sender.deliver, lambda: True)
+    assert outbox(api) == [rejected]
+    assert all(each.signed for each in receiver.requests)
+    sent = sorted((each.json["data"] for each in receiver.requests), key=lambda each: each["permit"]["name"])
+    assert sent == sorted(waiting, key=lambda each: (each["permit"]["name"], each["transition"]["index"]))
+
+
+def test_a_follow_up_permit_verifies_and_takes_over(shared):
+    """Both permits last two days. The RoleBinding is the same object throughout, and is deleted at the end of the second."""
+    api, granted = shared.api, binding("on-call")
+    (uid,) = (each["metadata"]["uid"] for each in shared.opened.targets() if name(each) == name(granted))
+
+    def expect(*phases):
+        for each, phase in zip(("first", "second"), phases, strict=True):
+            reaches(api, permit(each), phase)
+            assert "proved:" in shared.opened.permit("verify", each)
+
+    shared.at(47)
+    expect("Active", "Approved")
+    shared.at(47, 57)
+    expect("Active", "Active")
+    shared.at(49)
+    expect("Expired", "Active")
+    eventually(lambda: not api.get(permit("first")).body["status"].get("processedItems"))
+    assert api.get(granted).expect(200).body["metadata"]["uid"] == uid
+    shared.at(97)
+    expect("Expired", "Expired")
+    eventually(lambda: api.get(granted).expect(404))

@@ -1,0 +1,29 @@
+"""Finds the recordings: `releases/` has one folder for each release, which `record.py` writes and nothing edits."""
+
+import tarfile
+from pathlib import Path
+
+import pytest
+
+HERE = Path(__file__).parent
+ROOT = HERE.parents[1]
+
+
+def numbers(version: str) -> list[int]:
+    """The parts of a version, for comparisons."""
+    return [int(part) for part in version.split(".")]
+
+
+RELEASES = sorted((HERE / "releases").iterdir(), key=lambda folder: numbers(folder.name))
+
+
+def each_release(file: str, *, since: str = "0.1.0") -> pytest.MarkDecorator:
+    """Run a test for each release from `since` on, with the path of its file as the parameter `recording`."""
+    folders = [folder for folder in RELEASES if numbers(folder.name) >= numbers(since)]
+    return pytest.mark.parametrize("recording", [pytest.param(each / file, id=each.name) for each in folders], scope="module")
+
+
+def files_in(path: Path) -> dict[str, bytes]:
+    """The files of an archive, by their path in it."""
+    with tarfile.open(path) as archive:
+        return {member.name: archive.extractfile(member).read() for member in archive if member.isfile()}

@@ -1,0 +1,12 @@
+"""Alerts, dashboards, scripts and links that were written for a release keep working: its `vocabulary.txt` is still in use."""
+
+from tests.compatibility.recordings import each_release
+from tests.compatibility.vocabulary import vocabulary
+
+
+@each_release("vocabulary.txt", since="0.2.0")
+def test_every_released_word_is_still_used(recording):
+    """A further label counts as a change of a metric, because it splits the series that a query returns."""
+    released = set(recording.read_text().splitlines())
+    assert {line.split()[0] for line in released} == {"flag", "metric", "reason", "route"}
+    assert sorted(released - vocabulary()) == []
