@@ -1,4 +1,4 @@
-# The Copyhold controller in a container: `docker build -t copyhold:0.1.0 .`
+# The Copyhold controller in a container: `docker build -t copyhold:0.3.0 .`
 FROM python:3.13-slim AS build
 WORKDIR /source
 # Hashes are checked for everything that is downloaded. From these wheels, and without the network, the project is built and takes what it

@@ -2,6 +2,7 @@
 
 import subprocess
 from collections.abc import Callable
+from importlib.metadata import version
 from pathlib import Path
 
 import pytest
@@ -45,7 +46,8 @@ def test_every_object_of_the_kustomize_base_is_taken(api: Api, kubectl: Path, ma
         timeout=scaled(60),
     )
     manifests = list(yaml.load_all(built.stdout, yaml.CSafeLoader))
-    assert named(manifests, "Deployment", "copyhold")["spec"]["template"]["spec"]["containers"][0]["image"] == "copyhold:0.1.0"
+    (container,) = named(manifests, "Deployment", "copyhold")["spec"]["template"]["spec"]["containers"]
+    assert container["image"] == f"copyhold:{version('copyhold')}"
     for manifest in manifests:
         eventually(lambda manifest=manifest: taken(api, manifest) is None)  # type: ignore[misc]
 

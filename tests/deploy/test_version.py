@@ -1,0 +1,43 @@
+"""Every place that states Copyhold's version states the same one, and no earlier release has had it."""
+
+import re
+import tomllib
+
+import yaml
+from click.testing import CliRunner
+
+from manager.cli.commands import main
+from manager.telemetry.metrics import Metrics
+from tests.compatibility.recordings import RELEASES, ROOT, numbers
+
+VERSION = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["version"]
+
+
+def test_the_package_the_chart_and_the_image_have_one_version():
+    """`--version` and the metric read the installed package, so run `make setup` after a change."""
+    chart = yaml.safe_load((ROOT / "deploy/chart/Chart.yaml").read_text())
+    (image,) = yaml.safe_load((ROOT / "deploy/manager/kustomization.yaml").read_text())["images"]
+    stated = {
+        "chart": chart["version"],
+        "appVersion": chart["appVersion"],
+        "kustomize": image["newTag"],
+        "--version": CliRunner().invoke(main, ["--version"]).output.split()[-1],
+        "copyhold_build_info": re.search(r'copyhold_build_info\{.*version="(.*?)"', Metrics().text().decode())[1],
+    }
+    assert stated == dict.fromkeys(stated, VERSION)
+
+
+def test_the_instructions_name_the_image_of_this_version():
+    """Only the upgrade guide names the images of earlier releases."""
+    pages = [ROOT / "Dockerfile", *ROOT.glob("*.md"), *ROOT.glob("deploy/**/*.md"), *ROOT.glob("docs/**/*.md")]
+    tags = {(page.name, tag) for page in pages for tag in re.findall(r"\bcopyhold:(\d+\.\d+\.\d+)", page.read_text())}
+    assert ("Dockerfile", VERSION) in tags
+    assert {name for name, tag in tags if tag != VERSION} <= {"upgrade.md"}
+
+
+def test_each_earlier_release_is_recorded_and_has_an_older_version():
+    """With the version of an earlier release, an upgrade would keep that release's image."""
+    newest, *earlier = re.findall(r"^## \[(.*?)\]", (ROOT / "CHANGELOG.md").read_text(), re.MULTILINE)
+    assert newest in ("Unreleased", VERSION)
+    assert numbers(VERSION) > max(map(numbers, earlier))
+    assert {release.name for release in RELEASES} - {newest} == set(earlier)
