@@ -1,0 +1,116 @@
+"""Draws histories from plots and random steps. A seed gives the same histories in every process."""
+
+from contextlib import suppress
+from inspect import signature
+from random import Random
+
+from tests.model.outcome import outcome
+from tests.model.plots import PLOTS, situations
+from tests.model.steps import POLICIES, RESTARTS, STEPS, parse
+from tests.model.world import COPY, IMMUTABLE, NAMESPACES, PARENTS, REFUSED, Unclear, World, need
+
+BURSTS = 18
+"""A history with so many bursts gets no further plot."""
+
+WEIGHTS = {"add": 4, "drop": 3, "rename": 3, "set": 2, "policy": 2, "move": 2, "join": 3, "uncordon": 2, "rehash": 0.3}
+"""How often a kind is drawn. The default is 1. A `move` is a `drop` and an `add`, in either order."""
+
+ATTEMPTS = 8
+"""How often the arguments of a plot or a burst are drawn before it is given up."""
+
+PLAIN = ("x", "y", "z", "w")
+
+
+def generate(seed, avoided, *, noise):
+    """Histories that together have every plot once, with `noise` random bursts after each.
+
+    Each burst has one right result, and meets none of the `avoided` situations.
+    """
+    random, histories = Random(seed), []
+    plots = [plot for plot in random.sample(PLOTS, len(PLOTS)) if plot[0] not in avoided]
+    for _ in PLOTS:  # a plot that does not fit into this history waits for the next one
+        world, history = World(), []
+        for plot in list(plots):
+            if len(history) < BURSTS and (played := _first(_plot, random, world, avoided, plot)):
+                plots.remove(plot)
+                world, history = played[0], history + played[1]
+                length = len(history) + noise
+                while len(history) < length:
+                    if played := _first(_burst, random, world, avoided, _kinds(random)):
+                        world, history = played[0], history + played[1]
+        histories += [history] if history else []
+    assert not plots, f"these plots do not reach their situations: {plots}"
+    return histories
+
+
+def quick(avoided):
+    """The histories of `make test`."""
+    return generate(0, avoided, noise=1)
+
+
+def _first(draw, random, world, avoided, what):
+    """The world after the first bursts that `draw` finds, and these bursts."""
+    for _ in range(ATTEMPTS):
+        with suppress(Unclear):
+            (bursts, goals), after = draw(random, world, what), world
+            for burst in bursts:
+                before, after = after, outcome(after, burst)
+                need(not after.situations & avoided)
+                goals -= situations(before, after)
+            need(not goals)
+            return after, bursts
+    return None
+
+
+def _plot(random, world, plot):
+    (p, q), (x, y), (goal, text) = random.sample(PARENTS, 2), random.sample(PLAIN, 2), plot
+    return parse(text.format(p=p, q=q, x=x, y=y, n=random.choice(NAMESPACES[1:]), policy=_any_policy(random))), {goal}
+
+
+def _kinds(random):
+    known = [*(kind for kind in STEPS if kind not in RESTARTS), "move"]
+    return random.choices(known, [WEIGHTS.get(kind, 1) for kind in known], k=random.choice((1, 2, 2, 3)))
+
+
+def _burst(random, world, kinds):
+    steps = [step for kind in kinds for step in (_move(random, world) if kind == "move" else [_step(random, world, kind)])]
+    if world.claims and random.random() < 0.15:
+        restart = random.choice(sorted(RESTARTS))
+        steps.insert(random.randrange(len(steps)) + (restart == "restart"), (restart,))
+    return [tuple(steps)], set()
+
+
+def _move(random, world):
+    need(world.targets)
+    (parent, name), target = random.choice(sorted(world.targets.items()))
+    heir = random.choice([other for other in PARENTS if other != parent])
+    return random.sample([("drop", parent, name), ("add", heir, name, target.value, _policy(target.policy))], 2)
+
+
+def _policy(words):
+    return ",".join(sorted(words)) or "default"
+
+
+def _any_policy(random):
+    return _policy(word for word in POLICIES if random.random() < (0.4 if word == "merge" else 0.15))
+
+
+def _step(random, world, kind):
+    parent = random.choice([*PARENTS, *(parent for parent, flags in sorted(world.parents.items()) if flags)])
+    unmanaged = [key[1] for key in sorted(world.objects) if not world.holders(key)]
+    space, live = random.choice(sorted(world.objects) or [("n1", "x")])
+    choices = {
+        "parent": [parent],
+        "target": sorted(world.spec(parent)) or PLAIN,
+        "name": (*PLAIN, *PLAIN, COPY, COPY, IMMUTABLE, *unmanaged[:3] * 2),
+        "plain": PLAIN,
+        "value": ("1", "1", "1", "1", "1", "2", "2", REFUSED),
+        "policy": [_any_policy(random)],
+        "digest": "123",
+        "switch": ("on", "on", "off"),
+        "member": NAMESPACES[1:],
+        "content": ("1", "2", "none"),
+        "space": NAMESPACES if kind == "create" else [space],
+        "live": [live],
+    }
+    return kind, *(random.choice(choices[name]) for name in list(signature(STEPS[kind]).parameters)[1:])

@@ -1,0 +1,54 @@
+"""Short sequences that random steps would rarely form. The generator puts each one between random steps.
+
+`{p}` and `{q}` are two parents, `{x}` and `{y}` two names, `{n}` a namespace that can leave, and `{policy}` any policy.
+The generator leaves out a plot that meets a known fault.
+"""
+
+from tests.model.model import wanted
+from tests.model.world import COPY
+
+PLOTS = [
+    ("an adopted target is released", "create {n} {x} none + add {p} {y} 1 {policy}; add {p} {x} 1 merge; drop {p} {x}"),
+    ("a target is orphaned", "add {p} {x} 1 default; policy {p} {x} orphan; rename {p} {x} {y} 2"),
+    ("a shared target is released", "add {p} {x} 1 default; add {q} {x} 2 {policy}; delete {p}; add {p} {y} 1 {policy}"),
+    ("a target moves", "add {p} {x} 1 default; drop {p} {x} + restart + add {q} {x} 1 default"),
+    ("a field is taken", "add {p} {x} 1 default; overwrite {n} {x}; policy {p} {x} force"),
+    ("protection refuses a request", "add {p} {x} 1 protect + add {p} {y} 1 once; remove {n} {x} + annotate {n} {y}"),
+    ("a target is recreated", "add {p} immutable 1 default; set {p} immutable 2; ready {p}"),
+    ("a copy follows its source", "add {p} secret 1 default; source 2 + unset {n} secret; source none"),
+    ("a namespace that leaves loses a target", "add {p} {x} 1 default; remove {n} {x}; stop + leave {n}; join {n}"),
+    ("a cordon delays a removal", "add {p} {x} 1 default; cordon {p} + rename {p} {x} {y} 1; uncordon {p}"),
+    ("a later wave deletes a target", "add {p} {x} 1 default + rollout {p} on; rename {p} {x} {y} 1 + restart"),
+    ("a halted rollout is resumed", "add {p} {x} 1 default; halt {p} {x} 2; resume {p}; set {p} {x} 3"),
+    ("an earlier failure delays no removal", "add {p} {x} 1 default + add {p} {y} refused {policy}; drop {p} {x}"),
+    ("a target is deleted", "add {p} {y} 1 once; rehash {p} 1; delete {p}"),
+    ("a removal waits for its replacement", "add {p} {x} 1 {policy}; rename {p} {x} {y} refused; set {p} {y} 1"),
+    ("a target waits for its next parent", "add {p} {x} 1 once; add {q} {x} 1 once; drop {p} {x}"),
+    ("Orphan counts without an apply", "add {p} {x} 1 default; cordon {p}; policy {p} {x} orphan; delete {p}"),
+    ("recreate spares an Orphan target", "add {p} immutable 1 orphan; set {p} immutable 2"),
+    ("replaced targets need no confirmation", "add {p} {x} 1 default; rehash {p} 1; rehash {p} 2"),
+    ("parents agree on a new value", "add {p} secret 1 default + add {q} secret 1 default; source 2"),
+    ("an unapplied generation is not Ready", "add {p} {x} 1 default; cordon {p}; add {p} {y} 1 {policy}; ready {p}"),
+]
+"""Each plot has the situation that it must reach."""
+
+
+def situations(before, after):
+    """The situations of a burst: the model's rules that it meets, and some combinations of features."""
+    deleted = [(parent, key) for parent, key, gone in after.removals if gone and parent in after.parents]
+    kept = before.objects.keys() & after.objects.keys()
+    found = {
+        "a target moves": any(after.holders(key).keys() - before.holders(key).keys() for _, key, _ in after.removals),
+        "a copy follows its source": before.source != after.source
+        and any(key[1] == COPY and before.objects[key].value != after.objects[key].value for key in kept),
+        "a namespace that leaves loses a target": any(key[0] not in after.members for _, key in deleted),
+        "a cordon delays a removal": any(
+            "cordoned" in after.parents[parent] and key not in wanted(after, parent) for parent, key in after.claims
+        ),
+        "a later wave deletes a target": any(
+            "rollout" in after.parents[parent] and key[0] in after.scope(parent)[1:] for parent, key in deleted
+        ),
+        "a halted rollout is resumed": bool(before.waiting and after.waiting and before.objects != after.objects),
+        "an earlier failure delays no removal": any(after.failed[parent] for parent, _ in deleted),
+    }
+    return after.situations | {name for name, met in found.items() if met}

@@ -1,0 +1,84 @@
+"""Runs a history on a server, and compares the cluster with the model after each burst."""
+
+from typing import NamedTuple
+
+from tests.model.cluster import Cluster
+from tests.model.observer import Observer
+from tests.model.outcome import outcomes
+from tests.model.settling import Settling
+from tests.model.steps import RESTARTS, after, is_ready, show
+from tests.model.world import USER
+from tests.support.stage import Stage
+
+
+class Failure(NamedTuple):
+    """A history up to the burst that has failed, and the broken rule."""
+
+    history: list
+    rule: str
+
+
+def run(api, access, history):
+    """Run a history on a new stage. Returns its first Failure, or None."""
+    worlds, stage = outcomes(history), Stage(api, access)
+    try:
+        cluster = Cluster(stage)
+        observer = Observer(cluster)
+        controller, objects = Settling(stage, observer.wrap), {}
+        controller.start()
+        for at, (burst, world) in enumerate(zip(history, worlds, strict=True)):
+            observer.before, observer.after = observer.after, world
+            try:
+                _perform(cluster, controller, burst, observer.before, world.denied)
+                controller.settle()
+                previous, objects = objects, cluster.objects()
+                broken = [
+                    *sorted(observer.violations),
+                    *_differences(world, objects, previous),
+                    *_ready(cluster, burst, world),
+                ]
+            except AssertionError as error:
+                broken = [f"the burst did not complete: {error}"]
+            except Exception as error:
+                error.add_note(f"in the history: {show(history[: at + 1])}")
+                raise
+            if broken:
+                return Failure(history[: at + 1], broken[0])
+        return None
+    finally:
+        stage.stack.close()  # without a controller, the stage does not wait for its parents
+        stage.close()
+
+
+def _perform(cluster, controller, burst, world, denied):
+    for step in burst:
+        if step[0] in RESTARTS:
+            controller.stop()
+            if step[0] == "restart":
+                controller.start()
+        else:
+            world = after(world, step)
+            cluster.perform(step, world, denied=step in denied)
+
+
+def _differences(world, objects, previous):
+    for key in sorted(world.objects.keys() | objects.keys()):
+        title, expected = "/".join(key), world.objects.get(key)
+        if expected is None or key not in objects:
+            yield f"{title} must {'exist' if expected else 'not exist'}"
+            continue
+        uid, (data, managed) = objects[key]
+        content = ({"v": expected.value} if expected.value else {}) | ({"note": USER} if expected.note else {})
+        if data != content:
+            yield f"{title} must have {content}, but has {data}"
+        if managed != bool(world.holders(key)):
+            yield f"{title} must {'not ' if managed else ''}have Copyhold's labels"
+        if not expected.new and uid != previous[key][0]:
+            yield f"{title} must keep its UID"
+
+
+def _ready(cluster, burst, world):
+    for _, parent in (step for step in burst if step[0] == "ready"):
+        expected = is_ready(world, parent)
+        if cluster.is_ready(parent) != expected:
+            yield f"{parent} must {'' if expected else 'not '}be Ready"

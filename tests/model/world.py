@@ -1,0 +1,107 @@
+"""The state of the model: three parents, three namespaces, one source, and the objects."""
+
+from dataclasses import dataclass, field, replace
+from typing import NamedTuple
+
+PARENTS = ("a", "b", "c")
+"""`a` and `b` are GlobalTenantResources. `c` is a TenantResource in HOME."""
+
+HOME = "home"
+"""The namespace of the source. It never leaves the Tenant, and `b` excludes it."""
+
+NAMESPACES = (HOME, "n1", "n2")
+
+COPY = "secret"
+"""The target that is a copy of the source. All other targets are ConfigMaps."""
+
+IMMUTABLE = "immutable"
+"""The ConfigMap with `immutable: true` and `policy.recreate`."""
+
+REFUSED = "refused"
+"""The value of a target whose manifest the API server refuses."""
+
+USER = "user"
+"""The field manager of another client, and the value that this client writes."""
+
+UNKNOWN = frozenset({"unknown"})
+"""The field managers of an orphaned value. Kubernetes gives it none or `before-first-apply`, depending on its other fields."""
+
+
+class Unclear(Exception):
+    """The steps are impossible in this state, or the documentation allows several results."""
+
+
+def need(condition):
+    """State a precondition of a step or a rule."""
+    if not condition:
+        raise Unclear
+
+
+class Target(NamedTuple):
+    """A group with one target. `policy` has the words of `steps.POLICIES`."""
+
+    value: str
+    policy: frozenset = frozenset()
+
+
+class Object(NamedTuple):
+    """An object with the field `v`, which parents apply, and perhaps the field `note`, which only another client writes."""
+
+    value: str | None
+    managers: frozenset  # the field managers of `v`
+    note: bool = False
+    new: bool = True  # created since the controller last settled; any other object must have kept its UID
+
+
+class Claim(NamedTuple):
+    """A parent manages an object."""
+
+    created: bool
+    policy: frozenset
+    replacements: frozenset = frozenset()  # the failing targets that its removal waits for
+
+
+@dataclass
+class World:
+    """A key is a namespace and a name. All values are immutable, so that a copy is cheap."""
+
+    parents: dict = field(default_factory=dict)  # parent: any of "cordoned", "rollout", "halted" and "deleted"
+    targets: dict = field(default_factory=dict)  # (parent, name): Target
+    planned: dict = field(default_factory=dict)  # parent: its (name, Target) pairs at its last reconcile
+    failed: dict = field(default_factory=dict)  # parent: the keys that it could not apply
+    waiting: dict = field(default_factory=dict)  # parent: the namespaces that its halted rollout has not reached
+    objects: dict = field(default_factory=dict)  # key: Object
+    claims: dict = field(default_factory=dict)  # (parent, key): Claim
+    members: frozenset = frozenset(NAMESPACES)
+    source: str | None = "1"
+    denied: frozenset = frozenset()  # the steps of other clients that protection has refused
+    # The copies of a world share these two sets, which therefore cover every order of events.
+    removals: set = field(default_factory=set)  # (parent, key, whether the object is deleted)
+    situations: set = field(default_factory=set)  # the rules of the model that have applied
+
+    def copy(self):
+        """A copy that can be changed."""
+        return replace(self, **{name: dict(value) for name, value in vars(self).items() if isinstance(value, dict)})
+
+    def state(self):
+        """A hashable value, which is equal for equal worlds."""
+        values = (value for value in vars(self).values() if not isinstance(value, set))
+        return tuple(frozenset(value.items()) if isinstance(value, dict) else value for value in values)
+
+    def spec(self, parent):
+        """The targets of a parent, by name."""
+        return {name: target for (owner, name), target in self.targets.items() if owner == parent}
+
+    def scope(self, parent):
+        """The namespaces of a parent, in the order of its waves."""
+        return sorted(self.members - {HOME} if parent == "b" else self.members)
+
+    def holders(self, key):
+        """The claims on an object, by parent."""
+        return {parent: self.claims[parent, key] for parent in PARENTS if (parent, key) in self.claims}
+
+    def delete(self, key):
+        """Delete an object."""
+        del self.objects[key]
+        for parent in self.holders(key):
+            del self.claims[parent, key]
