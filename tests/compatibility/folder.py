@@ -32,6 +32,7 @@ from manager.transport.client import Client
 from policy.inventory import Shard, decode
 from tests.compatibility.record_data import NAMESPACE
 from tests.support.api import Api, Manifest
+from tests.support.stage import RBAC
 
 RUNNER = Identity("platform", "runner")
 SETTINGS = UpSettings(families=EVERY, template_account=RUNNER, template_v2_account=RUNNER)
@@ -57,15 +58,24 @@ class Opened:
         self.stack.push_async_callback(client.close)
         await install(ApiCluster(client), namespace=SETTINGS.namespace, update=True, families=EVERY)
         webhook = LocalWebhook(SETTINGS.namespace, observer=observer or PermitObserver())
-        wiring = Wiring(where, Options(SETTINGS.accounts, families=EVERY), clock=self.clock, webhook=webhook)
+        # By default a target is pruned a second later, which would be after `changed` has looked.
+        options = Options(SETTINGS.accounts, families=EVERY, patience=0.0)
+        wiring = Wiring(where, options, clock=self.clock, webhook=webhook)
         controller = await self.stack.enter_async_context(in_process(wiring))
         await rest(controller)
         return controller
 
     def changed(self) -> list[str]:
-        """The stored objects whose content differs now. An upgrade may add status fields and reword conditions."""
+        """The stored objects whose content differs now, and the targets that grant new access.
+
+        An upgrade may add status fields and reword conditions.
+        """
         kept = [each for each in self.stored if not each["apiVersion"].startswith(INSTALLED) and not _is_address(each)]
-        return [name(each) for each in kept if not _same(each, self.api.get(each).expect(200).body)]
+        changed = [name(each) for each in kept if not _same(each, self.api.get(each).expect(200).body)]
+        for kind in ("Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding"):
+            live = self.api.list(f"{RBAC}/v1", kind, labelSelector="copyhold.dev/managed").expect(200).body["items"]
+            changed += sorted({name(each | {"kind": kind}) for each in live} - set(map(name, kept)))
+        return changed
 
     def targets(self) -> list[Manifest]:
         """The stored objects that Copyhold manages."""

@@ -17,10 +17,17 @@ def numbers(version: str) -> list[int]:
 RELEASES = sorted((HERE / "releases").iterdir(), key=lambda folder: numbers(folder.name))
 
 
-def each_release(file: str, *, since: str = "0.1.0") -> pytest.MarkDecorator:
-    """Run a test for each release from `since` on, with the path of its file as the parameter `recording`."""
-    folders = [folder for folder in RELEASES if numbers(folder.name) >= numbers(since)]
-    return pytest.mark.parametrize("recording", [pytest.param(each / file, id=each.name) for each in folders], scope="module")
+def each_release(file: str, *, since: str = "0.1.0", slow: bool = False) -> pytest.MarkDecorator:
+    """Run a test for each release from `since` on, with the path of its file as the parameter `recording`.
+
+    A `slow` test runs for the newest release in `make test`, and for the others in `make soak`.
+    """
+    cases = [
+        pytest.param(each / file, id=each.name, marks=[pytest.mark.soak] if slow and each != RELEASES[-1] else [])
+        for each in RELEASES
+        if numbers(each.name) >= numbers(since)
+    ]
+    return pytest.mark.parametrize("recording", cases, scope="module")
 
 
 def files_in(path: Path) -> dict[str, bytes]:

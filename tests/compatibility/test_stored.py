@@ -16,7 +16,7 @@ from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.ownership import holders, marks
 from tests.support.stage import VERSION
 
-pytestmark = each_release("data.tar.xz")
+pytestmark = each_release("data.tar.xz", slow=True)
 
 HOUR = 3600
 

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from tests.compatibility.recordings import each_release
+from tests.compatibility.recordings import HERE, each_release
 from tests.compatibility.surface import fields, flags, names
 
 NEVER_OFFERED = {"flag copyhold/crds --field-selector"}
@@ -51,6 +51,15 @@ def lost(lines: list[str]) -> list[str]:
 def test_everything_that_a_release_offered_is_still_offered(recording: Path) -> None:
     """To rename something, add the new name and keep the old one."""
     assert lost(recording.read_text().splitlines()) == []
+
+
+@pytest.mark.parametrize(
+    ("file", "lines"),
+    [("0.1.0/surface.txt", 3759), ("0.2.0/surface.txt", 1653), ("0.2.0/vocabulary.txt", 328), ("0.2.0/json.txt", 754)],
+)
+def test_a_list_is_checked_whole(file: str, lines: int) -> None:
+    """Removing a line from a list does not keep the promise."""
+    assert len((HERE / "releases" / file).read_text().splitlines()) == lines
 
 
 def test_the_list_of_the_next_release_would_pass() -> None:

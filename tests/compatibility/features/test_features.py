@@ -39,7 +39,7 @@ from tests.support.ownership import holders, marks
 from tests.support.receiver import Receiver
 from tests.support.stage import config_map
 
-pytestmark = each_release("features.tar.xz", since="0.2.0")
+pytestmark = each_release("features.tar.xz", since="0.2.0", slow=True)
 
 REJECTED = "notification.copyhold.dev/rejected"
 
