@@ -49,7 +49,7 @@ def quick(avoided):
 
 
 def _first(draw, random, world, avoided, what):
-    """The world after the first bursts that `draw` finds, and these bursts."""
+    """Draw bursts until they fit into this world. Returns the world after them and the bursts, or None."""
     for _ in range(ATTEMPTS):
         with suppress(Unclear):
             (bursts, goals), after = draw(random, world, what), world

@@ -20,26 +20,31 @@ def wanted(world, parent):
 
 def reconcile(world, parent, *, delayed):
     """Apply and prune. With `delayed`, the delay of deletions has not passed."""
-    flags, targets = world.parents[parent], wanted(world, parent)
-    if "deleted" in flags or "cordoned" not in flags:
-        due = {key: target for key, target in targets.items() if key[0] not in world.waiting.get(parent, ())}
-        failed = world.failed[parent] = frozenset(key for key, target in due.items() if not apply(world, parent, key, target))
-        spec = frozenset(world.spec(parent).items())
-        changed = {name for name, _ in spec - world.planned.get(parent, frozenset())}
-        world.planned[parent] = spec
+    flags, targets, spec = world.parents[parent], wanted(world, parent), frozenset(world.spec(parent).items())
+    if "cordoned" in flags and "deleted" not in flags:
+        record_orphans(world, parent)
+        return
+    due = {key: target for key, target in targets.items() if key[0] not in world.waiting.get(parent, ())}
+    failed = frozenset(key for key, target in due.items() if not apply(world, parent, key, target))
+    changed = {name for name, _ in spec - world.planned.get(parent, frozenset())}
+    world.failed[parent], world.planned[parent] = failed, spec
+    record_orphans(world, parent)
+    for key in [key for owner, key in world.claims if owner == parent and key not in targets]:
+        claim = world.claims[parent, key]
+        waits = frozenset(name for space, name in failed if space == key[0] and name in changed | claim.replacements)
+        world.claims[parent, key] = claim._replace(replacements=waits)
+        if waits:
+            world.situations.add("a removal waits for its replacement")
+        else:
+            prune(world, parent, key, delayed=delayed and "deleted" not in flags)
+
+
+def record_orphans(world, parent):
+    """A change to Orphan counts in every state. Any other policy counts only after a successful apply."""
     for key, target in rendered(world, parent).items():
         if (claim := world.claims.get((parent, key))) and "orphan" in target.policy - claim.policy:
             world.situations.add("Orphan counts without an apply")
             world.claims[parent, key] = claim._replace(policy=claim.policy | {"orphan"})
-    if "deleted" in flags or "cordoned" not in flags:
-        for key in [key for owner, key in world.claims if owner == parent and key not in targets]:
-            claim = world.claims[parent, key]
-            waits = {name for space, name in failed if space == key[0] and name in changed | claim.replacements}
-            world.claims[parent, key] = claim._replace(replacements=frozenset(waits))
-            if waits:
-                world.situations.add("a removal waits for its replacement")
-            else:
-                prune(world, parent, key, delayed=delayed and "deleted" not in flags)
 
 
 def apply(world, parent, key, target):

@@ -1,7 +1,8 @@
 """Short sequences that random steps would rarely form. The generator puts each one between random steps.
 
 `{p}` and `{q}` are two parents, `{x}` and `{y}` two names, `{n}` a namespace that can leave, and `{policy}` any policy.
-The generator leaves out a plot that meets a known fault.
+A plot has its own names if another parent that shares the target could hide a fault. The generator leaves out the plots of
+the known faults.
 """
 
 from tests.model.model import wanted
@@ -22,9 +23,9 @@ PLOTS = [
     ("a halted rollout is resumed", "add {p} {x} 1 default; halt {p} {x} 2; resume {p}; set {p} {x} 3"),
     ("an earlier failure delays no removal", "add {p} {x} 1 default + add {p} {y} refused {policy}; drop {p} {x}"),
     ("a target is deleted", "add {p} {y} 1 once; rehash {p} 1; delete {p}"),
-    ("a removal waits for its replacement", "add {p} {x} 1 {policy}; rename {p} {x} {y} refused; set {p} {y} 1"),
+    ("a removal waits for its replacement", "add {p} old 1 {policy}; rename {p} old new refused; set {p} new 1"),
     ("a target waits for its next parent", "add {p} {x} 1 once; add {q} {x} 1 once; drop {p} {x}"),
-    ("Orphan counts without an apply", "add {p} {x} 1 default; cordon {p}; policy {p} {x} orphan; delete {p}"),
+    ("Orphan counts without an apply", "add {p} kept 1 default; cordon {p}; policy {p} kept orphan; delete {p}"),
     ("recreate spares an Orphan target", "add {p} immutable 1 orphan; set {p} immutable 2"),
     ("replaced targets need no confirmation", "add {p} {x} 1 default; rehash {p} 1; rehash {p} 2"),
     ("parents agree on a new value", "add {p} secret 1 default + add {q} secret 1 default; source 2"),

@@ -50,7 +50,7 @@ def after(world, step):
 
 
 def _step(function):
-    STEPS[function.__name__.strip("_")] = function
+    STEPS[function.__name__.removeprefix("_")] = function
     return function
 
 
@@ -224,29 +224,33 @@ def _allowed(world, kind, space, name):
 
 
 def _write(world, kind, key, **fields):
-    if _allowed(world, kind, *key):
-        before, world.objects[key] = world.objects[key], world.objects[key]._replace(**fields)
-    else:
-        before = world.objects[key]
-    need((before.value, before.note) != (fields.get("value", before.value), fields.get("note", before.note)))
+    allowed, before = _allowed(world, kind, *key), world.objects[key]
+    written = before._replace(**fields)
+    need((written.value, written.note) != (before.value, before.note))
+    if allowed:
+        world.objects[key] = written
 
 
 @_step
 def _overwrite(world, space, live):
+    """Change the field `v`."""
     _write(world, "overwrite", (space, live), value=USER, managers=frozenset({USER}))
 
 
 @_step
 def _unset(world, space, live):
+    """Remove the field `v`."""
     _write(world, "unset", (space, live), value=None, managers=frozenset())
 
 
 @_step
 def _annotate(world, space, live):
+    """Add the field `note`, which no parent applies."""
     _write(world, "annotate", (space, live), note=True)
 
 
 @_step
 def _remove(world, space, live):
+    """Delete the object."""
     if _allowed(world, "remove", space, live):
         world.delete((space, live))
