@@ -34,8 +34,10 @@ def commands(command: click.Command = main, path: str = "copyhold") -> Iterator[
 def flags(pattern: str = "--.+") -> set[str]:
     """The options of each command that match the pattern, by default the long ones."""
     context = click.Context(main, **main.context_settings)
-    options = [(path, each) for path, command in commands() for each in command.get_params(context)]
+    options = [(path, each) for path, command in commands() for each in command.params]
     words = [(path, word) for path, each in options for word in (*each.opts, *each.secondary_opts)]
+    # Not `get_params`: click caches the help option with the names of the first context, which another test may have made.
+    words += [(path, word) for path, command in commands() for word in command.get_help_option_names(context)]
     return {f"flag {path} {word}" for path, word in words if re.fullmatch(pattern, word)}
 
 
