@@ -9,8 +9,10 @@ VENV ?= .venv
 TESTS ?= tests
 ARGS ?=
 AREA ?= $$($(BIN)/python -m tests.tiers)
-# Tests wait more than they work (for servers, Leases, watches), so there are more workers than cores.
-WORKERS ?= $(shell $(PYTHON) -c 'import os; print(2 * (os.cpu_count() or 1) + 1)')
+# Scenarios wait for servers, Leases and watches, so there are more workers than cores. `make test` waits less, and each worker
+# costs it a collection of all tests.
+CORES := $(shell $(PYTHON) -c 'import os; print(os.cpu_count() or 1)')
+WORKERS ?= $$(($(CORES) * $(if $(filter test,$@),1,2) + 1))
 UV ?= uv
 
 # Compiled code is kept, whatever the shell says: without it each worker, and each `copyhold` that a test starts, compiles all of it anew.
@@ -18,16 +20,16 @@ unexport PYTHONDONTWRITEBYTECODE
 
 BIN := $(VENV)/bin
 READY := $(VENV)/.ready
-PYTEST := $(BIN)/python -m pytest -n $(WORKERS)
+PYTEST = $(BIN)/python -m pytest -n $(WORKERS)
 # The same answer every time: sets iterate in one order, and the real server runs one test at a time (see tests/tiers.py).
-REPEATABLE := PYTHONHASHSEED=0 $(PYTEST) --dist loadfile --no-loadscope-reorder --hypothesis-profile quick
+REPEATABLE = PYTHONHASHSEED=0 $(PYTEST) --dist loadfile --no-loadscope-reorder --hypothesis-profile quick
 
 .DEFAULT_GOAL := help
-.PHONY: help setup check format test fast soak bench crds chart docs site facts up lock realserver bytecode programs soak-programs clean
+.PHONY: help setup check format test e2e soak bench crds chart docs site facts up lock realserver bytecode programs soak-programs clean
 .DELETE_ON_ERROR:
 
 help: ## Show this list
-	@awk -F ':.*## ' '/^[a-z]+:.*## / {printf "  %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z0-9]+:.*## / {printf "  %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 setup: $(READY) ## Make the virtual environment from requirements.lock (once, until the lock changes)
 
@@ -59,17 +61,17 @@ format: $(READY) ## Format the code and repair what ruff can repair
 	$(BIN)/ruff format .
 	$(BIN)/ruff check --fix .
 
-test: bytecode programs ## The tests for every change: under ten minutes on two cores
-	$(REPEATABLE) -m "not soak" $(ARGS) $(TESTS)
+test: bytecode ## The tests for every change; they need only Python
+	$(REPEATABLE) --tier test $(ARGS) $(TESTS)
 
-fast: bytecode ## The part of `make test` that needs neither the real control plane nor helm
-	$(REPEATABLE) -m "not soak and not real and not helm" $(ARGS) $(TESTS)
+e2e: bytecode programs ## The tests that need the real control plane, helm or Chromium, and the slower scenarios
+	$(REPEATABLE) --tier e2e $(ARGS) $(TESTS)
 
 # A failed area does not stop the following ones.
 soak: bytecode soak-programs ## All other tests, area by area; AREA=permits runs one area
 	@failed=; for area in $(AREA); do \
 	  printf '\n== soak: %s\n' "$$area"; \
-	  $(PYTEST) --dist worksteal -o console_output_style=count -m "soak or hypothesis" --area "$$area" $(ARGS) $(TESTS) || failed="$$failed $$area"; \
+	  $(PYTEST) --dist worksteal -o console_output_style=count --tier soak --area "$$area" $(ARGS) $(TESTS) || failed="$$failed $$area"; \
 	done; \
 	test -z "$$failed" || { echo "soak: failed areas:$$failed" >&2; exit 1; }
 

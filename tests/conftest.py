@@ -1,7 +1,7 @@
 """Fixtures for all tests: an embedded cluster per process and one real control plane per run, names and namespaces in them.
 
 A test that asks for `server` (or for what stands on it: `api`, `stage`) exists twice, once for each kind of server.
-`tiers.py` decides which of them `make test` runs.
+`tiers.py` decides which make target runs each of them.
 """
 
 import gc

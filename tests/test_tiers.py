@@ -1,8 +1,9 @@
-"""Every test belongs to `make test` or to one area of `make soak`, and does not depend on the tests that ran before it."""
+"""Every test belongs to one make target and one area, and does not depend on the tests that ran before it."""
 
 import sys
+from collections import Counter
 from fnmatch import fnmatch
-from types import ModuleType
+from types import ModuleType, SimpleNamespace
 
 import pytest
 import structlog
@@ -11,7 +12,8 @@ from hypothesis import strategies as st
 
 from manager.telemetry.log import configure
 from tests.docs.pages import table
-from tests.tiers import AREAS, TESTS, area
+from tests.support.required_programs import found
+from tests.tiers import AREAS, E2E, FIRST_ONLY, SAMPLED, TESTS, area, tiers
 
 FILES = [path.relative_to(TESTS).as_posix() for path in TESTS.rglob("test_*.py")]
 
@@ -21,6 +23,55 @@ def test_every_pattern_of_an_area_selects_a_file(name: str) -> None:
     """A pattern that is left behind when files move would put their tests into another area unnoticed."""
     own = [path for path in FILES if area(path) == name]
     assert [pattern for pattern in AREAS[name] if not any(fnmatch(path, pattern) for path in own)] == []
+
+
+def test_every_pattern_of_a_tier_selects_a_file():
+    """A pattern that is left behind when files move would make `make test` slow unnoticed."""
+    assert [pattern for pattern in (*E2E, *FIRST_ONLY, *SAMPLED) if not any(fnmatch(path, pattern) for path in FILES)] == []
+
+
+class Collected:
+    """A collected test, with fixtures and markers as words."""
+
+    def __init__(self, nodeid, words=""):
+        self.nodeid, self.name, self.fixturenames = f"tests/{nodeid}", nodeid.partition("::")[2], words.split()
+        self.callspec = SimpleNamespace(params={"server": "realserver"} if "[real" in nodeid else {})
+
+    def get_closest_marker(self, name):
+        """Whether the test has the marker."""
+        return name in self.fixturenames
+
+
+@pytest.mark.parametrize(
+    ("words", "expected"),
+    [
+        ("", {"policy/test_a.py::test_a[1]": "test", "policy/test_a.py::test_a[2]": "test"}),
+        ("stage", {"test_a.py::test_a[embedded]": "test", "test_a.py::test_a[real]": "soak"}),
+        ("stage essential", {"test_a.py::test_a[embedded]": "test", "test_a.py::test_a[real]": "e2e"}),
+        ("stage", {"test_a.py::test_a[1]": "test", "test_a.py::test_a[2]": "e2e", "test_a.py::test_b": "test"}),
+        ("", {"scenario/stakater/test_a.py::test_a": "test", "scenario/stakater/test_a.py::test_b": "e2e"}),
+        ("", {"contract/test_a.py::test_a[embedded]": "e2e", "contract/test_a.py::test_a[real]": "soak"}),
+        *((word, {"test_a.py::test_a": "e2e"}) for word in ("e2e", "helm", "kubectl", "browser")),
+        *((words, {"test_a.py::test_a": "soak"}) for words in ("soak", "soak helm", "go", "realserver")),
+    ],
+)
+def test_markers_fixtures_and_files_decide_the_tier(words, expected):
+    """The table in CONTRIBUTING.md has the same rules."""
+    assert list(tiers([Collected(nodeid, words) for nodeid in expected]).values()) == list(expected.values())
+
+
+@pytest.mark.parametrize(("rows", "sample"), [(2, 2), (10, 3), (200, 20)])
+def test_the_sample_of_a_table_does_not_depend_on_its_order(rows, sample):
+    """The other rows are in `make soak`."""
+    table = [Collected(f"policy/cel/test_conformance.py::test_a[{row}]") for row in range(rows)]
+    assert Counter(tiers(table).values()) == Counter(test=sample, soak=rows - sample)
+    assert tiers(table) == tiers(table[::-1])
+
+
+def test_make_test_neither_finds_nor_builds_a_program():
+    """A test that needs one fails, also on a machine that has it."""
+    with pytest.raises(pytest.fail.Exception, match="give this test the marker `e2e`"):
+        found(SimpleNamespace(getoption={"tier": "test"}.get), lambda: TESTS)
 
 
 def test_contributing_names_every_area() -> None:

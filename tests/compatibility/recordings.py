@@ -20,10 +20,10 @@ RELEASES = sorted((HERE / "releases").iterdir(), key=lambda folder: numbers(fold
 def each_release(file: str, *, since: str = "0.1.0", slow: bool = False) -> pytest.MarkDecorator:
     """Run a test for each release from `since` on, with the path of its file as the parameter `recording`.
 
-    A `slow` test runs for the newest release in `make test`, and for the others in `make soak`.
+    A `slow` test runs for the newest release in `make test`, and for the others in `make e2e`.
     """
     cases = [
-        pytest.param(each / file, id=each.name, marks=[pytest.mark.soak] if slow and each != RELEASES[-1] else [])
+        pytest.param(each / file, id=each.name, marks=[pytest.mark.e2e] if slow and each != RELEASES[-1] else [])
         for each in RELEASES
         if numbers(each.name) >= numbers(since)
     ]

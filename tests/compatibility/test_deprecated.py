@@ -65,7 +65,7 @@ def test_every_old_attribute_is_a_property_of_its_class() -> None:
     assert {type(each) for each in found} == {property}
 
 
-@pytest.mark.soak
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     ("code", "warning"),
     [
@@ -83,7 +83,7 @@ def test_a_script_is_warned_at_its_own_line(code: str, warning: str) -> None:
     assert re.search(rf"^<string>:1: DeprecationWarning: .*{re.escape(warning)}$", done.stderr, re.MULTILINE)
 
 
-@pytest.mark.soak
+@pytest.mark.e2e
 @pytest.mark.parametrize("module", ["manager.cli", "manager.embedded"])
 def test_the_released_main_modules_run_without_a_warning(module: str) -> None:
     """They are not deprecated."""

@@ -55,7 +55,7 @@ def test_the_folder_has_both_forms_of_inventory_and_all_generations(recording: P
     assert recorded >= {"recorded", "legacy", "legacy-group", "v1", "v1-cluster", "v2"}
 
 
-@pytest.mark.soak
+@pytest.mark.e2e
 async def test_stored_permits_verify_and_continue(opened: Opened) -> None:
     """Old audit trails are accepted and extended: a request is approved, a window opens, and access ends on time."""
     controller, api = await opened.upgrade(), opened.api
@@ -77,7 +77,7 @@ def _exists(api: Api, manifest: Manifest, wanted: bool) -> bool:
     return bool(api.get(manifest).expect(200 if wanted else 404))
 
 
-@pytest.mark.soak
+@pytest.mark.e2e
 async def test_stored_parents_repair_and_clean_up_their_targets(opened: Opened) -> None:
     """Created targets are deleted, adopted and orphaned ones are released, and no TargetRecord remains."""
     await opened.upgrade()

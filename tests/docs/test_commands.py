@@ -22,7 +22,7 @@ ELSEWHERE = (
     "make realserver",
     "make setup",
     "make check",
-    "make fast",
+    "make e2e",
     "make soak",
     "make facts",
     "make format",

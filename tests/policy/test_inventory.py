@@ -305,6 +305,7 @@ def test_the_small_sizes_have_every_layout():
     assert layouts == {Layout(), Layout(1), Layout(2), Layout(4), Layout(4, ShardBy.NAME)}
 
 
+@pytest.mark.e2e
 @pytest.mark.usefixtures("small")
 @pytest.mark.parametrize("inline", [True, False], ids=["inline", "shards only"])
 @pytest.mark.parametrize("before", SIZES)

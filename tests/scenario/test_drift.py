@@ -189,6 +189,7 @@ def fight(stage: Stage, alice: Api, seconds: float) -> int:
     return count
 
 
+@pytest.mark.e2e
 def test_two_writers_that_fight_are_slowed_down_and_reported(stage: Stage) -> None:
     """Drift: a few repairs are normal life; after that each waits longer than the one before, and the item says Contested."""
     alice = someone(stage)

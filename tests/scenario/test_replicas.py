@@ -59,6 +59,7 @@ def given_back(replica: Replica, since: int) -> set[str]:
     return {lease["metadata"]["name"] for lease in leases if not lease["spec"]["holderIdentity"]}
 
 
+@pytest.mark.e2e
 def test_two_replicas_share_the_parents_and_none_is_reconciled_by_both(place: Place, space: tuple[str, str]) -> None:
     """10.2: two replicas share the parents; each target is applied once, by the replica that holds its parent's Lease."""
     first, second = place.alive(2)
@@ -76,6 +77,7 @@ def test_two_replicas_share_the_parents_and_none_is_reconciled_by_both(place: Pl
     place.remove(*parents)
 
 
+@pytest.mark.e2e
 def test_what_a_killed_replica_had_is_taken_over_and_finished(place: Place, space: tuple[str, str]) -> None:
     """10.2: kill -9 in the middle of a cold fan-out: the other gets the shards, and nothing is missing."""
     victim, heir = place.alive(2)

@@ -95,11 +95,12 @@ def test_whatever_one_request_meets_the_world_ends_up_the_same(
     assert struck > 40 / stride
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("scenario", [CrashScenario])
 def test_a_controller_that_is_killed_after_every_eleventh_request_leaks_nothing(
     stories: list[Story], manager_access: Access
 ) -> None:
-    """The short sweep of `make test`."""
+    """The short sweep of `make e2e`."""
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
         struck = runner.run(sweep(stories, manager_access, count(3, 11), kill_after, writes_only=False))
     assert struck > 50 / 11

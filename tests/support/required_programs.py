@@ -11,6 +11,8 @@ from tests.support.programs import Unavailable
 
 def found(pytestconfig: pytest.Config, find: Callable[[], Path]) -> Path:
     """The folder or program that `find` answers. Where it is unavailable the test is skipped, and with CI set it fails."""
+    if pytestconfig.getoption("tier") == "test":
+        pytest.fail("`make test` needs only Python: give this test the marker `e2e`", pytrace=False)
     capture = pytestconfig.pluginmanager.getplugin("capturemanager")
     try:
         # A build takes minutes: let its progress be seen.

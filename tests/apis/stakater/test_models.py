@@ -50,6 +50,7 @@ def test_a_published_manifest_is_read_whole(manifest: Manifest) -> None:
     assert parsed.keys() == manifest.keys() - {"apiVersion", "kind", "metadata"}
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("manifest", PUBLISHED, ids=lambda manifest: f"{manifest['apiVersion']} {manifest['metadata']['name']}")
 @given(extra=st.dictionaries(st.from_regex(r"\Aunheard[A-Z]{1,3}\Z"), JSON, min_size=1, max_size=2))
 def test_what_a_server_would_prune_means_nothing(manifest: Manifest, extra: Manifest) -> None:

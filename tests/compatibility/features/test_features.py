@@ -142,7 +142,7 @@ def test_a_halted_rollout_stays_halted_until_it_is_resumed(shared):
     assert shared.versions("halted") == "2 2 2 2"
 
 
-@pytest.mark.soak
+@pytest.mark.e2e
 def test_a_halted_rollout_stays_halted_until_it_is_fixed(recording, tmp_path):
     """The new rollout starts with the namespace that the stored one reports as failed."""
     with upgrade(recording, tmp_path) as own:

@@ -61,6 +61,7 @@ def test_the_definitions_are_one_stream_of_yaml() -> None:
     assert result.stdout.startswith("---\n")
 
 
+@pytest.mark.e2e
 def test_the_definitions_can_be_had_by_group() -> None:
     """For one family only; a group that is not ours is a mistake."""
     assert call("crds", "copyhold.dev").stdout == call("crds").stdout
@@ -81,6 +82,7 @@ OUTCOMES = [
 ]
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("output", ["text", "json", "yaml"])
 @pytest.mark.parametrize(("creation", "condition", "live", "code"), OUTCOMES)
 def test_case_109_the_exit_code_does_not_depend_on_the_output(

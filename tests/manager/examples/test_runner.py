@@ -183,6 +183,7 @@ def test_an_example_is_not_played_beside_a_manager(run: Play, folder: Folder, na
     assert api.get(ref("v1", "Namespace", name)).status == 404
 
 
+@pytest.mark.e2e
 def test_an_interrupted_example_is_cleared_up(kubeconfig: str, folder: Folder, name: str, api: Api) -> None:
     """Ctrl-C in the middle of a step: nothing is left behind."""
     place = folder(f"- expect: {{absent: {{apiVersion: v1, kind: Namespace, name: {name}}}, within: 1h}}\n")

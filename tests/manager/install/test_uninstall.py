@@ -311,6 +311,7 @@ def test_nothing_is_done_unasked(stage: Stage, kubeconfig: str) -> None:
 # The whole command, on a server of its own.
 
 
+@pytest.mark.e2e
 def test_case_062_an_uninstall_leaves_nothing_that_hangs(server: Access, tmp_path: Path) -> None:
     """Definitions, policies, records, marks and finalizers are gone; so a namespace and the definitions can be deleted."""
     with beside(server) as own, Api(own.access.url, own.access.ca, own.access.token) as api:

@@ -46,6 +46,7 @@ def test_the_manual_the_example_and_the_error_have_the_same_schema() -> None:
         )
 
 
+@pytest.mark.e2e
 def test_the_api_loads_no_cli_web_server_or_embedded_cluster() -> None:
     """And `import copyhold.testing`, which pytest runs at every start, loads nothing of the product."""
     code = "import sys, copyhold.testing; print('manager' in sys.modules); from copyhold import *; print(*sys.modules)"

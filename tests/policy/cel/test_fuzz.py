@@ -18,6 +18,7 @@ from policy.cel import types
 from policy.cel.times import parse_timestamp
 from policy.plan import apply_condition
 
+EXAMPLES = settings.default.max_examples  # fewer in `make test` than in `make soak`
 VARIABLES = {"object": "dyn", "now": "timestamp", "n": "int", "l": "list(string)", "m": "map(string, int)"}
 BINDINGS = {
     "object": {
@@ -84,7 +85,7 @@ TEXTS = (
 
 
 @given(TEXTS)
-@settings(max_examples=500, deadline=None)
+@settings(max_examples=5 * EXAMPLES)
 def test_a_text_is_a_program_or_a_cel_error(text: str) -> None:
     """Parser, checker, compiler and evaluation raise nothing else, and an error of the text has a place in it."""
     found = error_of(lambda: cel.compile(text, VARIABLES))
@@ -97,7 +98,7 @@ def test_a_text_is_a_program_or_a_cel_error(text: str) -> None:
 
 
 @given(TEXTS)
-@settings(max_examples=200, deadline=None)
+@settings(max_examples=2 * EXAMPLES)
 def test_whether_a_condition_reads_now_is_never_missed(text: str) -> None:
     """`uses_now` reads words, the compiler knows: what the compiler says, the words have to say too."""
     try:
@@ -131,7 +132,7 @@ QUESTIONS = (
 
 
 @given(st.sampled_from(QUESTIONS), JSON)
-@settings(max_examples=400, deadline=None)
+@settings(max_examples=4 * EXAMPLES)
 def test_any_object_gives_a_value_or_a_cel_error(text: str, value: Any) -> None:
     """What the checker cannot know is found out when it runs, for every function and every kind of value."""
     program = cel.compile(text, {"object": "dyn"})
@@ -261,7 +262,7 @@ def clocks(draw: Drawn) -> str:
 
 
 @given(clocks())
-@settings(max_examples=300, deadline=None)
+@settings(max_examples=3 * EXAMPLES)
 def test_the_quick_way_to_read_a_time_is_right(text: str) -> None:
     """Times of the usual form are read by Python, all others by a pattern; a fraction of zero takes the second way."""
 

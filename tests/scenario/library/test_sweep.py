@@ -181,6 +181,7 @@ async def test_a_fault_at_any_write_of_a_large_protected_inventory_leaks_nothing
     assert await sweep(installed, fault, count(1), hasty=hasty) > 22
 
 
+@pytest.mark.e2e
 async def test_a_kill_after_every_seventh_write_leaks_nothing(shop: Shop) -> None:
-    """The short sweep of `make test`."""
+    """The short sweep of `make e2e`."""
     assert await sweep(shop, "killed after", count(3, 7), hasty=True) >= 3

@@ -1,9 +1,9 @@
 """The web console in Chromium. Each user runs `copyhold console` with a kubeconfig of their own."""
 
-import os
 import re
 import shutil
 from collections.abc import Callable, Iterator
+from pathlib import Path
 
 import pytest
 from playwright.sync_api import Browser, Page, expect, sync_playwright
@@ -11,12 +11,10 @@ from playwright.sync_api import Browser, Page, expect, sync_playwright
 from tests.support.api import eventually, ref
 from tests.support.console import MARKUP, Console, path_of, root_of
 from tests.support.permits import Permits, role_binding
+from tests.support.programs import Unavailable
+from tests.support.required_programs import found
 from tests.support.stage import config_map, group
 from tests.support.timeouts import scaled
-
-CHROMIUM = shutil.which("chromium")
-if CHROMIUM is None and not os.environ.get("CI"):
-    pytest.skip("the browser tests of the console need chromium on PATH", allow_module_level=True)
 
 WAIT_MS = scaled(20) * 1000
 LOOPBACK_ONLY = ["--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
@@ -25,13 +23,19 @@ Start = Callable[..., Console]
 Visit = Callable[..., Page]
 
 
+def _chromium() -> Path:
+    if program := shutil.which("chromium"):
+        return Path(program)
+    raise Unavailable("the browser tests of the console need chromium on PATH")
+
+
 @pytest.fixture(scope="module")
-def browser() -> Iterator[Browser]:
+def browser(pytestconfig: pytest.Config) -> Iterator[Browser]:
     """Playwright runs an event loop in this thread, so it must end before the next module."""
-    assert CHROMIUM, "chromium is not on PATH"
+    chromium = found(pytestconfig, _chromium)
     expect.set_options(timeout=WAIT_MS)
     with sync_playwright() as playwright:
-        yield playwright.chromium.launch(executable_path=CHROMIUM, args=["--disable-gpu", *LOOPBACK_ONLY])
+        yield playwright.chromium.launch(executable_path=chromium, args=["--disable-gpu", *LOOPBACK_ONLY])
 
 
 @pytest.fixture

@@ -119,6 +119,7 @@ def test_a_family_does_not_start_beside_its_original(families: Place) -> None:
         families.api.delete(lease).expect(200)
 
 
+@pytest.mark.e2e
 def test_one_process_serves_all_families(families: Place) -> None:
     """An instance of each, and a parent of ours, beside each other."""
     api, account = families.api, f"{families.home}/runner"

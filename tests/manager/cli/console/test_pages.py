@@ -36,6 +36,7 @@ def serve_objects(served, objects: dict) -> None:
     served.viewer.find = AsyncMock(return_value=Found())
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(("namespaces", "cells"), [(1000, 500), (1, 25)])
 async def test_a_page_of_10000_targets_is_small_and_starts_with_the_failure(served, namespaces: int, cells: int) -> None:
     """A user who may not read TargetRecords still sees the failure, and is told what is missing."""

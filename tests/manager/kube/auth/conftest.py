@@ -56,7 +56,7 @@ def copyhold() -> Ask:
     return ask
 
 
-@pytest.fixture(params=["copyhold", pytest.param("kubectl", marks=[pytest.mark.soak, pytest.mark.real])])
+@pytest.fixture(params=["copyhold", pytest.param("kubectl", marks=pytest.mark.soak)])
 def ask(request: pytest.FixtureRequest, copyhold: Ask) -> Ask:
     """Send the request with each of the two clients."""
     return copyhold if request.param == "copyhold" else partial(ask_kubectl, request.getfixturevalue("kubectl"))

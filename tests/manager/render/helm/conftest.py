@@ -24,7 +24,7 @@ MAJORS = (3, pytest.param(4, marks=pytest.mark.soak))
 
 @pytest.fixture
 def helm_programs(request: pytest.FixtureRequest) -> dict[int, str]:
-    """The helm programs by major version. `make test` builds only helm 3, so only a test marked `soak` also gets helm 4."""
+    """The helm programs by major version. `make e2e` builds only helm 3, so only a test marked `soak` also gets helm 4."""
     wanted = {3: find_3, 4: find_4} if request.node.get_closest_marker("soak") else {3: find_3}
     return {major: str(found(request.config, find)) for major, find in wanted.items()}
 

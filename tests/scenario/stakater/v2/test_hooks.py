@@ -18,7 +18,7 @@ TEMPLATES = {
 
 
 @pytest.mark.soak
-@pytest.mark.helm
+@pytest.mark.e2e
 def test_hooks_are_reported_and_those_of_an_earlier_release_lose_no_data(
     stage: TemplateStage, serve: Serve, helm: Start, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -65,7 +65,7 @@ def repository_url(serve: Serve) -> str:
 
 @pytest.mark.parametrize(
     ("major", "fixture"),
-    [pytest.param("v3", "helm", id="v3", marks=pytest.mark.helm), pytest.param("v4", "helm4", id="v4", marks=pytest.mark.soak)],
+    [pytest.param("v3", "helm", id="v3", marks=pytest.mark.e2e), pytest.param("v4", "helm4", id="v4", marks=pytest.mark.soak)],
 )
 def test_a_chart_of_a_repository_is_rendered_with_the_values_of_the_instance(
     stage: TemplateStage, serve: Serve, request: pytest.FixtureRequest, major: str, fixture: str
