@@ -24,8 +24,9 @@ from manager.kube.resources import CAPSULE_TENANTS, NAMESPACES
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.inventory import Inventory
 from manager.reconcile.plan_context import PlanContext, PlanRequest
-from manager.reconcile.planner import Proposal, check_templates, propose, propose_nothing, propose_outside
+from manager.reconcile.planner import Proposal, budgeted, check_templates, plan_units, propose_nothing, propose_outside
 from manager.reconcile.reconciler import check_parent
+from manager.reconcile.sources import Reads
 from manager.reconcile.state import pruned_of
 from manager.reconcile.survey import Survey
 from manager.render.coercion import Schemas
@@ -36,6 +37,7 @@ from policy.account import Accounts, with_recorded
 from policy.plan.decide import Decision
 from policy.plan.hints import source_hints
 from policy.plan.rollout import Phase, Progress
+from policy.record_index import indexed
 from policy.stakater.v1deletion import leave
 from policy.tenancy import TenantSource, as_member, labels_of, why_unknown
 
@@ -173,7 +175,7 @@ class Inventories:
 
 
 async def _report(planner: Planner, cache: Cache, inventory: Inventories, parent: Parent) -> PlanReport:
-    notes = list(unknown_fields(parent))
+    notes, reads = list(unknown_fields(parent)), Reads()
     request = PlanRequest(planner.now, recent=pruned_of(parent))
     try:
         records = await inventory.of(parent)
@@ -189,8 +191,9 @@ async def _report(planner: Planner, cache: Cache, inventory: Inventories, parent
         notes += unknown_template_fields(parent, cache)
         await _check(plan_ctx, cache, parent, notes)
         intent = parent.intent()
-        survey = Survey(intent, intent.rollout) if intent.rollout else None
-        proposal = await propose(plan_ctx, parent, records, replace(request, pinned=survey.pinned if survey else None))
+        proposal = budgeted(
+            await plan_units(plan_ctx, parent, intent, indexed(records), request, reads), parent, records, request
+        )
     except Problem as problem:
         proposal = await propose_outside(plan_ctx, parent, records, request)
         if not proposal.plan.decisions:
@@ -200,11 +203,11 @@ async def _report(planner: Planner, cache: Cache, inventory: Inventories, parent
     notes += [*proposal.hints.unexpected, *proposal.hints.unmatched, *source_hints(unreported)]
     notes += [f"the objects in {unit} stay unchanged: the Template is not rendered again" for unit in sorted(proposal.frozen)]
     report = await _build_report(planner, parent, PlanState.PLANNED, proposal, notes)
-    return _with_waves(report, survey, proposal) if survey else report
+    return await _with_waves(report, Survey(intent, intent.rollout), proposal, reads) if intent.rollout else report
 
 
-def _with_waves(report: PlanReport, survey: Survey, proposal: Proposal) -> PlanReport:
-    survey.add(proposal)
+async def _with_waves(report: PlanReport, survey: Survey, proposal: Proposal, reads: Reads) -> PlanReport:
+    await survey.add(report.parent, proposal, reads)
     progress = survey.begin(Progress.of(report.parent.status))
     waves = enumerate((progress.current, *survey.fleet.waves(progress.pending)), progress.wave)
     halted = (

@@ -21,7 +21,7 @@ from manager.reconcile.executor import Between, ExecuteOptions, Outcome, execute
 from manager.reconcile.health import HealthChecks
 from manager.reconcile.live import resource_of
 from manager.reconcile.plan_context import PlanRequest
-from manager.reconcile.planner import Proposal, propose, propose_nothing
+from manager.reconcile.planner import Proposal, plan_units, propose_nothing
 from manager.reconcile.state import WHOLE, ParentState
 from policy.kube.timestamps import format_time, parse_time
 from policy.plan.backoff import STALE_STEP, backoff, repair_delay
@@ -59,18 +59,11 @@ class ApplyHooks:
 
 
 async def plan_targets(
-    ctx: ReconcileContext,
-    state: ParentState,
-    stale: frozenset[Key] | None = None,
-    *,
-    units: frozenset[str] | None = None,
-    intent: Intent | None = None,
+    ctx: ReconcileContext, state: ParentState, stale: frozenset[Key] | None = None, *, intent: Intent | None = None
 ) -> Proposal:
-    """Plan the parent or some of its units. With `stale`, read only these targets again and plan only them."""
-    request = PlanRequest(ctx.clock.now(), units, stale or frozenset(), state.pruned, only=stale, pinned=state.pinned)
-    plan_ctx = ctx.scheduler.plan_context(state.parent)
-    proposal = await propose(plan_ctx, state.parent, state.records, request, intent)
-    return proposal if plan_ctx.recheck is None else replace(proposal, plan=await plan_ctx.recheck(proposal.plan))
+    """Plan the whole parent at once. With `stale`, read only these targets again and plan only them."""
+    parent, request = state.parent, PlanRequest(ctx.clock.now(), fresh=stale or frozenset(), only=stale)
+    return await plan_units(ctx.scheduler.plan_context(parent), parent, intent or parent.intent(), state.records, request, {})
 
 
 async def apply_plan(ctx: ReconcileContext, state: ParentState, plan: Plan, hooks: ApplyHooks) -> Result:
@@ -91,6 +84,18 @@ async def apply_plan(ctx: ReconcileContext, state: ParentState, plan: Plan, hook
     return result
 
 
+async def prune(ctx: ReconcileContext, state: ParentState, plan: Plan, write: Save, between: Between | None = None) -> Result:
+    """The stage "prune": execute the removals that the delete budget has counted."""
+
+    async def again(stale: frozenset[Key]) -> Plan:
+        request = PlanRequest(ctx.clock.now(), fresh=stale, only=stale)
+        return (await propose_nothing(ctx.scheduler.plan_context(state.parent), state.parent, state.records, request)).plan
+
+    plan, result = delay_pruning(ctx, state, plan)
+    result.merge(await apply_plan(ctx, state, plan, ApplyHooks(write, again, between)))
+    return result
+
+
 async def prune_all(
     ctx: ReconcileContext, state: ParentState, write: Save, *, fresh: bool = False, adjust: Callable[[Plan], Plan] | None = None
 ) -> Result:
@@ -101,7 +106,7 @@ async def prune_all(
         plan = (await propose_nothing(ctx.scheduler.plan_context(state.parent), state.parent, state.records, request)).plan
         return keeping_targets(adjust(plan) if adjust else plan, state.parent)
 
-    state.last_plan = replace(state.last_plan, wanted=frozenset())
+    state.note(wanted=frozenset())
     return await apply_plan(ctx, state, await nothing(None), ApplyHooks(write, nothing))
 
 
@@ -194,7 +199,7 @@ def throttle_repairs(ctx: ReconcileContext, state: ParentState, plan: Plan) -> t
             decision = postponed
             result.requeue_after(unit_of(decision), wait)
         decisions.append(decision)
-    return replace(plan, decisions=tuple(decisions)), result
+    return plan.having(decisions), result
 
 
 def delay_pruning(ctx: ReconcileContext, state: ParentState, plan: Plan) -> tuple[Plan, Result]:
@@ -205,7 +210,7 @@ def delay_pruning(ctx: ReconcileContext, state: ParentState, plan: Plan) -> tupl
             result.requeue_after(unit_of(decision), wait)
         else:
             decisions.append(decision)
-    return replace(plan, decisions=tuple(decisions)), result
+    return plan.having(decisions), result
 
 
 def settle_outcome(ctx: ReconcileContext, state: ParentState, outcome: Outcome) -> Result:

@@ -35,7 +35,7 @@ from policy.plan.records import joined_record, settle
 from policy.plan.write_options import has_merged, marks_update, member
 from policy.ssa.entries import pinned
 from policy.ssa.merge_lists import leave
-from policy.ssa.ownership import Live, field_manager, is_library, observe, orphan_patch, without_owner
+from policy.ssa.ownership import Live, field_manager, observe, orphan_patch, without_owner
 from policy.ssa.payload import identity_only, marks_only
 from policy.ssa.predecessor import without_predecessor
 
@@ -353,10 +353,10 @@ async def _orphan(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
         return Outcome(decision, None)
     if live is not None and found["metadata"]["uid"] != live.uid:
         raise Stale(f"{key} was replaced while it was being orphaned")
-    if live is not None and owner.finalizer and observe(found).retention != live.retention:
+    if live is not None and owner.prunes_as_v2 and observe(found).retention != live.retention:
         raise Stale(f"the deletion policy of {key} changed after it was planned")
     operations = orphan_patch(found, owner.manager, exists=options.exists)
-    if decision.verb == Verb.ORPHAN and is_library(owner.manager):
+    if decision.verb == Verb.ORPHAN and owner.library:
         operations += without_owner(found, owner.parent)  # otherwise the garbage collector deletes the target with the owner
     if len(operations) > 1:
         found = await options.cluster.json_patch(

@@ -13,7 +13,7 @@ from manager.kube.interfaces import ClusterReader
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.live import CreatedBy
 from manager.reconcile.rendered import RenderedInstance
-from manager.reconcile.sources import Inputs, Pinned, Reads
+from manager.reconcile.sources import Inputs
 from manager.render.coercion import Schemas
 from manager.render.pool import Renderer
 from policy.account import Accounts
@@ -22,7 +22,7 @@ from policy.plan.prune_budget import Pruned
 from policy.tenancy import Tenancy, Unit
 
 NO_UNIT = "-"
-"""A name that no unit has. A partial reconcile of it only updates the hints and the rollout in the status."""
+"""A name that no unit has. A partial reconcile of it only updates the hints and the progress in the status."""
 
 Dependencies = tuple[Mapping[str, tuple[str, ...]], Mapping[str, bool]]
 """By the name of a parent: the names that it depends on, and whether it is Ready."""
@@ -80,8 +80,6 @@ class PlanRequest:
     recent: tuple[Pruned, ...] = ()  # removals that count against the delete budget
     only: frozenset[Key] | None = None  # None: all targets of the units
     frozen: frozenset[str] = frozenset()  # units that are left unchanged
-    batch: Reads | None = None  # for one of several batches: their common sources. The caller checks the delete budget.
-    pinned: Pinned | None = None  # for a parent with `spec.rollout`
 
 
 @dataclass(frozen=True, slots=True)

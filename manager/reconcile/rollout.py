@@ -1,14 +1,16 @@
-"""Runs `spec.rollout` inside a reconcile: starts a rollout, withholds the changes of waiting units, and starts the next wave."""
+"""Plugs `spec.rollout` into a reconcile: starts a rollout, withholds the changes of waiting units, and starts the next wave."""
 
 from dataclasses import replace
 
-from apis.intent import Intent, Rollout
+from apis.intent import Intent
 from apis.problems import Unavailable
 from apis.reasons import Reason
 from manager.reconcile.apply import Save
 from manager.reconcile.context import ReconcileContext, Result
+from manager.reconcile.pipeline import blocking
 from manager.reconcile.plan_context import NO_UNIT, PlanRequest
-from manager.reconcile.planner import propose
+from manager.reconcile.planner import Proposal, plan_units
+from manager.reconcile.sources import Reads
 from manager.reconcile.state import ParentState, RolloutState
 from manager.reconcile.survey import Survey
 from policy.plan.batching import batch_size
@@ -19,70 +21,98 @@ from policy.plan.rollout_targets import must_wait, pending_record, unready_units
 from policy.tenancy import select
 
 
-async def survey_units(ctx: ReconcileContext, state: ParentState, intent: Intent, spec: Rollout) -> RolloutState:
-    """Plan all units without writing, and decide whether a new rollout starts. Raises the problems that block the parent."""
-    plan_ctx, survey = ctx.scheduler.plan_context(state.parent), Survey(intent, spec)
-    units = list(select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved).units) or [NO_UNIT]
-    size = batch_size(intent, state.records, state.inventory.layout)
-    for at in range(0, len(units), size):
-        request = PlanRequest(ctx.clock.now(), frozenset(units[at : at + size]), batch={}, pinned=survey.pinned)
-        proposal = await propose(plan_ctx, state.parent, state.records, request, intent)
-        for each in proposal.problems:
-            if isinstance(each.problem, Unavailable):  # an outage must not look like a change, which would end a halt
-                raise each.problem
-        survey.add(proposal)
-    return RolloutState(
-        survey.begin(Progress.of(state.inventory.status), state.rollout.survey if state.rollout else None), survey
-    )
+class Waves:
+    """The `Strategy` of one reconcile. Without `spec.rollout`, it withholds nothing."""
 
+    def __init__(self, ctx: ReconcileContext, state: ParentState) -> None:
+        self._ctx, self._state, self.reads = ctx, state, Reads()
 
-async def store_start(ctx: ReconcileContext, state: ParentState, save: Save) -> None:
-    """Store a rollout that the survey has started, before its first write."""
-    if state.rollout is None:
-        return
-    progress = state.rollout.progress
-    if progress.due and progress.revision != Progress.of(state.inventory.status).revision:
+    async def resume(self, units: frozenset[str] | None) -> frozenset[str] | None:
+        """The requested units and those of a wave that has just started. A wave whose save failed has not started."""
+        if (rollout := self._state.rollout) is None:
+            return units
+        await self._state.inventory.confirm()
+        rollout.progress = Progress.of(self._state.inventory.status)
+        return None if units is None else units | rollout.progress.due
+
+    async def start(self, intent: Intent, save: Save) -> None:
+        """Plan all units without writing, and store a new rollout before its first write. Raises ParentBlocked."""
+        ctx, state, self.reads = self._ctx, self._state, {}
+        previous, state.rollout = state.rollout, None
+        if intent.rollout is None:
+            return
+        plan_ctx, survey = ctx.scheduler.plan_context(state.parent), Survey(intent, intent.rollout)
+        with blocking():
+            units = list(select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved).units) or [NO_UNIT]
+            size = batch_size(intent, state.records, state.inventory.layout)
+            for at in range(0, len(units), size):
+                request = PlanRequest(ctx.clock.now(), frozenset(units[at : at + size]))
+                proposal = await plan_units(plan_ctx, state.parent, intent, state.records, request, self.reads)
+                for each in proposal.problems:
+                    if isinstance(each.problem, Unavailable):  # an outage must not look like a change, which would end a halt
+                        raise each.problem
+                await survey.add(state.parent, proposal, self.reads)
+        stored = Progress.of(state.inventory.status)
+        state.rollout = RolloutState(progress := survey.begin(stored, previous.survey if previous else None), survey)
+        if progress.due and progress.revision != stored.revision:
+            await save()
+            _announce_wave(ctx, state, progress)
+
+    async def admits(self, proposal: Proposal) -> bool:
+        """Whether the plan is made from the inputs that the rollout distributes."""
+        return self._state.rollout is None or await self._state.rollout.survey.admits(self._state.parent, proposal, self.reads)
+
+    def accept(self, proposal: Proposal, units: frozenset[str] | None) -> None:
+        """Follow the units that join, leave or change."""
+        if self._state.rollout is not None:
+            self._state.rollout.survey.update(proposal, units)
+
+    def withhold(self, plan: Plan) -> Plan:
+        """The plan without the changes that wait for a later wave. Their records show that."""
+        state = self._state
+        if state.rollout is None or not state.rollout.progress.pending:
+            return plan
+        pending, units, decisions = state.rollout.progress.pending, state.rollout.survey.fleet.units, []
+        for decision in plan.decisions:
+            if must_wait(decision, pending, units):
+                state.put(decision.key, pending_record(decision, plan.owner))
+                state.retries.unwanted.pop(decision.key, None)
+                state.health.pop(decision.key, None)
+            else:
+                decisions.append(decision)
+        return plan.having(decisions)
+
+    async def report(self, save: Save) -> Result:
+        """End a reconcile. If a wave starts, the next reconcile applies it, so it is stored first."""
+        ctx, state = self._ctx, self._state
+        result, rollout, now = Result(), state.rollout, ctx.clock.now()
+        if rollout is None:
+            await save()
+            return result
+        before, problems = rollout.progress, ((each.unit, each.problem.reason) for each in state.last_plan.all_problems())
+        unready = unready_units(state.records, state.leaving, problems, state.retries.unwanted.keys(), before.recovering)
+        after = advance(before, rollout.survey.fleet, unready, resume_request(state.parent.annotations), now)
+        rollout.progress = replace(after, rendered=rollout.survey.digest(after.unproven))
         await save()
-        _announce_wave(ctx, state, progress)
-
-
-def withhold(state: ParentState, plan: Plan) -> Plan:
-    """The plan without the changes that wait for a later wave. Their records show that."""
-    if state.rollout is None or not state.rollout.progress.pending:
-        return plan
-    pending, units, decisions = state.rollout.progress.pending, state.rollout.survey.fleet.units, []
-    for decision in plan.decisions:
-        if must_wait(decision, pending, units):
-            state.put(decision.key, pending_record(decision, plan.owner))
-            state.retries.unwanted.pop(decision.key, None)
-            state.health.pop(decision.key, None)
-        else:
-            decisions.append(decision)
-    return replace(plan, decisions=tuple(decisions))
-
-
-async def advance_and_save(ctx: ReconcileContext, state: ParentState, save: Save) -> Result:
-    """End a reconcile. If a wave starts, the next reconcile applies it, so it is stored first."""
-    result, rollout, now = Result(), state.rollout, ctx.clock.now()
-    if rollout is None:
-        await save()
+        if before.phase is Phase.HALTED and after.phase is Phase.PROGRESSING:
+            ctx.observer.event(state.parent, "Normal", Reason.ROLLOUT_RESUMED, f"resumed in wave {before.wave}")
+        if after.due:
+            _announce_wave(ctx, state, after)
+        elif before.phase is not Phase.COMPLETE and after.phase is Phase.COMPLETE:
+            note = f"{after.updated} of {after.total} updated, {len(after.failures)} failed"
+            ctx.observer.event(state.parent, "Normal", Reason.ROLLOUT_COMPLETED, note)
+        result.requeue_after(NO_UNIT, next_check(after, rollout.survey.fleet.spec, ctx.clock.now()))
         return result
-    before, problems = rollout.progress, ((each.unit, each.problem.reason) for each in state.last_plan.all_problems())
-    unready = unready_units(state.records, state.leaving, problems, state.retries.unwanted.keys(), before.recovering)
-    after = advance(before, rollout.survey.fleet, unready, resume_request(state.parent.annotations), now)
-    rollout.progress = replace(after, rendered=rollout.survey.digest(after.unproven))
-    await save()
-    if before.phase is Phase.HALTED and after.phase is Phase.PROGRESSING:
-        ctx.observer.event(state.parent, "Normal", Reason.ROLLOUT_RESUMED, f"resumed in wave {before.wave}")
-    if after.due:
-        _announce_wave(ctx, state, after)
-    elif before.phase is not Phase.COMPLETE and after.phase is Phase.COMPLETE:
-        note = f"{after.updated} of {after.total} updated, {len(after.failures)} failed"
-        ctx.observer.event(state.parent, "Normal", Reason.ROLLOUT_COMPLETED, note)
-    result.requeue_after(NO_UNIT, next_check(after, rollout.survey.fleet.spec, ctx.clock.now()))
-    return result
 
 
 def _announce_wave(ctx: ReconcileContext, state: ParentState, progress: Progress) -> None:
     note = f"wave {progress.wave} of {progress.waves}: {some(sorted(progress.current))}"
     ctx.observer.event(state.parent, "Normal", Reason.WAVE_STARTED, note)
+
+
+def progress_of(state: ParentState) -> Progress | None:
+    """A parent that is blocked or cordoned keeps its stored rollout."""
+    parent, stored = state.parent, state.inventory.status
+    if parent.deleting or "rollout" not in (parent.object.get("spec") or {}):
+        return None
+    return state.rollout.progress if state.rollout else Progress.of(stored) if "rollout" in stored else None

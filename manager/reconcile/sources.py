@@ -1,13 +1,13 @@
 """Reads the objects that templates and copies need, as the parent's ServiceAccount and once for each reconcile."""
 
 import asyncio
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 
 from apis.intent import Engine, Group, Identity, Intent, Query
 from apis.kind import Parent
-from apis.meta import GROUP, Manifest
+from apis.meta import Manifest
 from apis.problems import Blocked, Forbidden, Invalid, Problem
 from apis.reasons import Reason
 from manager.kube.interfaces import Actor, ClusterReader, Resource
@@ -17,7 +17,6 @@ from manager.render.documents import Copy, Job, visible
 from manager.render.pool import Renderer
 from manager.render.requests import query_problem
 from policy.plan.hints import Finding, copy_finding, query_finding
-from policy.ssa.payload import digest_of
 from policy.tenancy import Tenancy, TenantSource, Unit, check_reference
 
 
@@ -36,25 +35,6 @@ class Source:
 
 Reads = dict[Source, "asyncio.Task[list[Manifest]]"]
 """The sources that have been read, or are being read."""
-
-
-@dataclass(frozen=True, slots=True)
-class Pinned:
-    """The inputs that a rollout distributes. A plan that is made from other inputs would bypass the waves."""
-
-    digests: dict[Source | None, str] = field(default_factory=dict)  # None stands for the parent
-    reads: Reads = field(default_factory=dict)  # shared by the plans of one reconcile
-
-    async def admits(self, parent: Parent, sources: Iterable[Source]) -> bool:
-        """Whether the parent and these sources are as they were pinned. A source is pinned when it is first read."""
-        annotations = {key: value for key, value in parent.annotations.items() if not key.startswith(f"{GROUP}/")}
-        found: dict[Source | None, str] = {None: digest_of([parent.uid, parent.generation, parent.labels, annotations])}
-        for source in list(sources):
-            try:
-                found[source] = digest_of(list(map(visible, await self.reads[source])))
-            except Problem as problem:
-                found[source] = problem.reason
-        return all(self.digests.setdefault(source, digest) == digest for source, digest in found.items())
 
 
 @dataclass(slots=True)

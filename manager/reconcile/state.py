@@ -1,10 +1,10 @@
 """What a replica keeps in process memory about one parent. Everything that must survive a restart is in the inventory."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 from itertools import chain
-from typing import Any
+from typing import Any, TypeVar
 
 from apis.intent import Identity
 from apis.kind import Parent
@@ -14,8 +14,9 @@ from apis.record import SHARED, Record
 from manager.reconcile.inventory import Inventory
 from manager.reconcile.packed import packed
 from manager.reconcile.plan_context import UnitProblem
+from manager.reconcile.planner import Proposal
 from manager.reconcile.rendered import RenderedInstance
-from manager.reconcile.sources import Pinned, Source
+from manager.reconcile.sources import Source
 from manager.reconcile.survey import Survey
 from policy.plan.backoff import FIGHT_CAP, FIGHT_WINDOW
 from policy.plan.decide import Decision, Verb
@@ -35,6 +36,8 @@ TIMER_SLACK = 0.01
 """Seconds by which a timer may fire early."""
 
 MINUTE = 60.0
+
+T = TypeVar("T")
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -60,7 +63,7 @@ class AllExcept(Set[Key]):
 
 @dataclass(frozen=True, slots=True)
 class LastPlan:
-    """What the most recent plans of a parent showed. A reconcile replaces the whole value."""
+    """What the most recent plans of a parent showed. Only `ParentState.note` replaces it."""
 
     problems: Mapping[str, tuple[UnitProblem, ...]] = field(default_factory=dict)  # by unit
     sources: Mapping[Source, frozenset[str]] = field(default_factory=dict)  # what was read, and for which units
@@ -175,13 +178,6 @@ class ParentState:
         self.parent = packed(self.parent, cached)
         self.inventory.pack(self.parent)
         self.in_flight.clear()  # it is empty, but has kept its memory
-        if self.pinned is not None:
-            self.pinned.reads.clear()
-
-    @property
-    def pinned(self) -> Pinned | None:
-        """The inputs that every plan must use, if the parent has a rollout."""
-        return self.rollout.survey.pinned if self.rollout else None
 
     @property
     def shared(self) -> bool:
@@ -192,6 +188,33 @@ class ParentState:
     def has_duplicate(self) -> bool:
         """Whether a target is rendered in two different ways. Only one plan of all units shows whether that is resolved."""
         return any(self.records.with_reason(Reason.DUPLICATE_TARGET))
+
+    def note(self, **found: Any) -> None:
+        """Set these fields of the last plan."""
+        self.last_plan = replace(self.last_plan, **found)
+
+    def accept(self, proposal: Proposal, units: frozenset[str] | None) -> None:
+        """Merge the proposal for these units, or for all, into the last plan."""
+        last, records, selection = self.last_plan, self.records, proposal.selection
+        selected = frozenset(selection.units if units is None else (unit for unit in units if unit in selection.units))
+        kept, planned = (LastPlan(), selected.union(last.instances)) if units is None else (last, units)
+        problems = _without(kept.problems, planned)
+        for each in proposal.problems:
+            problems[each.unit] = (*problems.get(each.unit, ()), each)
+        untouched = records.of(proposal.frozen | {SHARED}) if proposal.frozen else ()
+        unwanted = frozenset(records) if units is None else self.leaving.union(records.of(units))
+        self.note(
+            problems=problems,
+            sources={**kept.sources, **{one: _with(kept.sources.get(one), of) for one, of in proposal.sources.items()}},
+            wanted=AllExcept(records, unwanted.difference(proposal.wanted, proposal.noted, untouched)),
+            instances=_without(last.instances, planned - proposal.frozen) | dict(proposal.instances),
+            units=_with(kept.units - left if kept.units and (left := planned - selected) else kept.units, selected),
+            tenants=selection.tenants,
+            identity=proposal.identity,
+            hints=proposal.hints,
+            findings=_without(kept.findings, planned) | dict(proposal.findings),
+        )
+        self.put_all(proposal.noted)
 
     def use(self, parent: Parent) -> None:
         """Continue with this version of the parent."""
@@ -243,3 +266,15 @@ def ready_of(parent: Parent) -> tuple[str, str]:
     """Status and message of the stored Ready condition, so that a restart does not repeat its Event."""
     found = (each for each in parent.status.get("conditions") or () if each["type"] == "Ready")
     return next(((each["status"], each["message"]) for each in found), ("", ""))
+
+
+def _without(by_unit: Mapping[str, T], units: Iterable[str]) -> dict[str, T]:
+    rest = dict(by_unit)
+    for unit in units:
+        rest.pop(unit, None)
+    return rest
+
+
+def _with(known: frozenset[str] | None, units: frozenset[str]) -> frozenset[str]:
+    """The union. It is `known` itself if nothing is new, which spares the triggers a comparison."""
+    return units if known is None else known if units <= known else known | units

@@ -1,10 +1,18 @@
 """Decides how many units of a large parent are planned at a time, and whether their plan is independent of the other units."""
 
+from collections.abc import Mapping
+from dataclasses import replace
+
 from apis.intent import Intent, ScopeKind
+from apis.meta import Key
+from apis.reasons import Reason
+from apis.record import SHARED
 from policy.inventory import Layout, ShardBy
 from policy.plan.decide import Decision
 from policy.plan.order import Plan
+from policy.plan.prune_budget import LimitedPlan
 from policy.record_index import RecordIndex
+from policy.ssa.payload import Desired
 
 BATCH = 500
 """Targets that are planned at a time."""
@@ -40,3 +48,31 @@ def adds_target(decision: Decision) -> bool:
     """Whether a decision may raise the number of targets, on which the delete budget is based."""
     item = decision.item
     return decision.writes and item.desired is not None and (item.record is None or not item.record.uid)
+
+
+def as_shared(desired: dict[Key, Desired], records: RecordIndex, frozen: frozenset[str], *, whole: bool) -> dict[Key, Desired]:
+    """Label a target as shared if a unit has it too that is not rendered now: a frozen one, or one outside a partial plan."""
+    if whole and not frozen:
+        return desired
+    others = frozen | {SHARED}
+    both = ((key, target, records[key]) for key, target in desired.items() if key in records and records[key].unit in others)
+    return desired | {
+        key: replace(target, unit=SHARED, tenant=target.tenant if target.tenant == record.tenant else "")
+        for key, target, record in both
+    }
+
+
+def concerns_others(desired: Mapping[Key, Desired], records: RecordIndex, units: frozenset[str] | None) -> bool:
+    """Whether these units render a target of another unit, or do not render each shared target as it was applied."""
+    if units is None:
+        return False
+    shared = {key: (one.digest, one.policy.kept) for key, one in desired.items() if one.unit == SHARED}
+    if SHARED in units or shared != {key: (records[key].payload, records[key].policy) for key in records.of((SHARED,))}:
+        return True
+    return any(records[key].unit not in units for key in desired if key in records and key not in shared)
+
+
+def concerns_budget(limited: LimitedPlan, records: RecordIndex, units: frozenset[str]) -> bool:
+    """Whether the removals of these units may change the set of blocked removals. Only a full reconcile sees the whole set."""
+    blocked = {record.unit for record in records.with_reason(Reason.PRUNE_BLOCKED)}
+    return bool(limited.records or blocked & units or (blocked and limited.plan.removals))

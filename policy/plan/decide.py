@@ -35,7 +35,7 @@ from apis.meta import Key, Manifest
 from apis.problems import Problem
 from apis.reasons import Reason
 from apis.record import Record
-from apis.stakater.marks import DELETION_POLICY
+from apis.stakater.marks import DELETION_POLICY, OUTPUT_FINALIZER
 from policy.kube.cluster_objects import belongs_to_cluster
 from policy.ssa.dropped import has_dropped_keys
 from policy.ssa.origin import Origin
@@ -79,26 +79,39 @@ TRIED = frozenset({Reason.FIELD_TAKEN, Reason.CONTROLLER_TAKEN})
 
 @dataclass(frozen=True, slots=True)
 class Owner:
-    """The parent that a decision is made for: its field manager, its UID and its ServiceAccount ("namespace/name").
-
-    `temporary`: targets that the parent created are deleted when it ends, unless a successor has joined them. `itself`: the
-    controller uses its own permissions, only to revoke targets when the ServiceAccount no longer can. `finalizer` is set on each
-    target until the target is removed. `final`: a target that counts as done may never be reconciled again. With a
-    `title` (`<Kind>/<namespace>/<name>`), the parent writes the origin annotation, and takes over restored targets unless it is
-    `temporary`.
-    """
+    """The parent that a decision is made for: its field manager, its UID and its ServiceAccount ("namespace/name")."""
 
     manager: str
     parent: str
     account: str
-    temporary: bool = False
-    itself: bool = False
-    finalizer: str = ""
-    final: bool = False
-    title: str = ""
+    temporary: bool = False  # the targets that it created are deleted when it ends, unless a successor has joined them
+    itself: bool = False  # the controller uses its own permissions, to revoke targets when the ServiceAccount no longer can
+    finalizer: str = ""  # it is on each target until the target is removed
+    final: bool = False  # a target that counts as done may never be reconciled again
+    title: str = ""  # `<Kind>/<namespace>/<name>`, if the parent writes the origin annotation
     controller_namespace: str = ""
     blocks: frozenset[Key] = frozenset()  # the objects whose deletion waits for that of the parent
     predecessor: Predecessor | None = None  # the Capsule replication whose targets the parent takes over
+
+    @property
+    def library(self) -> bool:
+        """Whether it is an owner of the Python library, which has no watches and knows no other parents."""
+        return is_library(self.manager)
+
+    @property
+    def restores(self) -> bool:
+        """Whether it takes over the targets that a restore from a backup brings back."""
+        return bool(self.title) and not self.temporary
+
+    @property
+    def recreates(self) -> bool:
+        """Whether its kind has `policy.recreate`."""
+        return self.restores or self.library
+
+    @property
+    def prunes_as_v2(self) -> bool:
+        """Whether Template Operator's v2 API defines its pruning: an annotation keeps a target, and no finalizer is awaited."""
+        return self.finalizer == OUTPUT_FINALIZER
 
 
 @dataclass(frozen=True, slots=True)
@@ -235,7 +248,7 @@ def _origin_differs(mine: Holding, desired: Desired, owner: Owner) -> bool:
     A permit's policy never changes, and an upgrade does not rewrite the targets of an Active permit. The orphan annotation of a
     library's owner counts as part of the origin.
     """
-    stated = not owner.title or owner.temporary or mine.protection == desired.policy.protection
+    stated = not owner.restores or mine.protection == desired.policy.protection
     return not stated or mine.orphans != desired.states_orphan
 
 
@@ -275,14 +288,14 @@ def _let_go(item: Item, owner: Owner) -> Decision:
 def after_delete(item: Item, owner: Owner) -> Decision:
     """The decision for a target that was deleted and still exists. A v2 instance does not wait for other finalizers."""
     others = item.live is not None and any(name != owner.finalizer for name in item.live.finalizers)
-    done = bool(owner.finalizer) and others and item.desired is None
+    done = owner.prunes_as_v2 and others and item.desired is None
     return Decision(item, Verb.SKIP, Reason.DELETING if done else Reason.TERMINATING, _WAITING)
 
 
 def _prune(item: Item, live: Live, owner: Owner) -> Decision:
     """Choose how to prune a managed object. A delete is pinned to this version, so it cannot miss a new annotation."""
     created, record = _created(item, owner), item.record
-    retention = live.retention if owner.finalizer else Retention.DELETE
+    retention = live.retention if owner.prunes_as_v2 else Retention.DELETE
     if retention is Retention.INVALID:
         return Decision(item, Verb.ORPHAN, Reason.INVALID_DELETION_POLICY, UNKNOWN_POLICY, created=created)
     if retention is Retention.KEEP or (record is not None and record.policy.deletion == Deletion.ORPHAN):
@@ -304,7 +317,7 @@ def _lingers(live: Live, owner: Owner) -> bool:
 
 def _given_away(live: Live, owner: Owner) -> bool:
     """Whether a v2 target has lost both its finalizer and its proof of ownership. It must then not be deleted."""
-    return bool(owner.finalizer) and owner.finalizer not in live.finalizers and live.held_by(owner.manager) is None
+    return owner.prunes_as_v2 and owner.finalizer not in live.finalizers and live.held_by(owner.manager) is None
 
 
 def _taken_over(item: Item, owner: Owner) -> bool:
@@ -328,10 +341,10 @@ def _restored(item: Item, owner: Owner) -> Origin | None:
     Two parents cannot have one title at the same time, so an origin with another UID is that of a deleted predecessor.
     """
     live, record = item.live, item.record
-    if live is None or not live.origins or not owner.title or owner.temporary or live.held_by(owner.manager) is not None:
+    if live is None or not live.origins or not owner.restores or live.held_by(owner.manager) is not None:
         return None
     # The controller's sweep removes the metadata of a predecessor whose status was restored, but not that of a library's owner.
-    if record is not None and record.uid == live.uid and not is_library(owner.manager):
+    if record is not None and record.uid == live.uid and not owner.library:
         return None
     house, user = owner.manager.rpartition("/")[0], f"system:serviceaccount:{owner.account.replace('/', ':')}"
     others = {hold.parent for hold in live.holdings if hold in item.held or hold.house != house}

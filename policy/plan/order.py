@@ -52,6 +52,10 @@ class Plan:
         """The decisions that write to a target."""
         return tuple(decision for decision in self.decisions if decision.writes)
 
+    def having(self, decisions: Iterable[Decision]) -> "Plan":
+        """The plan with these decisions instead of its own."""
+        return replace(self, decisions=tuple(decisions))
+
 
 def in_apply_order(decisions: Iterable[Decision], *, temporary: bool = False) -> tuple[Decision, ...]:
     """Sort applies by rank, followed by prunes in reverse rank order. Ties are sorted by key, so the order is deterministic.

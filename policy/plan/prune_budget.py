@@ -2,7 +2,9 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from datetime import datetime
 
+from apis.kind import Parent
 from apis.meta import CONFIRM_PRUNE, Key
 from apis.reasons import Reason
 from apis.record import Record
@@ -104,3 +106,13 @@ def is_blocked(record: Record | None) -> bool:
 def _what(removal: Decision) -> tuple[str, ...]:
     """Include the UID, so that an object that is recreated with the same name needs a new confirmation."""
     return (*removal.key, removal.item.live.uid if removal.item.live else "")
+
+
+def within_budget(
+    plan: Plan, parent: Parent, records: Mapping[Key, Record], recent: Sequence[Pruned], now: datetime
+) -> LimitedPlan:
+    """`limit` with the confirmation of this parent, if its kind has a budget."""
+    if not parent.kind.prune_budget:
+        return LimitedPlan(plan)
+    confirmed, expired = parent.annotations.get(CONFIRM_PRUNE, ""), parent.status.get("expiredConfirmation", "")
+    return limit(plan, records, recent=recent, confirmed=confirmed, expired=expired, now=now.timestamp())

@@ -8,7 +8,7 @@ from apis.reasons import Reason
 from apis.record import Record
 from policy.kube.conditions import cut
 from policy.plan.decide import TRIED, Decision, Owner, Verb, conflict_basis
-from policy.ssa.ownership import Live, is_library
+from policy.ssa.ownership import Live
 from policy.ssa.payload import Desired
 
 MESSAGE_LIMIT = 1024
@@ -75,7 +75,7 @@ def _let_go(decision: Decision, owner: Owner) -> Record | None:
     if decision.reason == Reason.UNRESOLVED:
         if _never_created(record, reading := decision.item.condition):
             return None
-        if isinstance(reading, Problem) and is_library(owner.manager):  # no other signal shows that the pruning waits
+        if isinstance(reading, Problem) and owner.library:  # no other signal shows that the pruning waits
             hint = f"; {DELETED_NAMESPACE}" if isinstance(reading, Forbidden) and record.ref.namespace else ""
             return replace(record, ok=False, reason=reading.reason, message=_cut(f"{reading}{hint}"))
         return record
@@ -106,7 +106,7 @@ def _kept(decision: Decision, desired: Desired, owner: Owner) -> Record | None:
     match decision.reason:
         case Reason.UNCHANGED:
             return replace(placed, policy=policy, ok=True, reason=Reason.SUCCEEDED, message="", seen="", pending=False)
-        case Reason.CONDITION_NOT_MET if is_library(owner.manager) and _has_applied(record, desired, live):
+        case Reason.CONDITION_NOT_MET if owner.library and _has_applied(record, desired, live):
             return replace(placed, policy=policy)  # after `object == null` has created it, the next call writes no status
         case Reason.CONDITION_NOT_MET:
             mine = live.held_by(owner.manager) if live is not None else None

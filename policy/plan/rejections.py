@@ -9,7 +9,7 @@ from policy.kube.cluster_objects import belongs_to_cluster
 from policy.plan.decide import Decision, Owner
 from policy.ssa.entries import UNKNOWN, below, entries_of, field_set, granted, is_own, own_entry, pinned, replacing, revoked
 from policy.ssa.fields import at, steps
-from policy.ssa.ownership import entry_of, is_item, is_library
+from policy.ssa.ownership import entry_of, is_item
 
 
 def leftovers(decision: Decision, problem: Rejected) -> frozenset[str]:
@@ -61,12 +61,7 @@ def may_recreate(decision: Decision, owner: Owner) -> bool:
     """Whether `policy.recreate` can apply: the parent created the object, and neither another parent nor the cluster needs it."""
     item = decision.item
     shared = bool(item.held) or belongs_to_cluster(item.key, owner.controller_namespace)
-    return _can_recreate(owner) and item.live is not None and decision.created and not shared
-
-
-def _can_recreate(owner: Owner) -> bool:
-    """Whether the kind of parent has `policy.recreate`."""
-    return (bool(owner.title) and not owner.temporary) or is_library(owner.manager)
+    return owner.recreates and item.live is not None and decision.created and not shared
 
 
 def recreates(decision: Decision, owner: Owner, problem: Rejected) -> bool:
@@ -84,7 +79,7 @@ def with_remedy(decision: Decision, owner: Owner, problem: Rejected) -> Rejected
         remedy = ", or set policy.recreate: true to delete and create it"
     elif desired.policy.protect or decision.item.held:
         remedy = "; policy.recreate applies only to an object that this parent created and manages alone"
-        remedy = remedy if _can_recreate(owner) else ""
+        remedy = remedy if owner.recreates else ""
     else:
         remedy = ", or delete the object, and Copyhold creates it again"
     return Rejected(f"{problem}{remedy}", problem.fields, immutable=True)

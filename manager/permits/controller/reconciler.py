@@ -8,7 +8,7 @@ Revoking needs no template, source or audit trail.
 """
 
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from datetime import datetime
 
 from apis.copyhold.permitstatus import Phase
@@ -197,7 +197,7 @@ class _Reconcile:
     async def _made(self, made: PrepareOutcome, now: datetime) -> bool:
         # The time that its approval says, however long the trial took: the trail proves approvals by it.
         await self._write(made.status, made.step, at=now)
-        self.state.last_plan = replace(self.state.last_plan, sources=dict.fromkeys(made.sources, ALL_UNITS))
+        self.state.note(sources=dict.fromkeys(made.sources, ALL_UNITS))
         if made.problem is not None:
             pause = retry_delay(made.problem, self.state.retries.failed(WHOLE))
             self.result.requeue_after(WHOLE, PREPARE_RETRY_DELAY if pause is None else pause)

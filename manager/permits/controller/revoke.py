@@ -19,7 +19,7 @@ from manager.reconcile.apply import Save, prune_all, settle_outcome
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.executor import ExecuteOptions, execute_one
 from manager.reconcile.live import read_metadata, resource_of
-from manager.reconcile.planner import with_successor
+from manager.reconcile.observe import with_successor
 from manager.reconcile.state import WHOLE, ParentState
 from policy.plan.decide import Item, Owner, decide
 from policy.plan.order import RBAC

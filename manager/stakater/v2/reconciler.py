@@ -36,7 +36,7 @@ from manager.reconcile.finalize import give_up_without_account
 from manager.reconcile.inventory import without_inventory
 from manager.reconcile.planner import Proposal
 from manager.reconcile.rendered import RenderedInstance
-from manager.reconcile.state import ALL_UNITS, WHOLE, LastPlan, ParentState
+from manager.reconcile.state import ALL_UNITS, WHOLE, ParentState
 from manager.stakater.library import library, unenforced
 from manager.stakater.v2.dryrun import DryRunVerdict, dry_run
 from manager.stakater.v2.outputs import OutputValues, discover, parameters_of, read_outputs
@@ -109,7 +109,7 @@ class _Reconcile:
 
     def _take_in(self, proposal: Proposal) -> None:
         """Replace the last plan. The records stay unchanged, because a failed rendering must not change them."""
-        self.state.last_plan = LastPlan(
+        self.state.note(
             problems={self.state.parent.namespace: proposal.problems} if proposal.problems else {},
             sources=proposal.sources,
             units=frozenset(proposal.selection.units),
@@ -265,8 +265,7 @@ class _Reconcile:
         shown = resolved_parameters(made) if made is not None else ()
         parameters = parameters_of(made, self.state.parent, shown, frozen=frozen)
         back = await read_outputs(self.ctx, self.state, template, parameters)
-        last = self.state.last_plan
-        self.state.last_plan = replace(last, sources={**last.sources, **dict.fromkeys(back.sources, ALL_UNITS)})
+        self.state.note(sources={**self.state.last_plan.sources, **dict.fromkeys(back.sources, ALL_UNITS)})
         return back
 
     def _undisposed(self, keys: Iterable[Key]) -> Mapping[Key, str]:

@@ -1,0 +1,201 @@
+"""The stage "observe": finds the live object of each rendered or recorded target, and evaluates its condition."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from datetime import datetime
+from functools import partial
+
+from apis.intent import Deletion, Intent, ScopeKind
+from apis.kind import EVERY, Parent, parents
+from apis.meta import Key, Manifest
+from apis.problems import Forbidden, Problem
+from apis.reasons import Reason
+from apis.record import SHARED, Record
+from manager.kube.interfaces import Actor
+from manager.pacing import gathered, paced
+from manager.reconcile.desired import Rendering
+from manager.reconcile.live import LiveReader, resource_of
+from manager.reconcile.plan_context import PlanContext, PlanRequest
+from manager.reconcile.sources import Inputs
+from policy.plan.decide import Item
+from policy.plan.former_hooks import sparing_hooks
+from policy.plan.succession import extends, succeeds
+from policy.record_index import RecordIndex
+from policy.ssa.ownership import Live, observe
+from policy.ssa.payload import Desired
+from policy.tenancy import WITH_TENANTS, lacks_tenant, terminating
+
+
+async def observe_targets(
+    plan_ctx: PlanContext, inputs: Inputs, rendering: Rendering, records: RecordIndex, request: PlanRequest
+) -> list[Item]:
+    """One item for each target of the requested units."""
+    parent, live_reader = inputs.parent, _live_reader(plan_ctx, inputs.parent, inputs.actor)
+    desired = [target for key, target in rendering.desired.items() if request.only is None or key in request.only]
+    staying = await _staying(plan_ctx, live_reader, parent, desired, records, request)
+    hooks = [hook for instance in rendering.instances.values() for hook in instance.hooks]
+    keys = records.of(None if request.frozen else request.units)
+    unrendered = [records[key] for key in keys if key not in rendering.desired and key not in rendering.noted]
+    known = partial(_is_known, rendering, inputs.intent, plan_ctx)
+    leaving = (sparing_hooks(record, hooks) for record in unrendered if _looked_at(record, request, plan_ctx))
+    return staying + await gathered(_leaving(live_reader, parent, one, known=known(one), request=request) for one in leaving)
+
+
+async def observe_records(
+    plan_ctx: PlanContext, parent: Parent, actor: Actor, records: Mapping[Key, Record], request: PlanRequest
+) -> list[Item]:
+    """One item for each requested record, as if nothing were rendered."""
+    live_reader = _live_reader(plan_ctx, parent, actor)
+    wanted = [record for key, record in records.items() if request.only is None or key in request.only]
+    items = await gathered(_leaving(live_reader, parent, record, known=True, request=request) for record in wanted)
+    return [await with_successor(plan_ctx, parent, item, request.now) for item in items] if parent.kind.gated else items
+
+
+def _is_known(rendering: Rendering, intent: Intent, plan_ctx: PlanContext, record: Record) -> bool:
+    """Whether the target is certainly no longer rendered. That is unknown after an error in its unit or in a Tenant."""
+    if plan_ctx.tenancy.unclear and intent.scope.kind in WITH_TENANTS:
+        return False
+    if intent.scope.kind == ScopeKind.ALL_NAMESPACES and lacks_tenant(plan_ctx.tenancy, record.unit):
+        return False
+    return not rendering.unknown if record.unit == SHARED else record.unit not in rendering.unknown
+
+
+def _looked_at(record: Record, request: PlanRequest, plan_ctx: PlanContext) -> bool:
+    if request.only is not None and record.key not in request.only:
+        return False
+    if request.frozen and record.unit in request.frozen | {SHARED}:
+        # A frozen target is left unchanged, unless its finalizer blocks the deletion of its namespace.
+        return terminating(plan_ctx.tenancy.namespaces.get(record.key.namespace))
+    return request.units is None or record.unit in request.units
+
+
+def _live_reader(plan_ctx: PlanContext, parent: Parent, actor: Actor) -> LiveReader:
+    kin = frozenset(f"{kind.field_manager}/{kind.kind.lower()}" for kind in parents(EVERY) if kind.kin == parent.kind.kin)
+    return LiveReader(
+        plan_ctx.reader, actor, plan_ctx.tenancy, plan_ctx.index, plan_ctx.exists, plan_ctx.created_by, kin, plan_ctx.optimistic
+    )
+
+
+async def _staying(
+    plan_ctx: PlanContext,
+    live_reader: LiveReader,
+    parent: Parent,
+    desired: Sequence[Desired],
+    records: Mapping[Key, Record],
+    request: PlanRequest,
+) -> list[Item]:
+    """One item for each desired target. Conditions are evaluated in one batch, on objects read as the ServiceAccount."""
+    conditional = [target for target in desired if target.policy.condition]
+    found = await gathered(_body(live_reader, target) for target in conditional)
+    bodies = dict(zip((target.key for target in conditional), found, strict=True))
+    asked = [(target.policy.condition or "", bodies[target.key]) for target in conditional]
+    readable = [(text, body) for text, body in asked if not isinstance(body, Problem)]
+    verdicts = iter(await plan_ctx.renderer.conditions(readable, request.now) if readable else [])
+    conditions: dict[Key, bool | Problem] = {}
+    for target in conditional:
+        body = bodies[target.key]
+        conditions[target.key] = body if isinstance(body, Problem) else _in_spec(next(verdicts), target)
+    at_once: dict[Key, Item] = {}
+    asked_for: list[Desired] = []
+    async for target in paced(desired):
+        item = None if (key := target.key) in bodies else _cached_item(live_reader, parent, target, records.get(key), request)
+        if item is None:
+            asked_for.append(target)
+        else:
+            at_once[key] = item
+    read = await gathered(
+        _item(live_reader, parent, target, records.get(target.key), conditions.get(target.key, True), bodies, request)
+        for target in asked_for
+    )
+    return [*at_once.values(), *(_continued(plan_ctx, parent, item) for item in read)]
+
+
+def _in_spec(verdict: bool | Problem, target: Desired) -> bool | Problem:
+    """Start the message of a failed condition with its place in the spec."""
+    if not isinstance(verdict, Problem):
+        return verdict
+    group = target.sources[0].partition("]")[0]
+    return verdict.reworded(f"{group}].policy.condition{', ' if verdict.message.startswith('line ') else ': '}{verdict}")
+
+
+def _continued(plan_ctx: PlanContext, parent: Parent, item: Item) -> Item:
+    """A follow-up permit joins the targets of its predecessor whatever their condition says, or they would be deleted."""
+    if item.condition is not False or item.desired is None or item.desired.policy.deletion == Deletion.ORPHAN:
+        return item
+    if not parent.kind.gated or item.live is None or item.live.held_by(parent.manager) is not None:
+        return item
+    others = (plan_ctx.parent_of(hold.parent) for hold in item.held)
+    return replace(item, condition=any(other is not None and extends(parent, other) for other in others))
+
+
+def _cached_item(
+    live_reader: LiveReader, parent: Parent, target: Desired, record: Record | None, request: PlanRequest
+) -> Item | None:
+    """The item of a target that needs no request. This is the common case, and avoids a task for each target."""
+    key = target.key
+    told, live = live_reader.cached(resource_of(target), key, record, fresh=key in request.fresh)
+    if not told or (live is not None and live.held_by(parent.manager) is None):
+        return None
+    held = live_reader.held(live, parent.manager)
+    return Item(key, target, live, record, held=held, namespace_terminating=live_reader.place_is_going(key))
+
+
+async def _body(live_reader: LiveReader, target: Desired) -> Manifest | Problem | None:
+    try:
+        return await live_reader.body(resource_of(target), target.key)
+    except Problem as problem:
+        explained = await live_reader.explain(problem)
+        return (
+            explained.reworded(f"{explained} (policy.condition reads the target)") if isinstance(problem, Forbidden) else problem
+        )
+
+
+async def _item(
+    live_reader: LiveReader,
+    parent: Parent,
+    target: Desired,
+    record: Record | None,
+    condition: bool | Problem,
+    bodies: Mapping[Key, Manifest | Problem | None],
+    request: PlanRequest,
+) -> Item:
+    live: Live | None = None
+    try:
+        if target.key not in bodies:
+            live = await live_reader.live(resource_of(target), target.key, record, fresh=target.key in request.fresh)
+        elif isinstance(body := bodies[target.key], dict):
+            live = observe(body)
+    except Problem as problem:
+        condition = await live_reader.explain(problem)
+    held = live_reader.held(live, parent.manager)
+    kin = live is not None and live.held_by(parent.manager) is None and await live_reader.is_kin(target, held)
+    going = live_reader.place_is_going(target.key)
+    return Item(target.key, target, live, record, condition, kin=kin, held=held, namespace_terminating=going)
+
+
+async def _leaving(live_reader: LiveReader, parent: Parent, record: Record, *, known: bool, request: PlanRequest) -> Item:
+    """The item of a target that is recorded but no longer rendered."""
+    live: Live | None = None
+    unit_problem: Problem | None = None
+    if known or parent.kind.target_finalizer:  # if another client deleted the target, its finalizer must be removed
+        try:
+            live = await live_reader.live(resource_of(record), record.key, record, fresh=record.key in request.fresh)
+        except Problem as problem:
+            known = known and problem.reason == Reason.KIND_UNKNOWN
+            unit_problem = await live_reader.explain(problem)
+    held = live_reader.held(live, parent.manager)
+    going = live_reader.place_is_going(record.key)
+    return Item(record.key, None, live, record, unit_problem or True, known=known, held=held, namespace_terminating=going)
+
+
+async def with_successor(plan_ctx: PlanContext, permit: Parent, item: Item, now: datetime) -> Item:
+    """Note whether another permit continues a target. A user can forge managedFields, so that permit's record must agree.
+
+    Two permits that end together may each see the other as Active. A release is pinned to the resourceVersion, so the second
+    release fails, and its permit deletes the target.
+    """
+    for hold in item.held:
+        other = plan_ctx.parent_of(hold.parent)
+        if other is not None and succeeds(other, permit, now) and await plan_ctx.created_by(hold.parent, item.key):
+            return replace(item, successor=True)
+    return item
