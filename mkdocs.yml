@@ -32,6 +32,7 @@ nav:
       - concepts/overview.md
       - concepts/parents.md
       - concepts/policies.md
+      - concepts/deletion.md
       - concepts/health.md
       - concepts/copies.md
       - concepts/permits.md

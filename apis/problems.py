@@ -5,6 +5,7 @@
     │   └── Rejected    the API server's validation refused the values of some fields
     ├── Blocked      another user must act: a change to the blocking object triggers a reconcile
     │   └── Forbidden   RBAC changes produce no event: retried after 1, 2, 4 ... 30 s
+    │       └── QuotaExceeded
     ├── Unavailable  transient: retried with backoff and jitter, or after the delay that the server requested
     └── Stale        transient: the object changed between the read and the write, so it is read and planned again
         ├── Conflict    another field manager owns fields with different values
@@ -64,6 +65,14 @@ class Forbidden(Blocked):
     def __init__(self, message: str, *, reason: Reason = Reason.FORBIDDEN, namespace_terminating: bool = False) -> None:
         super().__init__(reason, message)
         self.namespace_terminating = namespace_terminating
+
+
+class QuotaExceeded(Forbidden):
+    """A ResourceQuota refused the object. `amounts` has, for each exceeded resource: requested, used, and the limit."""
+
+    def __init__(self, message: str, amounts: Mapping[str, tuple[str, str, str]]) -> None:
+        super().__init__(message)
+        self.amounts = amounts
 
 
 class Unavailable(Problem):

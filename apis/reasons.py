@@ -29,6 +29,10 @@ class Reason(StrEnum):
     CLUSTER_OBJECT = "ClusterObject"  # the cluster or Copyhold needs the object, so it is released instead of deleted
     UNHEALTHY = "Unhealthy"  # the target is applied, and its status reports a failure
     ROLLOUT_PENDING = "RolloutPending"  # the change of the target waits for a later wave
+    REPLACEMENT_PENDING = "ReplacementPending"  # the removal waits for a new or changed target
+    HANDOVER_PENDING = "HandoverPending"  # the deletion waits, because another parent renders the target
+    ORPHAN_UNMATCHED = "OrphanUnmatched"  # the removal waits, because the target's group may have changed to Orphan
+    RECREATE_BLOCKED = "RecreateBlocked"  # `policy.recreate` could lose data, and needs a confirmation
 
     # Failures, ordered by who must act.
     INVALID = "Invalid"
@@ -120,6 +124,9 @@ class Reason(StrEnum):
     STATUS_NOT_WRITTEN = "StatusNotWritten"  # the API server refused the status or the inventory
     TARGETS_LEFT_BEHIND = "TargetsLeftBehind"  # the ServiceAccount was deleted before it could prune the targets
 
+
+KEPT = frozenset({Reason.REPLACEMENT_PENDING, Reason.HANDOVER_PENDING})
+"""Reasons for which a withdrawn target stays in place. They are no failure of that target."""
 
 AUTHOR = frozenset(
     {

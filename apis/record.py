@@ -1,13 +1,26 @@
 """The inventory record of a target. It is enough to prune the target without templates, context, CEL or discovery."""
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from typing import NamedTuple
 
-from apis.intent import Policy
+from apis.intent import Deletion, Policy
 from apis.meta import Key, Ref
 from apis.reasons import Reason
 
 SHARED = "*"
 """The unit of a target that several units render. Only a reconcile of all of them shows whether it is still desired."""
+
+
+class Change(NamedTuple):
+    """An unfinished change of a target: its new manifest is not Ready, or it is withdrawn and not pruned yet."""
+
+    number: int = 0  # of the plan that made the change (`policy.plan.changes`)
+    since: int = 0  # the number of its first change since it was Ready; 0 if it had failed without a change
+    payload: str = ""  # digest of the new manifest; "" if the target is withdrawn
+    replacement: str = ""  # the name of the target that replaces it
+    heirs: tuple[str, ...] = ()  # the UIDs of the parents that may take it over
+    offered: str = ""  # since when it waits for them
+    confirmed: str = ""  # the reason that a user's confirmation overrides
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,8 +46,17 @@ class Record:
     message: str = ""
     gone: str = ""  # when the removed object was first seen absent; it is read once more before the record is dropped
     generation: int = field(default=0, compare=False)  # of the object after this replica's last apply; it is not stored
+    change: Change | None = None
 
     @property
     def key(self) -> Key:
         """The identity of the target."""
         return self.ref.key
+
+    def orphaning(self) -> "Record":
+        """The record with `deletion: Orphan`."""
+        return (
+            self
+            if self.policy.deletion is Deletion.ORPHAN
+            else replace(self, policy=replace(self.policy, deletion=Deletion.ORPHAN))
+        )

@@ -217,8 +217,9 @@ class Manager:
         if service_account is not None and isinstance(self._cluster.client.endpoint.credentials, As):
             raise InvalidInput("service_account: the kubeconfig impersonates a user already: remove `as` from the kubeconfig")
 
-        def lower(namespace: str) -> tuple[intent.Group, ...]:
-            return tuple(_lower(group, index, namespace) for index, group in enumerate(given))
+        def lower(namespace: str, only_orphans: bool) -> tuple[intent.Group, ...]:
+            chosen = (pair for pair in enumerate(given) if not only_orphans or pair[1].policy.deletion == "Orphan")
+            return tuple(_lower(group, index, namespace) for index, group in chosen)
 
         return Call(self._cluster, self._schemas, given_owner(owner), lower, identity_of(service_account))
 

@@ -15,7 +15,7 @@ from base64 import b64decode, b64encode
 from binascii import Error as Base64Error
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from functools import cache
 from hashlib import sha256
@@ -33,7 +33,7 @@ from apis.intent import Creation, Deletion, Policy
 from apis.meta import Key, Manifest, Ref
 from apis.problems import Blocked
 from apis.reasons import Reason
-from apis.record import Record
+from apis.record import Change, Record
 from policy.election.membership import stable_hash
 from policy.record_index import RecordIndex
 
@@ -113,7 +113,16 @@ def _item(record: Record, limit: int) -> Manifest:
         "force": policy.force,
         "deletion": str(policy.deletion),
     }
-    return item
+    return item | {"change": _stored(record.change)} if record.change else item
+
+
+def _stored(change: Change) -> Manifest:
+    return _filled(**change._asdict() | {"heirs": list(change.heirs)})
+
+
+def _change(stored: Manifest) -> Change:
+    known = {name: stored[name] for name in Change._fields if name in stored}
+    return Change(**known | {"heirs": tuple(stored.get("heirs", ()))})
 
 
 def _record_of(item: Manifest) -> Record:
@@ -138,6 +147,7 @@ def _record_of(item: Manifest) -> Record:
         reason=_reason(status["reason"]),
         message=status.get("message", ""),
         gone=status.get("gone", ""),
+        change=_change(item["change"]) if "change" in item else None,
     )
 
 
@@ -306,7 +316,8 @@ def encode(name: str, number: int, records: Records) -> Shard:
         columns[TABLED - 1] = [message and cut(message, limit) for message in columns[TABLED - 1]]
         table = {text: at for at, text in enumerate(dict.fromkeys(chain.from_iterable(zip(*columns[:TABLED], strict=True))))}
         columns[:TABLED] = [*(list(map(table.__getitem__, column)) for column in columns[:TABLED]), list(map(_flags, ordered))]
-    raw = orjson.dumps({"format": FORMAT, "strings": list(table), "columns": columns})
+    changes = [(at, _stored(record.change)) for at, record in enumerate(ordered) if record.change]  # earlier releases ignore them
+    raw = orjson.dumps({"format": FORMAT, "strings": list(table), "columns": columns} | ({"changes": changes} if changes else {}))
     return Shard(name, number, len(ordered), _digest(raw), b64encode(compress(raw, LEVEL)).decode())
 
 
@@ -325,7 +336,9 @@ def decode(shard: Shard) -> dict[Key, Record]:
             raise unreadable(f"TargetRecord {shard.name} has format {body['format']!r}, which another version of Copyhold wrote")
         strings = body["strings"]
         records = [_record(row, strings) for row in zip(*body["columns"], strict=True)]
-    except (KeyError, TypeError, ValueError, IndexError) as error:
+        for at, change in body.get("changes", ()):
+            records[at] = replace(records[at], change=_change(change))
+    except (KeyError, TypeError, ValueError, IndexError, AttributeError) as error:
         raise unreadable(f"TargetRecord {shard.name} has rows that cannot be read ({type(error).__name__})") from error
     if len(records) != shard.count:
         raise unreadable(f"TargetRecord {shard.name} is damaged: it should have {shard.count} targets, but has {len(records)}")

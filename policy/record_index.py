@@ -4,7 +4,7 @@ from collections.abc import Hashable, Iterable, Iterator, Mapping, Set
 from typing import NamedTuple, TypeVar
 
 from apis.meta import Key
-from apis.reasons import Reason
+from apis.reasons import KEPT, Reason
 from apis.record import Record
 from policy.indexes import Tracked
 
@@ -27,12 +27,14 @@ class Tally(NamedTuple):
 class RecordIndex(Tracked[Key, Record]):
     """The records by key. The inventory drains the changed keys when it saves."""
 
-    __slots__ = ("counts", "elsewhere", "failed", "units")
+    __slots__ = ("counts", "elsewhere", "failed", "kept", "latest", "units")
 
     def __init__(self, entries: Mapping[Key, Record] | None = None) -> None:
         self.units: dict[str, dict[Key, None]] = {}  # the keys of each unit
         self.elsewhere: dict[str, dict[str, int]] = {}  # by namespace and unit: the targets outside their unit's namespace
         self.failed: dict[Key, Record] = {}  # the records that are not `ok`
+        self.kept: dict[Key, Record] = {}  # the records with a reason in KEPT
+        self.latest = 0  # no change of a record has had a higher number
         self.counts: dict[Tally, int] = {}
         super().__init__(entries)
 
@@ -66,6 +68,12 @@ class RecordIndex(Tracked[Key, Record]):
             _add(self.elsewhere.setdefault(key.namespace, {}), record.unit, step)
             if not self.elsewhere[key.namespace]:
                 del self.elsewhere[key.namespace]
+        if record.change is not None:
+            self.latest = max(self.latest, record.change.number)
+        if record.reason in KEPT and step > 0:
+            self.kept[key] = record
+        elif record.reason in KEPT:
+            del self.kept[key]
         if not record.ok and step > 0:
             self.failed[key] = record
         elif not record.ok:
@@ -81,9 +89,10 @@ class RecordIndex(Tracked[Key, Record]):
         return (self.units.keys() & namespaces).union(*(self.elsewhere[name] for name in self.elsewhere.keys() & namespaces))
 
     def with_reason(self, *reasons: Reason) -> Iterator[Record]:
-        """The records that have one of these reasons. It is fast for the reasons of failures."""
+        """The records that have one of these reasons. It is fast for the reasons of failures, and for those in KEPT."""
         found = [tally for tally in self.counts if tally.reason in reasons]
         records = self if any(tally.ok for tally in found) else self.failed if found else {}
+        records = self.kept if KEPT.issuperset(reasons) else records
         return (record for record in records.values() if record.reason in reasons)
 
 

@@ -59,7 +59,8 @@ class ResourcePolicy(Ruled):
     lists, keeps the other entries, and later removes only its own. A path consists of up to six field names."""
     recreate: Annotated[bool, Strict(), UNSTORED_DEFAULT] = False
     """Deletes a target and creates it again if a change concerns an immutable field. This applies only to objects that Copyhold
-    created, and only if the API server accepts the new object in a dry run. Defaults to false."""
+    created, and only if the API server accepts the new object in a dry run. It never applies with `deletion: Orphan`. An object
+    that may contain data needs a confirmation with the annotation `copyhold.dev/confirm-prune`. Defaults to false."""
     wait: Annotated[bool, Strict(), UNSTORED_DEFAULT] = False
     """Reports Ready only while the targets are healthy, such as a Deployment whose Pods are available, or a Job that is
     complete. Defaults to false. A permit template cannot use it."""

@@ -89,6 +89,15 @@ class ItemStatus(Ruled):
     """The ServiceAccount that was last used for the target, as `namespace/name`."""
 
 
+class ItemChange(Ruled):
+    """An unfinished change of the target. It tells Copyhold which removals wait for which applies."""
+
+    model_config = ConfigDict(extra="allow")
+
+    number: int | None = None
+    """Later changes have higher numbers."""
+
+
 class ProcessedItem(Ruled):
     """The inventory entry of one target."""
 
@@ -119,6 +128,8 @@ class ProcessedItem(Ruled):
     seen: str | None = None
     """The payload digest and resourceVersion at the last conflict. The apply is retried when they or `force` change. For a
     removal that exceeds the delete budget: the digest that confirms it."""
+    change: ItemChange | None = None
+    """Present while a new manifest is not Ready, or while a target that is no longer rendered is kept."""
     status: ItemStatus | None = None
     """The state of the target."""
 
@@ -183,6 +194,12 @@ class ResourceStatus(Status):
     """The removals of the last hour. They count against the delete budget, which blocks unexpectedly large removals."""
     expired_confirmation: str | None = None
     """The value of the annotation `copyhold.dev/confirm-prune` that has been used. It cannot confirm further removals."""
+    applied_spec: str | None = None
+    """A digest of the spec, if it has been Ready. A cordoned resource is Ready only with this spec."""
+    orphan_groups: str | None = None
+    """A digest of the groups with `deletion: Orphan`, once the inventory has that policy for all their targets."""
+    heirs: tuple[str, ...] | None = None
+    """The UIDs of the other resources that are expected to take over targets with the reason `HandoverPending`."""
     rollout: RolloutStatus | None = None
     """The progress of the latest rollout, if `spec.rollout` is set. With scope `Tenant`, it counts and lists Tenants."""
 

@@ -277,6 +277,16 @@ spec:
                       description: 'The payload digest and resourceVersion at the last conflict. The apply is retried when
                         they or `force` change. For a removal that exceeds the delete budget: the digest that confirms it.'
                       type: string
+                    change:
+                      description: Present while a new manifest is not Ready, or while a target that is no longer rendered
+                        is kept.
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        number:
+                          description: Later changes have higher numbers.
+                          type: integer
+                          format: int64
                     status:
                       description: The state of the target.
                       type: object
@@ -400,6 +410,18 @@ spec:
                 description: The value of the annotation `copyhold.dev/confirm-prune` that has been used. It cannot confirm
                   further removals.
                 type: string
+              appliedSpec:
+                description: A digest of the spec, if it has been Ready. A cordoned resource is Ready only with this spec.
+                type: string
+              orphanGroups:
+                description: 'A digest of the groups with `deletion: Orphan`, once the inventory has that policy for all their
+                  targets.'
+                type: string
+              heirs:
+                description: The UIDs of the other resources that are expected to take over targets with the reason `HandoverPending`.
+                type: array
+                items:
+                  type: string
               rollout:
                 description: The progress of the latest rollout, if `spec.rollout` is set. With scope `Tenant`, it counts
                   and lists Tenants.

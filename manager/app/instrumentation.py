@@ -64,7 +64,7 @@ def _share(state: ParentState) -> Share:
         label = "ready" if tally.ok else str(tally.reason)
         targets[kind, label] = targets.get((kind, label), 0) + count
         contested += count * (tally.reason == Reason.CONTESTED)
-        blocked += count * (tally.reason == Reason.PRUNE_BLOCKED)
+        blocked += count * (tally.reason in (Reason.PRUNE_BLOCKED, Reason.RECREATE_BLOCKED))
     said = state.ready
     share = Share({"Ready": said[0] == "True"} if said[0] else {}, targets, contested, blocked)
     if "rollout" not in state.parent.status:

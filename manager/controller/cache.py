@@ -87,6 +87,15 @@ class Cache:
             found |= self._by_home.find(world.members(name))
         return found
 
+    def reaching(self, namespaces: set[str]) -> list[Parent]:
+        """The parents that may have targets in these namespaces. "" stands for cluster-scoped targets."""
+        selecting = (self.parents[uid] for uid in self.selecting(namespaces, (), self.tenancy))
+        return [*selecting, *self._referring("cluster-scoped" if "" in namespaces else "any namespace")]
+
+    def awaiting(self, heir: Parent) -> Iterator[Parent]:
+        """The parents that keep targets for this one."""
+        return self._referring(("heir", heir.uid))
+
     def intent(self, parent: Parent) -> Intent | None:
         """The intent of a parent, or None if its spec is invalid. It is cached by generation; for a permit, by version."""
         return _cached(self._intents, parent, lambda intent: intent)
@@ -179,6 +188,11 @@ def _outline(intent: Intent) -> Intent:
 def _references(parent: Parent, intent: Intent | None) -> Iterator[Hashable]:
     yield (key := parent.ref.key)
     yield from (("dependsOn", key._replace(name=name)) for name in (intent.depends_on if intent else ()))
+    yield from (("heir", uid) for uid in parent.status.get("heirs") or ())
+    if intent is not None and not parent.kind.namespaced:
+        yield "cluster-scoped"
+        if intent.scope.kind in (ScopeKind.NONE, ScopeKind.TENANT):
+            yield "any namespace"
     if template := parent.template:
         yield template.key
     if parent.kind.gated:

@@ -25,7 +25,7 @@ from manager.controller.triggers import Listeners, Triggers
 from manager.election.elector import Elector
 from manager.kube.interfaces import Cluster
 from manager.pacing import paced
-from manager.reconcile.apply import patch_finalizer, prune_all, retry_delay
+from manager.reconcile.apply import patch_finalizer, retry_delay
 from manager.reconcile.context import Clock, Observer, ReconcileContext, Reconciler, Result
 from manager.reconcile.finalize import prune_unguarded
 from manager.reconcile.halted import report_halt
@@ -35,6 +35,7 @@ from manager.reconcile.inventory import Inventory
 from manager.reconcile.live import resource_of
 from manager.reconcile.packed import unpacked
 from manager.reconcile.plan_context import InstanceSource
+from manager.reconcile.prune import prune_all
 from manager.reconcile.recover import recover
 from manager.reconcile.state import WHOLE, ParentState, pruned_of, ready_of
 from manager.render.coercion import Schemas

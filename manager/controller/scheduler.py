@@ -4,15 +4,15 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 
 from apis.kind import Parent
-from apis.meta import Key, older
+from apis.meta import older
 from apis.reasons import Reason
 from manager.controller.informers import Informers
+from manager.controller.inventories import Inventories
 from manager.controller.triggers import Triggers
 from manager.election.elector import Elector
 from manager.kube.interfaces import Cluster, Resource
 from manager.reconcile.context import Observer
 from manager.reconcile.executor import Outcome
-from manager.reconcile.inventory import Inventory
 from manager.reconcile.plan_context import Dependencies, InstanceSource, PlanContext
 from manager.reconcile.planner import Proposal
 from manager.reconcile.sources import Source
@@ -41,10 +41,17 @@ class ReplicaScheduler:
             if parent is not None:
                 self.observer.event(parent, "Normal", Reason.SOURCE_MISSING, text)
 
-        cache = self.triggers.cache
-        known = cache.tenancy, self.accounts, self.triggers.index, cache.exists, self._created_by
+        cache, others = self.triggers.cache, Inventories(self.cluster, self.triggers.cache, self.triggers.states)
         return PlanContext(
-            self.cluster, self.renderer, self.schemas, *known, note=note, instances=self.instances, parent_of=self._parent_of
+            *(self.cluster, self.renderer, self.schemas, cache.tenancy, self.accounts, self.triggers.index),
+            exists=cache.exists,
+            created_by=others.created_by,
+            note=note,
+            instances=self.instances,
+            parent_of=self._parent_of,
+            reaching=cache.reaching,
+            records_of=others.of,
+            check_create=self.cluster.check_create,
         )
 
     def _parent_of(self, uid: str) -> Parent | None:
@@ -52,14 +59,6 @@ class ReplicaScheduler:
         parent, state = self.triggers.cache.parents.get(uid), self.triggers.states.get(uid)
         outdated = parent is not None and state is not None and older(parent.resource_version, state.parent.resource_version)
         return state.parent if state is not None and outdated else parent
-
-    async def _created_by(self, uid: str, key: Key) -> bool:
-        """Whether a parent has recorded that it created a target. Another replica may be reconciling that parent."""
-        parent, state = self.triggers.cache.parents.get(uid), self.triggers.states.get(uid)
-        if parent is None:
-            return False
-        record = (state or await Inventory.load(self.cluster, parent)).records.get(key)
-        return record is not None and (record.created or record.pending)
 
     def dependencies(self, parent: Parent) -> Dependencies:
         return self.triggers.cache.dependencies(parent)

@@ -20,7 +20,9 @@ from policy.indexes import Index, tracked
 from policy.ssa.ownership import Live
 from policy.tenancy import WITH_TENANTS, Tenancy, TenantSource, covers, in_scope, is_reserved, labels_of
 
-ANY_CHANGE_MATTERS = frozenset({Reason.FIELD_TAKEN, Reason.TERMINATING, Reason.CONDITION_NOT_MET, Reason.CONDITION_FAILED})
+ANY_CHANGE_MATTERS = frozenset(
+    {Reason.FIELD_TAKEN, Reason.TERMINATING, Reason.CONDITION_NOT_MET, Reason.CONDITION_FAILED, Reason.HANDOVER_PENDING}
+)
 """For a target with one of these reasons, any change matters, and not only a change of the owned fields."""
 
 ANYWHERE = "/"
@@ -73,6 +75,12 @@ class Triggers:
         """A parent was created or changed."""
         if visible_change(before, after):
             self.queue.add(after.uid)
+            self._awaiting(after)
+        if (heirs := after.status.get("heirs")) and (before is None or before.status != after.status):
+            # A new heir may have changed since it was asked, and nothing has reported that to this parent.
+            new = before is None or before.status.get("heirs") != heirs
+            for uid in [*heirs, after.uid] if new else heirs:
+                self.queue.add(uid)
         if before is None or is_ready(before) != is_ready(after):
             self._dependents(after)
         if before is None or before.generation != after.generation:
@@ -83,6 +91,7 @@ class Triggers:
         """A parent was deleted: queue it, its dependents and its Template."""
         self.queue.add(parent.uid)
         self._dependents(parent)
+        self._awaiting(parent)
         self._referenced(self.cache.named(parent))
 
     def _referenced(self, named: frozenset[Key]) -> None:
@@ -95,6 +104,10 @@ class Triggers:
         if changed:
             for parent in self.cache.users(key):
                 self.queue.add(parent.uid)
+
+    def _awaiting(self, heir: Parent) -> None:
+        for other in self.cache.awaiting(heir):
+            self.queue.add(other.uid)
 
     def _dependents(self, parent: Parent) -> None:
         for other in self.cache.dependants(parent):

@@ -26,6 +26,7 @@ from manager.reconcile.ssa import actor_for, check_recreate, send_apply, stored_
 from policy.plan.decide import Decision, Owner, Verb, to_apply
 from policy.plan.rejections import claim, leftovers, recreates, with_remedy
 from policy.plan.write_options import PreparedApply, as_sole_owner, lacks_owner, looks, prepare_apply, reclaimed_entries, without
+from policy.ssa.agreement import disputed
 from policy.ssa.fields import step
 from policy.ssa.merge_lists import Lists
 from policy.ssa.payload import SERVER_SET, is_mark
@@ -128,7 +129,7 @@ class DryRun:
     async def _despite(self, problem: Rejected, decision: Decision, owner: Owner, before: Manifest) -> Preview:
         """The preview of a rejected apply for which the controller would clear the way. Raises if it would not."""
         if recreates(decision, owner, problem):
-            await check_recreate(self._cluster, owner, decision)
+            await check_recreate(self._cluster, owner, decision, problem)
             return replace(_simulated(decision, owner, before), recreated=True)
         if not claim(decision, owner, before, leftovers(decision, problem)):
             raise with_remedy(decision, owner, problem)
@@ -168,7 +169,7 @@ def _simulated(decision: Decision, owner: Owner, live: Manifest) -> Preview:
         writing = _writing(decision, owner, live)
     except Blocked as problem:
         return Preview(problem=problem)
-    taken = _taken(writing, live, owner)
+    taken = disputed(desired, _taken(writing, live, owner))
     if taken and not desired.policy.force:
         return Preview(taken=taken)
     return _compared(live, without(simulate_apply(live, writing.body, owner.manager), desired.nulls), taken)

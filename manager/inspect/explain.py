@@ -20,8 +20,7 @@ from manager.inspect.plan import Inventories, Planner, acting, gather, plan_cont
 from manager.inspect.source_map import SourceLocation, locate
 from manager.kube.interfaces import ClusterReader, Resource
 from manager.kube.restmapper import the_one
-from manager.reconcile.plan_context import PlanRequest
-from manager.reconcile.planner import frozen_units
+from manager.reconcile.plan_context import PlanRequest, frozen_units
 from policy.ssa.fields import Holder, Path, at, holders, steps
 from policy.ssa.masking import mask_targets
 from policy.ssa.ownership import Holding, field_manager, is_library, library_title, observe

@@ -4,7 +4,6 @@ import asyncio
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
-from typing import cast
 
 from apis import capsule
 from apis.copyhold.tenant import KIND as TENANT
@@ -15,14 +14,15 @@ from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from apis.record import Record
 from manager.controller.cache import Cache
+from manager.controller.inventories import Inventories as Inventories
 from manager.dryrun.folder import is_unapplied
 from manager.dryrun.preview import Previewer
 from manager.inspect.plan_report import PlannedTarget, PlanReport, PlanState
+from manager.inspect.prediction import Prediction
 from manager.inspect.unknown_fields import unknown_fields, unknown_template_fields
-from manager.kube.interfaces import Cluster, ClusterReader
+from manager.kube.interfaces import ClusterReader
 from manager.kube.resources import CAPSULE_TENANTS, NAMESPACES
 from manager.reconcile.index import TargetIndex
-from manager.reconcile.inventory import Inventory
 from manager.reconcile.plan_context import PlanContext, PlanRequest
 from manager.reconcile.planner import Proposal, budgeted, check_templates, plan_units, propose_nothing, propose_outside
 from manager.reconcile.reconciler import check_parent
@@ -37,7 +37,6 @@ from policy.account import Accounts, with_recorded
 from policy.plan.decide import Decision
 from policy.plan.hints import source_hints
 from policy.plan.rollout import Phase, Progress
-from policy.record_index import indexed
 from policy.stakater.v1deletion import leave
 from policy.tenancy import TenantSource, as_member, labels_of, why_unknown
 
@@ -152,28 +151,6 @@ def _example(ordered: Sequence[Parent]) -> str:
     return " or ".join(known) if known else "GlobalTenantResource/baseline (there are no parents)"
 
 
-class Inventories:
-    """The records of parents, each read once."""
-
-    def __init__(self, reader: ClusterReader, cache: Cache) -> None:
-        self._reader = reader
-        self._cache = cache
-        self._read: dict[str, Mapping[Key, Record]] = {}
-
-    async def of(self, parent: Parent) -> Mapping[Key, Record]:
-        """What is recorded. Raises Blocked (Unresolved), Unavailable."""
-        if parent.uid not in self._read:
-            # Loading only reads, so a ClusterReader is enough.
-            self._read[parent.uid] = (await Inventory.load(cast(Cluster, self._reader), parent)).records
-        return self._read[parent.uid]
-
-    async def created_by(self, uid: str, key: Key) -> bool:
-        """Whether the parent with this UID has recorded that it created this target."""
-        parent = self._cache.parents.get(uid)
-        record = (await self.of(parent)).get(key) if parent is not None else None
-        return record is not None and (record.created or record.pending)
-
-
 async def _report(planner: Planner, cache: Cache, inventory: Inventories, parent: Parent) -> PlanReport:
     notes, reads = list(unknown_fields(parent)), Reads()
     request = PlanRequest(planner.now, recent=pruned_of(parent))
@@ -182,27 +159,27 @@ async def _report(planner: Planner, cache: Cache, inventory: Inventories, parent
     except Problem as problem:
         return PlanReport(parent, PlanState.HELD, problem=problem, notes=tuple(notes))
     plan_ctx = plan_context(acting(planner, parent, records), cache, inventory, notes.append)
+    prediction = await Prediction.of(plan_ctx, parent, records, planner.now)
+    records = prediction.records
     try:
         if parent.deleting:
             nothing = _left(await propose_nothing(plan_ctx, parent, records, request), parent)
-            return await _build_report(planner, parent, PlanState.DELETING, nothing)
+            return await _build_report(planner, prediction, PlanState.DELETING, nothing)
         if parent.cordoned:
             return PlanReport(parent, PlanState.CORDONED, notes=("cordoned: nothing is applied or deleted",))
         notes += unknown_template_fields(parent, cache)
         await _check(plan_ctx, cache, parent, notes)
         intent = parent.intent()
-        proposal = budgeted(
-            await plan_units(plan_ctx, parent, intent, indexed(records), request, reads), parent, records, request
-        )
+        proposal = budgeted(await plan_units(plan_ctx, parent, intent, records, request, reads), parent, records, request)
     except Problem as problem:
         proposal = await propose_outside(plan_ctx, parent, records, request)
         if not proposal.plan.decisions:
             return PlanReport(parent, PlanState.HELD, problem=problem, notes=tuple(notes))
-        return replace(await _build_report(planner, parent, PlanState.HELD, proposal, notes), problem=problem)
+        return replace(await _build_report(planner, prediction, PlanState.HELD, proposal, notes), problem=problem)
     unreported = (each for found in proposal.findings.values() for each in found if not each.missing)  # those have a note
     notes += [*proposal.hints.unexpected, *proposal.hints.unmatched, *source_hints(unreported)]
     notes += [f"the objects in {unit} stay unchanged: the Template is not rendered again" for unit in sorted(proposal.frozen)]
-    report = await _build_report(planner, parent, PlanState.PLANNED, proposal, notes)
+    report = await _build_report(planner, prediction, PlanState.PLANNED, proposal, notes)
     return await _with_waves(report, Survey(intent, intent.rollout), proposal, reads) if intent.rollout else report
 
 
@@ -237,6 +214,9 @@ def plan_context(planner: Planner, cache: Cache, inventory: Inventories, note: C
         optimistic=False,
         note=note,
         instances=TemplateSource(cache.template, charts=planner.charts),
+        parent_of=cache.parents.get,
+        reaching=cache.reaching,
+        records_of=inventory.of,
     )
 
 
@@ -261,7 +241,7 @@ async def _check(plan_ctx: PlanContext, cache: Cache, parent: Parent, notes: lis
 
 
 async def _build_report(
-    planner: Planner, parent: Parent, standing: PlanState, proposal: Proposal, notes: Iterable[str] = ()
+    planner: Planner, prediction: Prediction, standing: PlanState, proposal: Proposal, notes: Iterable[str] = ()
 ) -> PlanReport:
     slots = asyncio.Semaphore(MAX_CONCURRENT_PREVIEWS)
     owner = proposal.plan.owner
@@ -273,9 +253,9 @@ async def _build_report(
         hidden = secretive or _is_secret(decision.key.group, decision.key.kind)
         return PlannedTarget(decision, preview.without_values() if hidden else preview)
 
-    targets = await asyncio.gather(*(look(decision) for decision in proposal.plan.decisions))
-    notes = tuple(dict.fromkeys(filter(None, (*notes, proposal.prune_message))))  # several units may have the same note
-    return PlanReport(parent, standing, owner.account, None, notes, proposal.problems, tuple(targets), secretive)
+    targets, delayed = await prediction.targets(proposal, look)
+    notes = tuple(dict.fromkeys(filter(None, (*notes, *delayed, proposal.prune_message))))  # several units may have the same note
+    return PlanReport(prediction.facts.parent, standing, owner.account, None, notes, proposal.problems, tuple(targets), secretive)
 
 
 def _is_secret(group: str, kind: str) -> bool:

@@ -13,12 +13,12 @@ from enum import StrEnum
 
 from apis.kind import Parent
 from apis.problems import Problem
-from apis.reasons import Reason
+from apis.reasons import KEPT, Reason
 from manager.dryrun.preview import Preview
 from manager.reconcile.plan_context import UnitProblem
 from policy.plan.decide import Decision, Verb
 
-QUIET = frozenset(
+QUIET = KEPT | frozenset(
     {Reason.ABSENT, Reason.CONDITION_NOT_MET, Reason.DELETING, Reason.REPLACED, Reason.TERMINATING, Reason.UNCHANGED}
 )
 """Reasons to skip that are no failure."""

@@ -11,7 +11,7 @@
 | 400, 405, 413; `request is too large` | Invalid |
 | 415 for an apply | Invalid(ApplyUnsupported) |
 | 403 because the kind's CRD is being deleted | Blocked(KindUnknown) |
-| 401, other 403 | Forbidden |
+| 401, other 403 | Forbidden; QuotaExceeded for a ResourceQuota |
 | 404 | Gone: the object, its namespace or its kind. The client confirms a missing kind by discovery |
 | 410; a resourceVersion that the server has not reached | Expired |
 | 429, 5xx and everything else | Unavailable |
@@ -37,6 +37,7 @@ from apis.problems import (
     Gone,
     Invalid,
     Problem,
+    QuotaExceeded,
     Rejected,
     Stale,
     Unavailable,
@@ -285,12 +286,18 @@ def _unprocessable(answer: _Answer) -> Problem:
 
 
 _KIND_GOES = "create not allowed while custom resource definition is terminating"
+_QUOTA = re.compile(r"is forbidden: exceeded quota: \S+, requested: (\S+), used: (\S+), limited: (\S+)$")
 
 
 def _forbidden(answer: _Answer) -> Problem:
     if answer.text.endswith(_KIND_GOES):
         why = "install the CustomResourceDefinition again after its deletion, or remove the target"
         return Blocked(Reason.KIND_UNKNOWN, f"{answer.message}: {why}")
+    if quota := _QUOTA.search(answer.text):
+        requested, used, limits = (dict(one.partition("=")[::2] for one in part.split(",")) for part in quota.groups())
+        return QuotaExceeded(
+            answer.message, {name: (requested[name], used.get(name, ""), limits.get(name, "")) for name in requested}
+        )
     return Forbidden(answer.message, namespace_terminating=answer.has_cause("NamespaceTerminating"))
 
 
@@ -378,6 +385,8 @@ def _without_content(answer: _Answer) -> str:
             return f"{words} {found[1]}"
     if any(shape.fullmatch(answer.text) for shape in _SAFE):
         return answer.text
+    if _QUOTA.search(answer.text):
+        return "it exceeds a ResourceQuota of its namespace"
     if answer.has_cause("NamespaceTerminating"):
         return "its namespace is being terminated"
     fields = [

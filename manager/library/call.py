@@ -1,6 +1,5 @@
 """One call of the library: reads the owner, and runs the controller's planner or reconciler with the caller's groups."""
 
-import asyncio
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
@@ -14,6 +13,7 @@ from apis.reasons import Reason
 from apis.record import Record
 from manager.dryrun.preview import Preview, preview_of
 from manager.inspect.plan_report import PlannedTarget
+from manager.inspect.prediction import Prediction
 from manager.kube.addressing import object_path
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
@@ -39,7 +39,6 @@ from policy.inventory import INLINE
 from policy.kube.timestamps import format_time, parse_time
 from policy.owner_status import ITEMS, ready_in
 from policy.plan.decide import Decision, Owner, Verb
-from policy.plan.deletion import keeping_targets
 from policy.ssa.ownership import library_prefix
 
 LARGE = f"nothing is applied, because an inventory of more than {INLINE} targets needs TargetRecords"
@@ -82,7 +81,7 @@ class Call:
     shared: ApiCluster
     schemas: Schemas
     given: GivenOwner
-    groups: Callable[[str], tuple[Group, ...]]  # takes the default namespace; raises InvalidInput
+    groups: Callable[[str, bool], tuple[Group, ...]]  # for a default namespace: all, or those with Orphan; raises InvalidInput
     identity: Identity
 
     async def plan(self) -> tuple[list[PlannedTarget], list[tuple[Ref, Problem]]]:
@@ -97,17 +96,17 @@ class Call:
         parent, _ = await self._parent(cluster, resource, cluster.parent if live else {"metadata": new})
         try:
             plan_ctx, state = await load(cluster, self.schemas, parent)
+            prediction = await Prediction.of(plan_ctx, parent, state.records, _now())
             if parent.deleting:
-                proposal = await propose_nothing(plan_ctx, parent, state.records, PlanRequest(_now()))
+                proposal = await propose_nothing(plan_ctx, parent, prediction.records, PlanRequest(_now()))
             else:
                 await check_templates(plan_ctx, parent, parent.intent())
-                proposal = await propose(plan_ctx, parent, state.records, PlanRequest(_now()))
+                proposal = await propose(plan_ctx, parent, prediction.records, PlanRequest(_now()))
         except (Blocked, Invalid) as problem:
             return [], [(parent.ref, problem)]
         if not parent.deleting and is_large(stated_keys(parent.intent())) and not await is_installed(cluster):
             return [], [(parent.ref, Blocked(Reason.KIND_UNKNOWN, NOT_INSTALLED))]
-        plan = keeping_targets(proposal.plan, parent)
-        targets = await asyncio.gather(*(_preview(cluster, each, plan.owner) for each in plan.decisions))
+        targets, _ = await prediction.targets(proposal, lambda each: _preview(cluster, each, proposal.plan.owner))
         return targets, [(each.ref or parent.ref, each.problem) for each in proposal.problems]
 
     async def reconcile(self, done: Report) -> None:
@@ -151,12 +150,7 @@ class Call:
         """The owner as a parent whose groups have the policies that are in effect, and the warnings about the others."""
         ref, metadata = self.given.ref, manifest["metadata"]
         namespace, deleting = ref.namespace if resource.namespaced else "", "deletionTimestamp" in metadata
-        try:
-            groups = tuple(group for group in self.groups(namespace) if group.rendered)
-        except errors.InvalidInput:
-            if not deleting:
-                raise
-            groups = ()  # finalizing needs only the inventory
+        groups = tuple(group for group in self.groups(namespace, deleting) if group.rendered)  # finalizing ignores the others
         found = await find_protection(self.shared, self.identity, metadata["uid"], object_path(resource, namespace, ref.name))
         cluster.protection = found
         warns = found.warning and not deleting and any(group.policy.protect for group in groups)

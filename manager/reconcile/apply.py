@@ -1,4 +1,4 @@
-"""The steps that all reconcilers share: plan, record, apply, retry, prune, and finalize."""
+"""The steps that all reconcilers share: plan, record, apply, retry, and finalize."""
 
 import asyncio
 import random
@@ -21,13 +21,13 @@ from manager.reconcile.executor import Between, ExecuteOptions, Outcome, execute
 from manager.reconcile.health import HealthChecks
 from manager.reconcile.live import resource_of
 from manager.reconcile.plan_context import PlanRequest
-from manager.reconcile.planner import Proposal, plan_units, propose_nothing
+from manager.reconcile.planner import Proposal, plan_units
 from manager.reconcile.state import WHOLE, ParentState
 from policy.kube.timestamps import format_time, parse_time
 from policy.plan.backoff import STALE_STEP, backoff, repair_delay
+from policy.plan.changes import is_replaced, stamped
 from policy.plan.contest import contested, is_repair
-from policy.plan.decide import PRUNES, Decision
-from policy.plan.deletion import keeping_targets
+from policy.plan.decide import PRUNES, Decision, Verb
 from policy.plan.order import Plan
 from policy.plan.records import announce
 
@@ -84,32 +84,6 @@ async def apply_plan(ctx: ReconcileContext, state: ParentState, plan: Plan, hook
     return result
 
 
-async def prune(ctx: ReconcileContext, state: ParentState, plan: Plan, write: Save, between: Between | None = None) -> Result:
-    """The stage "prune": execute the removals that the delete budget has counted."""
-
-    async def again(stale: frozenset[Key]) -> Plan:
-        request = PlanRequest(ctx.clock.now(), fresh=stale, only=stale)
-        return (await propose_nothing(ctx.scheduler.plan_context(state.parent), state.parent, state.records, request)).plan
-
-    plan, result = delay_pruning(ctx, state, plan)
-    result.merge(await apply_plan(ctx, state, plan, ApplyHooks(write, again, between)))
-    return result
-
-
-async def prune_all(
-    ctx: ReconcileContext, state: ParentState, write: Save, *, fresh: bool = False, adjust: Callable[[Plan], Plan] | None = None
-) -> Result:
-    """Prune every target, using only the inventory. `fresh` reads the targets first, and `adjust` edits each plan."""
-
-    async def nothing(stale: frozenset[Key] | None) -> Plan:
-        request = PlanRequest(ctx.clock.now(), fresh=stale or frozenset(state.records if fresh else ()), only=stale)
-        plan = (await propose_nothing(ctx.scheduler.plan_context(state.parent), state.parent, state.records, request)).plan
-        return keeping_targets(adjust(plan) if adjust else plan, state.parent)
-
-    state.note(wanted=frozenset())
-    return await apply_plan(ctx, state, await nothing(None), ApplyHooks(write, nothing))
-
-
 async def finish(ctx: ReconcileContext, state: ParentState) -> Result:
     """Delete the empty inventory of a deleted parent, and then remove the finalizer."""
     state.inventory.see(state.parent)
@@ -125,6 +99,10 @@ async def _record_first(ctx: ReconcileContext, state: ParentState, plan: Plan, h
         await set_finalizer(ctx, state, present=True)
     announced = {d.key: record async for d in paced(plan.decisions) if (record := announce(d, plan.owner)) is not None}
     if not announced:
+        # No write of the status shows that the parent still exists, and its watch may lag.
+        claims = any(each.verb in (Verb.CREATE, Verb.ADOPT) for each in plan.decisions) and not plan.owner.library
+        if claims and ((live := await read_parent(ctx, state.parent)) is None or live.deleting):
+            raise Gone(f"{state.parent} has been deleted")
         return
     before = {key: state.records.get(key) for key in announced}
     state.put_all(announced)
@@ -135,6 +113,13 @@ async def _record_first(ctx: ReconcileContext, state: ParentState, plan: Plan, h
         for key, record in before.items():
             state.put(key, record)
         raise
+
+
+async def read_parent(ctx: ReconcileContext, parent: Parent) -> Parent | None:
+    """The metadata of the parent from the API server, or None if it was deleted or replaced."""
+    resource = await ctx.cluster.resource(parent.kind.api_version, parent.kind.kind)
+    found = await ctx.cluster.get(resource, parent.namespace, parent.name, metadata=True)
+    return Parent(parent.kind, found) if found is not None and found["metadata"]["uid"] == parent.uid else None
 
 
 async def _execute(
@@ -153,11 +138,13 @@ async def _execute(
         state.in_flight.update(decision.key for decision in plan.writes)
         async for outcome in execute(options, plan):
             decision = outcome.decision
+            if (record := stamped(decision, outcome.record, plan)) is not outcome.record:
+                outcome = replace(outcome, record=record)
             # Keep a record that a nested reconcile has changed, unless this write came after it.
             if outcome.wrote or state.records.get(decision.key) is before[decision.key]:
                 result.merge(settle_outcome(ctx, state, outcome))
                 checks.add(outcome)
-            pruned += outcome.wrote and decision.verb in PRUNES
+            pruned += outcome.wrote and decision.verb in PRUNES and not is_replaced(decision.item.record)
             if outcome.stale and not last:
                 stale.add(decision.key)
             elif (problem := outcome.problem or _read_failure(decision)) is not None:
@@ -199,17 +186,6 @@ def throttle_repairs(ctx: ReconcileContext, state: ParentState, plan: Plan) -> t
             decision = postponed
             result.requeue_after(unit_of(decision), wait)
         decisions.append(decision)
-    return plan.having(decisions), result
-
-
-def delay_pruning(ctx: ReconcileContext, state: ParentState, plan: Plan) -> tuple[Plan, Result]:
-    """Postpone removals briefly, so that a target can move between two parents that are edited in either order."""
-    now, result, decisions = ctx.clock.monotonic(), Result(), []
-    for decision in plan.decisions:
-        if wait := state.retries.removal_wait(decision, now, ctx.patience):
-            result.requeue_after(unit_of(decision), wait)
-        else:
-            decisions.append(decision)
     return plan.having(decisions), result
 
 

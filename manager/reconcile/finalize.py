@@ -17,6 +17,7 @@ from manager.reconcile.hooks import Hooks, Prune
 from manager.reconcile.logs import logger
 from manager.reconcile.plan_context import PlanRequest
 from manager.reconcile.planner import propose_nothing
+from manager.reconcile.prune import record_choices
 from manager.reconcile.state import WHOLE, ParentState
 from policy.kube.timestamps import format_time
 from policy.plan.cordon import cordon
@@ -103,6 +104,7 @@ async def prune_unguarded(ctx: ReconcileContext, state: ParentState, last: Paren
 
     metadata = {"deletionTimestamp": format_time(ctx.clock.now())} | last.object["metadata"]
     state.use(Parent(last.kind, last.object | {"metadata": metadata}))
+    await record_choices(ctx, state)
     await prune(ctx, state, unsaved)
     _leave_behind(ctx, state, state.records.values(), f"{last} was deleted without its finalizer and pruning failed")
 

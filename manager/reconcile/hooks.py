@@ -5,12 +5,14 @@ from dataclasses import dataclass
 from typing import Protocol
 
 from apis.meta import Manifest
-from manager.reconcile.apply import Save, prune_all
+from manager.reconcile.apply import Save
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.planner import Proposal
+from manager.reconcile.prune import prune_all
 from manager.reconcile.sources import Reads
 from manager.reconcile.state import ParentState
 from manager.reconcile.status import StatusInput, report
+from policy.plan.decide import Decision
 from policy.plan.order import Plan
 
 Prune = Callable[[ReconcileContext, ParentState, Save], Awaitable[Result]]
@@ -44,5 +46,8 @@ class Strategy(Protocol):
     def accept(self, proposal: Proposal, units: frozenset[str] | None) -> None:
         """Follow the plan of these units, or of all."""
 
+    def postpones(self, decision: Decision) -> bool:
+        """Whether the turn of a write has not come. The removal rule asks this."""
+
     def withhold(self, plan: Plan) -> Plan:
-        """Before "apply": the plan without the writes whose turn has not come."""
+        """Before "apply": the plan without the postponed writes."""

@@ -107,7 +107,18 @@ async def _staying(
         _item(live_reader, parent, target, records.get(target.key), conditions.get(target.key, True), bodies, request)
         for target in asked_for
     )
-    return [*at_once.values(), *(_continued(plan_ctx, parent, item) for item in read)]
+    return [*at_once.values(), *[_continued(plan_ctx, parent, await _with_offer(plan_ctx, parent, item)) for item in read]]
+
+
+async def _with_offer(plan_ctx: PlanContext, parent: Parent, item: Item) -> Item:
+    """A condition such as `object == null` keeps a parent from joining an object, until the other parent wants to delete it."""
+    for hold in item.held if item.kin and item.condition is False else ():
+        other = plan_ctx.parent_of(hold.parent)
+        if other is not None and plan_ctx.records_of is not None and parent.uid in other.status.get("heirs", ()):
+            record = (await plan_ctx.records_of(other)).get(item.key)
+            if record is not None and record.change is not None and parent.uid in record.change.heirs:
+                return replace(item, offered_by=hold.manager)
+    return item
 
 
 def _in_spec(verdict: bool | Problem, target: Desired) -> bool | Problem:

@@ -7,26 +7,30 @@ the line. Removals are collected for the stage "prune". New targets would raise 
 import asyncio
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
-from dataclasses import replace
 from functools import partial
 from itertools import islice
 
 from apis.intent import Family, Intent, ScopeKind
 from apis.meta import Key
 from apis.problems import Invalid, Problem
+from apis.reasons import Reason
 from apis.record import SHARED
 from manager.pacing import paced
-from manager.reconcile.apply import ApplyHooks, Save, Turns, apply_plan, prune, retry, throttle_repairs, unit_of
+from manager.reconcile.apply import ApplyHooks, Save, Turns, apply_plan, retry, throttle_repairs, unit_of
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.hooks import Strategy
 from manager.reconcile.plan_context import NO_UNIT, PlanRequest
 from manager.reconcile.planner import Proposal, owner_of, plan_units
+from manager.reconcile.prune import prune
 from manager.reconcile.state import WHOLE, AllExcept, ParentState
 from policy.inventory import shard_order
 from policy.plan.batching import adds_target, batch_size, concerns_budget, is_independent
+from policy.plan.confirmations import confirmed_records
 from policy.plan.decide import PRUNES, Decision
+from policy.plan.departure import departures
 from policy.plan.order import Plan, in_apply_order
 from policy.plan.prune_budget import within_budget
+from policy.plan.removal import Facts
 from policy.tenancy import select
 
 LANES = 2
@@ -76,7 +80,7 @@ class Pipeline:
         self._busy: set[str] = set()
         self._removals: dict[Key, Decision] = {}
         self._attempts, self._turns, self._result = dict(state.retries.attempts), Turns(), Result()
-        self._budgeted = self._interleaving = self._stopped = False
+        self._budgeted = self._interleaving = self._stopped = self._entangled = False
 
     def _divide(self, units: Units) -> frozenset[str]:
         """The units to divide into batches. There are none if they are few, or cannot be planned separately."""
@@ -113,15 +117,31 @@ class Pipeline:
             state.inventory.expected = 0
 
     async def prune(self) -> Result:
-        """Execute the collected removals. Returns the result of all stages."""
-        if self._removals:
-            plan, attempts, self._removals = self._removal_plan(), self._state.retries.attempts, {}
+        """Pass the collected removals to the removal rule. Returns the result of all stages."""
+        ctx, state = self._ctx, self._state
+        if self._removals and not self._entangled:
+            plan, attempts, self._removals = self._removal_plan(), state.retries.attempts, {}
             failed = dict(attempts)  # the success of one stage must not reset the back-off of the other
             attempts |= {unit: self._attempts[unit] for unit in map(unit_of, plan.decisions) if unit in self._attempts}
-            plan = self._strategy.withhold(plan)
-            self._result.merge(await prune(self._ctx, self._state, plan, self._save, self._interleave))
+            plan_ctx = ctx.scheduler.plan_context(state.parent)
+            has_left = departures(self._intent, plan_ctx.tenancy, plan_ctx.reserved)
+            facts = Facts(
+                state.parent, state.records, ctx.clock.now(), state.last_plan.units or (), has_left, self._strategy.postpones
+            )
+            self._result.merge(await prune(ctx, state, plan, self._save, facts=facts, between=self._interleave))
             attempts |= failed
+            # A pruned object may have been in the way of a target that the server refused as invalid, which has no retry.
+            pruned = {unit_of(each) for each in plan.removals if (left := state.records.get(each.key)) is None or left.gone}
+            for unit in pruned.intersection(record.unit for record in state.records.with_reason(Reason.INVALID)):
+                self._result.requeue_after(unit, 0.0)
+        if confirmed_records(state.parent, state.records):  # the annotation came together with the change
+            self._result.requeue_after(WHOLE, 0.0)
         return self._result
+
+    @property
+    def unfinished(self) -> bool:
+        """Whether removals are delayed, or another reconcile follows at once."""
+        return bool(self._state.retries.unwanted) or self._result.after.get(WHOLE) == 0.0
 
     async def _work_off(self, units: Iterable[str]) -> None:
         """After a failure, the other lane finishes its batch. Cancelling it would lose the responses to its writes."""
@@ -169,8 +189,6 @@ class Pipeline:
             return None
         plan_ctx = self._ctx.scheduler.plan_context(state.parent)
         proposal = await plan_units(plan_ctx, state.parent, self._intent, state.records, request, self._strategy.reads)
-        if plan_ctx.recheck is not None:
-            proposal = replace(proposal, plan=await plan_ctx.recheck(proposal.plan))
         return proposal if await self._strategy.admits(proposal) else None
 
     def _accept(self, proposal: Proposal, units: Units) -> Plan:
@@ -207,6 +225,8 @@ class Pipeline:
         if units and self._divided and not urgent and (new := sum(each.item.record is None for each in plan.decisions)):
             expected = len(state.records) + new * (len(self._waiting) + len(units)) // len(units)
             state.inventory.expected = max(state.inventory.expected, expected)
+        if recheck := ctx.scheduler.plan_context(state.parent).recheck:
+            plan = await recheck(plan)
         plan, throttled = throttle_repairs(ctx, state, self._strategy.withhold(plan))
         result.merge(throttled)
         turns = Turns(self._turns.recording) if urgent else self._turns
@@ -229,6 +249,7 @@ class Pipeline:
         except (Entangled, ParentBlocked):  # the next reconcile plans all units, or reports the problem
             self._result.requeue_after(WHOLE, 0.0)
             self._line_up(waiting)
+            self._entangled = True
         finally:
             self._interleaving = False
 

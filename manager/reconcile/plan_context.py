@@ -1,6 +1,6 @@
 """The inputs of the planner: the cluster as the controller sees it, and the part of a parent to plan."""
 
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Protocol
@@ -9,6 +9,7 @@ from apis.intent import Group, Intent
 from apis.kind import Parent
 from apis.meta import Key, Manifest, Ref
 from apis.problems import Problem
+from apis.record import Record
 from manager.kube.interfaces import ClusterReader
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.live import CreatedBy
@@ -63,6 +64,9 @@ class PlanContext:
     instances: InstanceSource | None = None
     parent_of: Callable[[str], Parent | None] = lambda _uid: None  # the newest known version of a parent
     recheck: Callable[[Plan], Awaitable[Plan]] | None = None  # may skip writes of a plan that is about to be executed
+    reaching: Callable[[set[str]], Iterable[Parent]] = lambda _namespaces: ()  # the parents that may have targets there
+    records_of: Callable[[Parent], Awaitable[Mapping[Key, Record]]] | None = None  # the inventory of another parent
+    check_create: Callable[..., Awaitable[None]] | None = None  # `Cluster.check_create`, if there is a server
 
     @property
     def reserved(self) -> frozenset[str]:
@@ -90,3 +94,9 @@ class UnitProblem:
     problem: Problem
     source: str = ""
     ref: Ref | None = None  # the manifest that has the problem
+
+
+def frozen_units(plan_ctx: PlanContext, parent: Parent, intent: Intent) -> frozenset[str]:
+    """The units whose targets are left unchanged."""
+    source = plan_ctx.instances if intent.instance is not None else None
+    return source.frozen(parent, intent, plan_ctx.tenancy.namespaces) if source is not None else frozenset()

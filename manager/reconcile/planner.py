@@ -14,23 +14,26 @@ from manager.pacing import paced
 from manager.reconcile.desired import render
 from manager.reconcile.live import resource_of
 from manager.reconcile.observe import observe_records, observe_targets
-from manager.reconcile.plan_context import PlanContext, PlanRequest, UnitProblem
+from manager.reconcile.peers import Peers
+from manager.reconcile.plan_context import PlanContext, PlanRequest, UnitProblem, frozen_units
 from manager.reconcile.predecessor import read_predecessor
 from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Inputs, Reads, Source
 from policy.account import Accounts, account
 from policy.plan.apply_condition import uses_now
 from policy.plan.batching import as_shared, concerns_others
+from policy.plan.changes import numbered
 from policy.plan.cordon import cordon, unless_cordoned
 from policy.plan.decide import Item, Owner, decide
 from policy.plan.deletion import blocked_by
+from policy.plan.departure import departures
 from policy.plan.gate import Open, gate
 from policy.plan.hints import Finding, ScopeHints, scope_hints
 from policy.plan.order import Plan, in_apply_order
 from policy.plan.prune_budget import within_budget
 from policy.plan.restore import await_restore, origin_title
 from policy.record_index import RecordIndex, indexed
-from policy.tenancy import Selection, Tenancy, Unit, is_outside, select
+from policy.tenancy import Selection, Tenancy, Unit, select
 
 CONDITION_PERIOD = 60.0
 """Seconds after which a condition that uses `now` is evaluated again."""
@@ -98,9 +101,10 @@ async def plan_units(
     # The index does not show Capsule's field managers, and a target that is about to be frozen gets no second chance.
     fresh = request.fresh.union(desired if owner.predecessor else desired.keys() & records.keys() if owner.final else ())
     items = await observe_targets(plan_ctx, inputs, rendering, records, replace(request, frozen=frozen, fresh=fresh))
+    items = await Peers(plan_ctx, parent, request.now).compare(items)
     plan, wait = await _decide(plan_ctx, parent, owner, items, request.now)
     return Proposal(
-        plan=plan,
+        plan=plan if owner.temporary or owner.prunes_as_v2 else numbered(plan, records),
         identity=actor.identity,
         selection=selection,
         problems=tuple(rendering.problems),
@@ -164,12 +168,6 @@ def owner_of(parent: Parent, identity: Identity | None, accounts: Accounts | Non
     )
 
 
-def frozen_units(plan_ctx: PlanContext, parent: Parent, intent: Intent) -> frozenset[str]:
-    """The units whose targets are left unchanged."""
-    source = plan_ctx.instances if intent.instance is not None else None
-    return source.frozen(parent, intent, plan_ctx.tenancy.namespaces) if source is not None else frozenset()
-
-
 async def check_templates(plan_ctx: PlanContext, parent: Parent, intent: Intent) -> None:
     """Raise Invalid with the errors in the spec's templates and conditions. Once for each generation is enough."""
     problems = await plan_ctx.renderer.check(intent.groups)
@@ -186,12 +184,13 @@ async def propose_nothing(plan_ctx: PlanContext, parent: Parent, records: Mappin
 
 
 async def propose_outside(plan_ctx: PlanContext, parent: Parent, records: Mapping[Key, Record], request: PlanRequest) -> Proposal:
-    """The plan of a parent that a problem blocks: it only prunes the targets of a TenantResource that are outside its tenant."""
+    """The plan of a parent that a problem blocks: it only prunes the targets of namespaces and Tenants that have left."""
     try:
         intent = parent.intent()
     except Invalid:  # the caller reports it; without a scope, no target is known to be outside
         return Proposal(Plan(owner_of(parent, None), ()))
-    outside = frozenset(key for key in records if is_outside(intent, plan_ctx.tenancy, key.namespace))
+    has_left = departures(intent, plan_ctx.tenancy, plan_ctx.reserved)
+    outside = frozenset(key for key, record in records.items() if intent.instance is None and has_left(record))
     return budgeted(await propose_nothing(plan_ctx, parent, records, replace(request, only=outside)), parent, records, request)
 
 

@@ -10,7 +10,7 @@ from apis.kind import Parent
 from apis.meta import Key
 from apis.problems import Problem
 from apis.reasons import Reason
-from manager.reconcile.apply import Save, announce_ready, prune, retry
+from manager.reconcile.apply import Save, announce_ready, retry
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.finalize import finalize
 from manager.reconcile.health import poll_delay
@@ -18,6 +18,7 @@ from manager.reconcile.hooks import NATIVE, Hooks
 from manager.reconcile.pipeline import Entangled, ParentBlocked, Pipeline, Units, blocking
 from manager.reconcile.plan_context import Dependencies, PlanContext, PlanRequest
 from manager.reconcile.planner import check_templates, propose_outside
+from manager.reconcile.prune import prune, record_choices
 from manager.reconcile.rollout import Waves, progress_of
 from manager.reconcile.state import WHOLE, ParentState
 from manager.reconcile.status import StatusInput, is_waiting, listing
@@ -52,6 +53,8 @@ async def reconcile(
     """
     parent, waves, report = state.parent, Waves(ctx, state), partial(_save, ctx, state, hooks)
     units, save = await waves.resume(units), partial(report, working=True)
+    if units is None or state.last_plan.covered != parent.generation:
+        await record_choices(ctx, state)
     if parent.deleting:
         return await finalize(ctx, state, hooks, report)
     if parent.cordoned:
@@ -69,7 +72,7 @@ async def reconcile(
         return await _blocked(ctx, state, hooks, *blocked.args)
     result = await pipeline.prune()
     result.requeue_after(WHOLE, poll_delay(ctx, state))
-    result.merge(await waves.report(partial(report, working=bool(state.retries.unwanted))))
+    result.merge(await waves.report(partial(report, working=pipeline.unfinished)))
     state.note(covered=parent.generation)
     state.use(state.inventory.after(state.parent))  # the next reconcile sees this status even if the watch lags
     return result
@@ -81,7 +84,9 @@ async def _select(
     """Ever wider selections: the requested units, all units in batches, and all units at once."""
     selecting = partial(Pipeline, ctx, state, intent, waves, save)
     if units is not None and state.last_plan.covered == state.parent.generation:
-        yield selecting(units)
+        # After a change of spec.scope, a kept target belongs to none of the units that it waits for.
+        kept = {record.unit for record in state.records.with_reason(Reason.REPLACEMENT_PENDING)}
+        yield selecting(units | (kept - (state.last_plan.units or set())))
     state.note(covered=0)
     while True:  # it repeats only if the inputs of the waves have changed meanwhile
         await waves.start(intent, save)
@@ -108,12 +113,12 @@ async def _prepare(ctx: ReconcileContext, state: ParentState, hooks: Hooks) -> I
 
 
 async def _blocked(ctx: ReconcileContext, state: ParentState, hooks: Hooks, problem: Problem) -> Result:
-    """Report a problem that blocks the whole parent. Its targets in the namespaces of a former tenant are pruned even so."""
+    """Report a problem that blocks the whole parent. Its targets in namespaces that have left are pruned even so."""
     request = PlanRequest(ctx.clock.now(), recent=state.pruned)
     proposal = await propose_outside(ctx.scheduler.plan_context(state.parent), state.parent, state.records, request)
     state.rollout = None
     state.note(problems={}, covered=0, blocked=proposal.prune_message, hints=ScopeHints())
-    state.put_all({each.key: each.item.record for each in proposal.plan.removals if each.item.record})  # with their confirmation
+    state.put_removals(proposal.plan)
     save = partial(_save, ctx, state, hooks, hold=problem, outside=frozenset(each.key for each in proposal.plan.decisions))
     result = retry(state, WHOLE, [problem])
     result.merge(await prune(ctx, state, proposal.plan, save))
@@ -150,6 +155,7 @@ async def _save(
         units=last.units,
         instances=last.instances,
         spaces=ctx.scheduler.plan_context(state.parent).tenancy.namespaces,
+        orphan_groups=last.orphan_groups,
         rollout=progress_of(state),
         rollout_hints=state.rollout.survey.fleet.hints if state.rollout else (),
     )

@@ -14,6 +14,7 @@ from manager.reconcile.sources import Reads
 from manager.reconcile.state import ParentState, RolloutState
 from manager.reconcile.survey import Survey
 from policy.plan.batching import batch_size
+from policy.plan.decide import Decision
 from policy.plan.failures import some
 from policy.plan.order import Plan
 from policy.plan.rollout import Phase, Progress, advance, next_check, resume_request
@@ -67,16 +68,20 @@ class Waves:
         if self._state.rollout is not None:
             self._state.rollout.survey.update(proposal, units)
 
+    def postpones(self, decision: Decision) -> bool:
+        """Whether a write waits for a later wave."""
+        rollout = self._state.rollout
+        return rollout is not None and must_wait(decision, rollout.progress.pending, rollout.survey.fleet.units)
+
     def withhold(self, plan: Plan) -> Plan:
         """The plan without the changes that wait for a later wave. Their records show that."""
         state = self._state
         if state.rollout is None or not state.rollout.progress.pending:
             return plan
-        pending, units, decisions = state.rollout.progress.pending, state.rollout.survey.fleet.units, []
+        decisions = []
         for decision in plan.decisions:
-            if must_wait(decision, pending, units):
+            if self.postpones(decision):
                 state.put(decision.key, pending_record(decision, plan.owner))
-                state.retries.unwanted.pop(decision.key, None)
                 state.health.pop(decision.key, None)
             else:
                 decisions.append(decision)

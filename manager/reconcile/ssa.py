@@ -6,12 +6,14 @@ import orjson
 
 from apis.intent import Identity
 from apis.meta import Manifest, Ref
-from apis.problems import Conflict, Forbidden, Rejected, Stale
+from apis.problems import Conflict, Forbidden, QuotaExceeded, Rejected, Stale
 from apis.reasons import Reason
 from manager.kube.interfaces import Actor, Applied, Cluster, Resource
 from manager.reconcile.live import read_metadata, resource_of
+from policy.kube.quota import fits_instead
 from policy.plan.decide import Decision, Owner, Verb, to_apply
 from policy.plan.rejections import claim, leftovers, recreates, with_remedy
+from policy.plan.removal import check_confirmed
 from policy.plan.write_options import (
     PreparedApply,
     lacks_owner,
@@ -21,6 +23,7 @@ from policy.plan.write_options import (
     prepare_create,
     reclaimed_entries,
 )
+from policy.ssa.agreement import disputed
 from policy.ssa.entries import entries_of, pinned, replacing
 from policy.ssa.merge_lists import Lists, lists_in
 from policy.ssa.origin import unguarded
@@ -109,19 +112,25 @@ async def _clear_the_way(cluster: Cluster, owner: Owner, decision: Decision, pro
     live, key, resource, actor = decision.item.live, decision.key, resource_for(decision), actor_for(owner)
     if live is None or not recreates(decision, owner, problem):
         return None
-    create = await check_recreate(cluster, owner, decision)
+    create = await check_recreate(cluster, owner, decision, problem)
     if not await cluster.delete(resource, key.namespace, key.name, uid=live.uid, resource_version=live.version, actor=actor):
         raise Stale(f"{key} is being deleted, and is created again after that")
     return create
 
 
-async def check_recreate(cluster: Cluster, owner: Owner, decision: Decision) -> Decision:
-    """Return the Create that replaces the live object. Raises the problem for which the server would refuse it."""
+async def check_recreate(cluster: Cluster, owner: Owner, decision: Decision, problem: Rejected) -> Decision:
+    """Return the Create that replaces the live object. Raises if the server would refuse it, or if a confirmation is missing."""
     desired = decision.item.desired
     assert desired is not None  # noqa: S101 - only desired targets are applied
     create = Decision(replace(decision.item, live=None), Verb.CREATE, Reason.CHANGED, created=True)
     body = payload(desired, owner.parent, owner.account, created=True, title=owner.title)
-    await cluster.check_create(resource_for(decision), body, actor=actor_for(owner), sensitive=desired.write_options.secret)
+    live = await try_read(cluster, owner, decision, required=False)
+    try:
+        await cluster.check_create(resource_for(decision), body, actor=actor_for(owner), sensitive=desired.write_options.secret)
+    except QuotaExceeded as exceeded:  # the server checks quotas last, so it has no other objection
+        if live is None or not fits_instead(exceeded, live, body):
+            raise
+    check_confirmed(decision, problem, live)
     return create
 
 
@@ -213,13 +222,15 @@ async def dry_run(cluster: Cluster, owner: Owner, decision: Decision) -> None:
 
 
 async def send_apply(cluster: Cluster, owner: Owner, writing: PreparedApply, *, dry_run: bool = False) -> Applied:
-    """Apply, and force it if only merged lists or a predecessor conflict. The body is then pinned, to affect nothing else."""
+    """Apply, and force it if only merged lists, a predecessor or agreeing parents conflict. The body is then pinned."""
     try:
         return await _apply(cluster, owner, writing.decision, writing.body, dry_run=dry_run)
     except Conflict as problem:
         others = {field: manager for field, manager in problem.fields.items() if field not in writing.merged}
         if owner.predecessor is not None:
             others = owner.predecessor.other_owners(others)
+        if writing.decision.item.desired is not None:
+            others = disputed(writing.decision.item.desired, others)
         if others == problem.fields:
             raise
         if others:

@@ -22,6 +22,7 @@ from policy.plan.backoff import FIGHT_CAP, FIGHT_WINDOW
 from policy.plan.decide import Decision, Verb
 from policy.plan.health import Health
 from policy.plan.hints import Finding, ScopeHints
+from policy.plan.order import Plan
 from policy.plan.prune_budget import WINDOW, Pruned
 from policy.plan.rollout import Progress
 from policy.record_index import RecordIndex, indexed
@@ -75,6 +76,8 @@ class LastPlan:
     blocked: str = ""  # the message of the delete budget, while it blocks removals
     hints: ScopeHints = field(default_factory=ScopeHints)
     findings: Mapping[str, Sequence[Finding]] = field(default_factory=dict)  # by unit
+    unmatched: Mapping[Key, str] = field(default_factory=dict)  # the targets whose group may have changed to Orphan
+    orphan_groups: str = ""  # the digest of the groups with Orphan, if all records are matched
     covered: int = 0  # the generation of the last full reconcile; a partial reconcile requires it to be current
     checked: int = 0  # the generation whose templates and conditions passed validation
 
@@ -107,7 +110,8 @@ class Retries:
     def removal_wait(self, decision: Decision, now: float, delay: float) -> float:
         """Seconds until a decision may be executed: a removal waits for `delay`, counted from when it was first planned."""
         since = self.unwanted.pop(decision.key, now)
-        if decision.verb != Verb.REMOVE or since + delay - now <= TIMER_SLACK:
+        offered = decision.item.record is not None and decision.item.record.reason == Reason.HANDOVER_PENDING  # it has waited
+        if decision.verb != Verb.REMOVE or offered or since + delay - now <= TIMER_SLACK:
             return 0.0
         self.unwanted[decision.key] = since
         return since + delay - now
@@ -215,6 +219,7 @@ class ParentState:
             findings=_without(kept.findings, planned) | dict(proposal.findings),
         )
         self.put_all(proposal.noted)
+        self.put_removals(proposal.plan)
 
     def use(self, parent: Parent) -> None:
         """Continue with this version of the parent."""
@@ -230,6 +235,10 @@ class ParentState:
     def put_all(self, records: Mapping[Key, Record]) -> None:
         """Set the records of several targets."""
         self.records.update(records)
+
+    def put_removals(self, plan: Plan) -> None:
+        """Keep what planning has added to the records of removals: their change, their policy or their confirmation."""
+        self.put_all({each.key: each.item.record for each in plan.removals if each.item.record is not None})
 
     async def save(self, status: Manifest, *, keep_generation: bool = False) -> None:
         """Write the records and the status if they changed, and continue with the parent from the response.

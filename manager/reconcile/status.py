@@ -13,7 +13,8 @@ from apis.record import SHARED, Record
 from manager.reconcile.plan_context import UnitProblem
 from manager.reconcile.rendered import RenderedInstance
 from policy.kube.conditions import condition as told_so
-from policy.kube.conditions import cut
+from policy.kube.conditions import cut, ready_of
+from policy.plan.confirmations import delays
 from policy.plan.failures import counted, located, some, summary, target_causes, unit_causes
 from policy.plan.failures import line as line
 from policy.plan.health import is_awaited
@@ -21,6 +22,7 @@ from policy.plan.prune_budget import Pruned
 from policy.plan.records import MESSAGE_LIMIT
 from policy.plan.rollout import Phase, Progress
 from policy.record_index import indexed
+from policy.ssa.payload import digest_of
 
 MAX_LISTED_FAILURES = 3
 """How many failures a message lists."""
@@ -55,6 +57,7 @@ class StatusInput:
     hints: tuple[str, ...] = ()  # why there may be fewer targets than expected
     rollout: Progress | None = None
     rollout_hints: tuple[str, ...] = ()
+    orphan_groups: str = ""
 
     def rollout_in(self, phase: Phase) -> Progress | None:
         """The rollout, if it is in this phase."""
@@ -82,8 +85,15 @@ def report(status_input: StatusInput) -> Manifest:
         status["selectedTenants"] = list(status_input.tenants)
     if status_input.pruned:
         status["pruned"] = [{"at": int(entry.at), "count": entry.count} for entry in status_input.pruned]
-    if expired := _expired_confirmation(status_input):
-        status["expiredConfirmation"] = expired
+    kept = indexed(status_input.records).with_reason(Reason.HANDOVER_PENDING)
+    applied = status["conditions"][0]["status"] == "True" or _is_applied(status_input.parent)
+    optional = {
+        "expiredConfirmation": _expired_confirmation(status_input),
+        "appliedSpec": _spec_digest(status_input.parent) if applied else status_input.cordoned and before.get("appliedSpec"),
+        "orphanGroups": status_input.orphan_groups,
+        "heirs": sorted({uid for record in kept if record.change for uid in record.change.heirs}),
+    }
+    status |= {name: value for name, value in optional.items() if value}
     if status_input.rollout is not None:
         status["rollout"] = status_input.rollout.stored()
     return status
@@ -98,8 +108,8 @@ def summary_field(parent: Parent, message: str) -> Manifest:
 
 def _expired_confirmation(status_input: StatusInput) -> str:
     """A confirmation expires when a reconcile ends with nothing left to remove."""
-    parent = status_input.parent
-    if status_input.leaving or status_input.working or status_input.cordoned or status_input.hold is not None:
+    parent, blocked = status_input.parent, any(indexed(status_input.records).with_reason(Reason.RECREATE_BLOCKED))
+    if blocked or status_input.leaving or status_input.working or status_input.cordoned or status_input.hold is not None:
         return str(parent.status.get("expiredConfirmation", ""))
     return parent.annotations.get(CONFIRM_PRUNE, "")[:MAX_CONFIRMATION]
 
@@ -110,6 +120,10 @@ def conditions(status_input: StatusInput, before: Iterable[Mapping[str, Any]]) -
     ready, reason, message = _ready(status_input)
     stalled = (reason, message) if reason == Reason.ROLLOUT_HALTED else _stalled(status_input)
     busy = status_input.working or (is_waiting(status_input) and status_input.hold is None and not status_input.cordoned)
+    warnings = dict(status_input.warnings)
+    for word, text in delays(status_input.parent, indexed(status_input.records)):
+        warnings[word] = f"{text}; {warnings[word]}" if word in warnings else text
+        message += "" if status_input.cordoned else f"; {text}"
     told: list[tuple[str, str, Reason, str]] = [
         ("Ready", ready, reason, message),
         ("Reconciling", _word(busy), Reason.PROGRESSING if busy else Reason.SUCCEEDED, ""),
@@ -121,7 +135,7 @@ def conditions(status_input: StatusInput, before: Iterable[Mapping[str, Any]]) -
             "is cordoned: nothing is applied or pruned" if status_input.cordoned else "not cordoned",
         ),
     ]
-    told += [(str(word), "True", word, text) for word, text in status_input.warnings]
+    told += [(str(word), "True", word, text) for word, text in warnings.items()]
     return [condition(status_input, known.get(row[0]), *row) for row in told]
 
 
@@ -209,13 +223,26 @@ def _fails_still(status_input: StatusInput) -> bool:
 
 
 def _kept(status_input: StatusInput) -> tuple[str, Reason, str]:
-    """A cordoned parent keeps its Ready condition."""
-    for condition in status_input.parent.status.get("conditions") or ():
-        if condition["type"] == "Ready" and condition["status"] in ("True", "False"):
-            return condition["status"], Reason(condition["reason"]), condition["message"]
+    """A cordoned parent keeps its Ready condition, but is not Ready with a spec that it has never applied."""
+    ready, applied = ready_of(status_input.parent.status), _is_applied(status_input.parent)
+    if (ready.get("status") == "False" and ready["reason"] != Reason.CORDONED) or (ready.get("status") == "True" and applied):
+        return ready["status"], Reason(ready["reason"]), ready["message"]
     if is_waiting(status_input):
         return "Unknown", Reason.CORDONED, f"paused by spec.cordoned: {_waiting(status_input)}"
-    return "True", Reason.SUCCEEDED, "reconciled"
+    if applied:
+        return "True", Reason.SUCCEEDED, "reconciled"
+    return "False", Reason.CORDONED, "the spec has changes that are not applied: set spec.cordoned: false to apply them"
+
+
+def _is_applied(parent: Parent) -> bool:
+    """Whether the parent has been Ready with its present spec. Earlier releases stored no digest."""
+    if "appliedSpec" in parent.status:
+        return bool(parent.status["appliedSpec"] == _spec_digest(parent))
+    return parent.status.get("observedGeneration") == parent.generation and ready_of(parent.status).get("status") == "True"
+
+
+def _spec_digest(parent: Parent) -> str:
+    return digest_of((parent.object.get("spec") or {}) | {"cordoned": None, "resyncPeriod": None})
 
 
 def _failures(status_input: StatusInput) -> list[str]:

@@ -23,6 +23,8 @@
 | no | no | - | Skip Absent |
 | not known | any | any | Skip Unresolved |
 
+An object that a kin parent offers is adopted like a restored one if the condition is false. `removal.py` may delay any pruning.
+
 A target's `apis.intent.WriteOptions` change three rows. With `take`, Adopt counts as created. Without `repair`, drift alone is
 Skip Unchanged. With `owner`, an object is Conflict ControllerTaken once an attempt shows that another controller owns it.
 """
@@ -40,7 +42,7 @@ from policy.kube.cluster_objects import belongs_to_cluster
 from policy.ssa.dropped import has_dropped_keys
 from policy.ssa.origin import Origin
 from policy.ssa.ownership import Holding, Live, field_manager, is_library
-from policy.ssa.payload import Desired, payload
+from policy.ssa.payload import Desired, digest_of, payload
 from policy.ssa.predecessor import Predecessor
 from policy.ssa.retention import Retention
 
@@ -113,6 +115,11 @@ class Owner:
         """Whether Template Operator's v2 API defines its pruning: an annotation keeps a target, and no finalizer is awaited."""
         return self.finalizer == OUTPUT_FINALIZER
 
+    @property
+    def hands_over(self) -> bool:
+        """Whether it keeps a target for another parent that renders it."""
+        return not (self.temporary or self.library or self.prunes_as_v2)
+
 
 @dataclass(frozen=True, slots=True)
 class Item:
@@ -128,6 +135,7 @@ class Item:
     held: tuple[Holding, ...] = ()  # other existing parents that manage it, proven by managedFields
     namespace_terminating: bool = False
     successor: bool = False  # one of `held` is a permit that continues the access, and deletes the target at its own end
+    offered_by: str = ""  # the field manager of a kin parent that waits for this parent to take the object over
 
 
 @dataclass(frozen=True, slots=True)
@@ -233,8 +241,10 @@ def _hold(item: Item, desired: Desired, owner: Owner) -> Decision:
     """The condition is false: leave the content alone, but keep Copyhold's labels and annotations in line with the policy."""
     live, record = item.live, item.record
     skipped = Decision(item, Verb.SKIP, Reason.CONDITION_NOT_MET, _SKIPPED, created=_created(item, owner))
-    if live is None or live.terminating or not _ours(item, owner):
+    if live is None or live.terminating:
         return skipped
+    if not _ours(item, owner):
+        return replace(skipped, verb=Verb.ADOPT, created=True, remark=True) if item.offered_by else skipped
     mine = live.held_by(owner.manager)
     if mine is None:
         return replace(skipped, verb=Verb.SKIP if _restored(item, owner) is None else Verb.ADOPT, remark=True)
@@ -366,8 +376,9 @@ def _created(item: Item, owner: Owner) -> bool:
 
 
 def conflict_basis(desired: Desired, live: Live) -> str:
-    """The state on which a Conflict was decided. The Conflict stands until the object, the payload or `force` changes."""
-    return f"{desired.digest}:{live.version}:{'force' if desired.policy.force else ''}"
+    """The state on which a Conflict was decided. It stands until the object, the payload, `force` or a peer changes."""
+    forcing = "force" if desired.policy.force else digest_of(desired.peers) if desired.peers else ""
+    return f"{desired.digest}:{live.version}:{forcing}"
 
 
 def to_apply(decision: Decision, owner: Owner, *, pinned: bool) -> Manifest:
@@ -375,15 +386,15 @@ def to_apply(decision: Decision, owner: Owner, *, pinned: bool) -> Manifest:
 
     `pinned` also binds it to the observed resourceVersion if the target has a condition or is adopted with `take`. Of two parents
     that share a field manager, the second then sees that the first has adopted the object. It does the same if the parent's
-    managedFields entry was just rebuilt, because a restore may overwrite that entry before the apply arrives. During a
-    hand-over, the version limits a forced apply to the conflicts with Capsule.
+    managedFields entry was just rebuilt, because a restore may overwrite that entry before the apply arrives. The version
+    also limits a forced apply to the conflicts with Capsule during a hand-over, or with parents that agree.
     """
     desired, live = decision.item.desired, decision.item.live
     assert desired is not None  # noqa: S101 - the table applies only what is desired
     if live is None:
         return payload(desired, owner.parent, owner.account, created=decision.created, version="1", title=owner.title)
     takes = desired.write_options.take and decision.verb == Verb.ADOPT
-    binding = desired.policy.condition or decision.former or takes or owner.predecessor
+    binding = desired.policy.condition or decision.former or takes or owner.predecessor or desired.peers
     version = live.version if pinned and binding else ""
     return payload(
         desired, owner.parent, owner.account, created=decision.created, uid=live.uid, version=version, title=owner.title

@@ -1,9 +1,7 @@
 """Keeps the objects that release 0.1.0 created from Helm hooks, now that v2 instances do not apply hooks."""
 
 from collections.abc import Iterable
-from dataclasses import replace
 
-from apis.intent import Deletion
 from apis.meta import Ref
 from apis.record import Record
 
@@ -20,4 +18,4 @@ def sparing_hooks(record: Record, hooks: Iterable[Ref]) -> Record:
         for hook in hooks
     )
     spared = named and (key.group, key.kind) not in DISPOSABLE
-    return replace(record, policy=replace(record.policy, deletion=Deletion.ORPHAN)) if spared else record
+    return record.orphaning() if spared else record

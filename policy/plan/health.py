@@ -233,7 +233,7 @@ def needs_check(desired: Desired, record: Record) -> bool:
 def with_health(record: Record, health: Health, *, secret: bool) -> Record:
     """The record of an applied target with this health. The object's message could quote `secret` content."""
     if health == HEALTHY:
-        return record
+        return replace(record, change=None) if record.change else record
     message = f"{health.cause}: {health.detail}" if health.detail and not secret else health.cause
     return replace(record, ok=False, reason=health.reason, message=cut(message, MESSAGE_LIMIT))
 

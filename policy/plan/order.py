@@ -41,6 +41,7 @@ class Plan:
 
     owner: Owner
     decisions: tuple[Decision, ...]
+    number: int = 0  # see `policy.plan.changes`; 0 for a parent that applies all of its targets or none
 
     @property
     def removals(self) -> tuple[Decision, ...]:

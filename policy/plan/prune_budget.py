@@ -8,6 +8,7 @@ from apis.kind import Parent
 from apis.meta import CONFIRM_PRUNE, Key
 from apis.reasons import Reason
 from apis.record import Record
+from policy.plan.changes import is_replaced
 from policy.plan.decide import Decision
 from policy.plan.order import Plan, held_back, in_apply_order
 from policy.plan.records import settle
@@ -51,12 +52,14 @@ def limit(
     """Block the removals of a plan if they exceed the budget. The arguments are those of `budget`.
 
     The record of a blocked or confirmed removal stores the digest. A confirmation therefore lasts until its last removal is done,
-    even if that takes several reconciles.
+    even if that takes several reconciles. A replaced target does not count: the removal rule keeps it until its
+    replacement is applied.
     """
     valid = confirmed != expired and bool(confirmed)
     recorded = {each.key: each.item.record for each in plan.removals if each.item.record is not None}
     earlier = {key for key, record in recorded.items() if valid and record.seen == confirmed}
-    removals = [each for each in plan.removals if each.key not in earlier]
+    replaced = {key for key, record in recorded.items() if is_replaced(record) and not is_blocked(record)}
+    removals = [each for each in plan.removals if each.key not in earlier and each.key not in replaced]
     # A target that was removed already must not count twice: as a recent removal, and in the total.
     total = sum(count for tally, count in indexed(records).counts.items() if tally.exists) - len(earlier)
     recent = (*recent, Pruned(now, len(earlier)))

@@ -4,7 +4,7 @@ from dataclasses import replace
 from operator import attrgetter
 
 from apis.problems import Conflict, Forbidden, Invalid, Problem, Stale
-from apis.reasons import Reason
+from apis.reasons import KEPT, Reason
 from apis.record import Record
 from policy.kube.conditions import cut
 from policy.plan.decide import TRIED, Decision, Owner, Verb, conflict_basis
@@ -82,7 +82,10 @@ def _let_go(decision: Decision, owner: Owner) -> Record | None:
     waits = decision.reason in (Reason.TERMINATING, Reason.DELETING)
     if waits and decision.key in owner.blocks:
         return None  # otherwise the parent and the target would wait for each other
-    return replace(record, ok=waits, reason=decision.reason, message=_cut(decision.message))
+    postponed = decision.reason == Reason.ROLLOUT_PENDING and (record.ok or record.reason == Reason.PRUNE_BLOCKED)
+    return replace(
+        record, ok=waits or postponed or decision.reason in KEPT, reason=decision.reason, message=_cut(decision.message)
+    )
 
 
 def _never_created(record: Record, reading: bool | Problem) -> bool:

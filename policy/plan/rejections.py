@@ -5,8 +5,8 @@ from typing import Any
 
 from apis.meta import Manifest
 from apis.problems import Rejected
-from policy.kube.cluster_objects import belongs_to_cluster
 from policy.plan.decide import Decision, Owner
+from policy.plan.removal import is_orphaning, may_recreate
 from policy.ssa.entries import UNKNOWN, below, entries_of, field_set, granted, is_own, own_entry, pinned, replacing, revoked
 from policy.ssa.fields import at, steps
 from policy.ssa.ownership import entry_of, is_item
@@ -57,13 +57,6 @@ def _keys(value: Any, owned: Manifest, path: tuple[str, ...]) -> list[str]:
     return keys
 
 
-def may_recreate(decision: Decision, owner: Owner) -> bool:
-    """Whether `policy.recreate` can apply: the parent created the object, and neither another parent nor the cluster needs it."""
-    item = decision.item
-    shared = bool(item.held) or belongs_to_cluster(item.key, owner.controller_namespace)
-    return owner.recreates and item.live is not None and decision.created and not shared
-
-
 def recreates(decision: Decision, owner: Owner, problem: Rejected) -> bool:
     """Whether the target is deleted and created again."""
     desired = decision.item.desired
@@ -77,6 +70,10 @@ def with_remedy(decision: Decision, owner: Owner, problem: Rejected) -> Rejected
         return problem
     if may_recreate(decision, owner):
         remedy = ", or set policy.recreate: true to delete and create it"
+    elif owner.recreates and decision.created and is_orphaning(decision):
+        remedy = (
+            "; policy.recreate never deletes a target with deletion: Orphan, so first apply deletion: Remove without this change"
+        )
     elif desired.policy.protect or decision.item.held:
         remedy = "; policy.recreate applies only to an object that this parent created and manages alone"
         remedy = remedy if owner.recreates else ""

@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Set
 from dataclasses import replace
 
+from apis.intent import Deletion
 from apis.meta import Key
 from apis.reasons import Reason
 from apis.record import SHARED, Record
@@ -20,6 +21,7 @@ _PASSING = dict.fromkeys(
         Reason.KIND_UNKNOWN,
         Reason.PROGRESSING,
         Reason.PRUNE_BLOCKED,
+        Reason.RECREATE_BLOCKED,
         Reason.STALE,
         Reason.TERMINATING,
         Reason.UNAVAILABLE,
@@ -35,7 +37,7 @@ def is_change(decision: Decision) -> bool:
     """Whether the parent wants something else for a target than it last applied. A drift repair is no change."""
     desired, record = decision.item.desired, decision.item.record
     if desired is None:
-        return decision.reason not in _PRUNED
+        return decision.reason not in _PRUNED and not (record and record.reason == Reason.HANDOVER_PENDING)
     if decision.reason == Reason.CONDITION_NOT_MET:
         return decision.remark
     return record is None or record.payload != desired.digest or decision.reason == Reason.CHANGED
@@ -55,16 +57,15 @@ def stays_unhealthy(decision: Decision) -> bool:
 
 
 def pending_record(decision: Decision, owner: Owner) -> Record | None:
-    """The record of a target whose change waits. A new `deletion` policy counts at once, because pruning may not wait."""
+    """The record of a target whose change waits. A change to Orphan counts at once, because pruning may not wait."""
     desired, live, record = decision.item.desired, decision.item.live, decision.item.record
-    if record is None:
-        return None
+    if record is None or desired is None:
+        return record
     mine = live.held_by(owner.manager) if live is not None else None
-    drifted = desired is not None and bool(record.uid) and (mine is None or mine.fields != record.fields)
-    message = "another client changed or deleted it, and the repair" if drifted else "the change" if desired else "the removal"
+    drifted = bool(record.uid) and (mine is None or mine.fields != record.fields)
+    message = "another client changed or deleted it, and the repair" if drifted else "the change"
     return replace(
-        record,
-        policy=replace(record.policy, deletion=desired.policy.deletion) if desired else record.policy,
+        record.orphaning() if desired.policy.deletion is Deletion.ORPHAN else record,
         ok=(record.ok or is_blocked(record)) and not drifted,
         reason=Reason.ROLLOUT_PENDING,
         message=f"{message} waits for its wave",
@@ -77,9 +78,9 @@ def unready_units(
     """The units that are not Ready, and why. `problems` are those of rendering, by unit.
 
     The `delayed` targets are about to be removed. That may be the fix, so their earlier failures do not count. A namespace
-    can stay cordoned for weeks, so no wave waits for it.
+    can stay cordoned for weeks, so no wave waits for it, nor for another parent.
     """
-    done = _PRUNED | {Reason.NAMESPACE_CORDONED}
+    done = _PRUNED | {Reason.NAMESPACE_CORDONED, Reason.HANDOVER_PENDING}
     unready = {one.unit: Unready.NOT_YET for key in leaving if (one := records[key]).reason not in done and one.unit != SHARED}
     failed = (
         (one.unit, Reason.PROGRESSING if one.reason == Reason.UNHEALTHY and one.unit in recovering else one.reason)

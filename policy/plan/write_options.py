@@ -142,7 +142,8 @@ def marks_update(decision: Decision, owner: Owner, found: Manifest) -> Manifest:
     """Build the apply that keeps the owned fields as they are, and updates only Copyhold's labels and annotations."""
     desired = decision.item.desired
     assert desired is not None  # noqa: S101 - only a desired target has a condition
-    manifest = extract(found, entry_of(found, owner.manager) or {})
+    # The fields of an offered object would be removed when the other parent releases them.
+    manifest = extract(found, entry_of(found, decision.item.offered_by or owner.manager) or {})
     if decision.former:  # the entry may be lost: own the rendered fields again, with their live values
         manifest = _merged(_scalars_at(found, desired.manifest), manifest)
     manifest = _ours(manifest, desired)

@@ -72,6 +72,7 @@ class Desired:
     nulls: tuple[tuple[str, ...], ...] = ()  # where the manifest says null, and its manner is to remove what is there
     own_unit: bool = False  # the target is the Namespace that it was rendered for
     states_orphan: bool = False  # it has `deletion: Orphan` in an annotation, because nothing guards its parent's inventory
+    peers: tuple[tuple[str, tuple[str, ...]], ...] = ()  # other parents' field managers, and where their manifests differ
 
     @property
     def key(self) -> Key:

@@ -21,41 +21,40 @@ ATTEMPTS = 8
 PLAIN = ("x", "y", "z", "w")
 
 
-def generate(seed, avoided, *, noise):
+def generate(seed, *, noise):
     """Histories that together have every plot once, with `noise` random bursts after each.
 
-    Each burst has one right result, and meets none of the `avoided` situations.
+    Each burst has one right result.
     """
     random, histories = Random(seed), []
-    plots = [plot for plot in random.sample(PLOTS, len(PLOTS)) if plot[0] not in avoided]
+    plots = random.sample(PLOTS, len(PLOTS))
     for _ in PLOTS:  # a plot that does not fit into this history waits for the next one
         world, history = World(), []
         for plot in list(plots):
-            if len(history) < BURSTS and (played := _first(_plot, random, world, avoided, plot)):
+            if len(history) < BURSTS and (played := _first(_plot, random, world, plot)):
                 plots.remove(plot)
                 world, history = played[0], history + played[1]
                 length = len(history) + noise
                 while len(history) < length:
-                    if played := _first(_burst, random, world, avoided, _kinds(random)):
+                    if played := _first(_burst, random, world, _kinds(random)):
                         world, history = played[0], history + played[1]
         histories += [history] if history else []
     assert not plots, f"these plots do not reach their situations: {plots}"
     return histories
 
 
-def quick(avoided):
+def quick():
     """The histories of `make test`."""
-    return generate(0, avoided, noise=1)
+    return generate(0, noise=1)
 
 
-def _first(draw, random, world, avoided, what):
+def _first(draw, random, world, what):
     """Draw bursts until they fit into this world. Returns the world after them and the bursts, or None."""
     for _ in range(ATTEMPTS):
         with suppress(Unclear):
             (bursts, goals), after = draw(random, world, what), world
             for burst in bursts:
                 before, after = after, outcome(after, burst)
-                need(not after.situations & avoided)
                 goals -= situations(before, after)
             need(not goals)
             return after, bursts

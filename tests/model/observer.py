@@ -10,13 +10,19 @@ class Observer:
     def __init__(self, cluster):
         self.before = self.after = World()
         self.violations = []
-        self._cluster = cluster
-        self._created = set()  # UIDs
+        self.cluster = cluster
+        self.created = set()  # UIDs
 
     def wrap(self, inner):
         """Observe the requests of a controller."""
-        self._inner = inner
-        return self
+        return Requests(self, inner)
+
+
+class Requests:
+    """The cluster of one replica."""
+
+    def __init__(self, observer, inner):
+        self._observer, self._inner, self._cluster = observer, inner, observer.cluster
 
     def __getattr__(self, name):
         return getattr(self._inner, name)
@@ -25,7 +31,7 @@ class Observer:
         """Apply, and record the objects that the controller creates."""
         applied = await self._inner.apply(*where, **how)
         if applied.created:
-            self._created.add(applied.object["metadata"]["uid"])
+            self._observer.created.add(applied.object["metadata"]["uid"])
         return applied
 
     async def delete(self, resource, namespace, name, *, uid, actor=None, **how):
@@ -34,18 +40,18 @@ class Observer:
         objection = key and (self._forbidden(parent, key, uid) or await self._too_early(parent, key))
         gone = await self._inner.delete(resource, namespace, name, uid=uid, actor=actor, **how)
         if objection:
-            self.violations.append(f"{parent} deleted {'/'.join(key)}, but {objection}")
+            self._observer.violations.append(f"{parent} deleted {'/'.join(key)}, but {objection}")
         return gone
 
     def _forbidden(self, parent, key, uid):
-        world = self.after
-        if uid not in self._created:
+        world = self._observer.after
+        if uid not in self._observer.created:
             return "Copyhold did not create it"
-        if "cordoned" in world.parents.get(parent, ()):
+        if world.parents.get(parent, frozenset()) & {"cordoned", "deleted"} == {"cordoned"}:
             return f"{parent} is cordoned"
         if (parent, key, True) in world.removals:
             return None
-        claim = world.claims.get((parent, key)) or self.before.claims.get((parent, key))
+        claim = world.claims.get((parent, key)) or self._observer.before.claims.get((parent, key))
         if claim and "orphan" in claim.policy:
             return "its policy is Orphan"
         if claim and claim.replacements:
@@ -55,12 +61,13 @@ class Observer:
 
     async def _too_early(self, parent, key):
         """In a namespace that stays in the scope, a delete waits for its wave and for the parent's new targets."""
-        if parent not in self.after.parents or key[0] not in self.after.scope(parent) or key[1] == IMMUTABLE:
+        after = self._observer.after
+        if parent not in after.parents or key[0] not in after.scope(parent) or key[1] == IMMUTABLE:
             return None
         namespace, status = self._cluster.spaces[key[0]], (await self._read(self._cluster.parent(parent))).get("status", {})
-        if namespace in status.get("rollout", {}).get("pending", ()) and "rollout" in self.after.parents[parent]:
+        if namespace in status.get("rollout", {}).get("pending", ()) and "rollout" in after.parents[parent]:
             return "its wave has not started"
-        for owner, (space, name) in sorted(self.after.claims):
+        for owner, (space, name) in sorted(after.claims):
             if (owner, space) == (parent, key[0]) and not await self._read(self._cluster.object(space, name)):
                 return f"{space}/{name} does not exist yet"
         return None

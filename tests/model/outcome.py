@@ -63,11 +63,18 @@ def _reconciles(world, *, delayed):
 def _finished(world, steps):
     """Check the delete budget, and forget the deleted parents."""
     for parent, flags in list(world.parents.items()):
-        if "deleted" in flags:
+        if "deleted" in flags and not any(owner == parent for owner, _ in world.claims):
+            need(not any(parent in claim.heirs for claim in world.claims.values()))
             world.targets = {key: target for key, target in world.targets.items() if key[0] != parent}
             for facts in (world.parents, world.planned, world.failed):
                 facts.pop(parent, None)
-        elif len({key for owner, key, _ in world.removals if owner == parent}) > BUDGET:
-            need(steps[0][0] == "rehash")
+        elif "deleted" not in flags and len(_counted(world, parent)) > BUDGET:
+            need(steps and steps[0][:2] == ("rehash", parent))
             world.situations.add("replaced targets need no confirmation")
     return world
+
+
+def _counted(world, parent):
+    """The budget also counts the removals that wait."""
+    kept = {key for (owner, key), claim in world.claims.items() if owner == parent and (claim.heirs or claim.replacements)}
+    return kept | {key for owner, key, _ in world.removals if owner == parent}

@@ -1,8 +1,7 @@
 """Short sequences that random steps would rarely form. The generator puts each one between random steps.
 
 `{p}` and `{q}` are two parents, `{x}` and `{y}` two names, `{n}` a namespace that can leave, and `{policy}` any policy.
-A plot has its own names if another parent that shares the target could hide a fault. The generator leaves out the plots of
-the known faults.
+A plot has its own names if another parent that shares the target could hide a fault.
 """
 
 from tests.model.model import wanted
@@ -24,7 +23,15 @@ PLOTS = [
     ("an earlier failure delays no removal", "add {p} {x} 1 default + add {p} {y} refused {policy}; drop {p} {x}"),
     ("a target is deleted", "add {p} {y} 1 once; rehash {p} 1; delete {p}"),
     ("a removal waits for its replacement", "add {p} old 1 {policy}; rename {p} old new refused; set {p} new 1"),
-    ("a target waits for its next parent", "add {p} {x} 1 once; add {q} {x} 1 once; drop {p} {x}"),
+    ("a conditional target is taken over", "add {p} key 1 once; add {q} key 2 once; drop {p} key"),
+    (
+        "a target waits for its next parent",
+        "add {p} moved 1 default + add {q} {y} 1 default; cordon {q}; add {q} moved 1 default; delete {p}; uncordon {q}",
+    ),
+    (
+        "a tenant cannot delay a deletion for long",
+        "add {p} late 1 default + add c {y} 1 default; cordon c; add c late 1 default + drop {p} late; uncordon c",
+    ),
     ("Orphan counts without an apply", "add {p} kept 1 default; cordon {p}; policy {p} kept orphan; delete {p}"),
     ("recreate spares an Orphan target", "add {p} immutable 1 orphan; set {p} immutable 2"),
     ("replaced targets need no confirmation", "add {p} {x} 1 default; rehash {p} 1; rehash {p} 2"),

@@ -18,13 +18,13 @@ class Failure(NamedTuple):
     rule: str
 
 
-def run(api, access, history):
-    """Run a history on a new stage. Returns its first Failure, or None."""
+def run(api, access, history, kills=0):
+    """Run a history on a new stage. Returns its first Failure, or None. `kills` is a seed, and asks for two replicas."""
     worlds, stage = outcomes(history), Stage(api, access)
     try:
         cluster = Cluster(stage)
         observer = Observer(cluster)
-        controller, objects = Settling(stage, observer.wrap), {}
+        controller, objects = Settling(stage, observer.wrap, kills), {}
         controller.start()
         for at, (burst, world) in enumerate(zip(history, worlds, strict=True)):
             observer.before, observer.after = observer.after, world

@@ -2,8 +2,13 @@
 
 import asyncio
 from dataclasses import replace
+from functools import partial
+from itertools import chain, compress
+from random import Random
 from time import monotonic
 
+from tests.model.world import PARENTS
+from tests.support.controller import Clock
 from tests.support.timeouts import scaled
 
 PRUNE_DELAY = 1200
@@ -13,6 +18,9 @@ JUMP = 30
 """Seconds by which a jump passes the next timer, so that the timers of one burst fire together."""
 
 MAX_JUMPS = 100
+
+KILL_RATE = 1 / 80
+"""The chance that a replica dies before a write, and again after it."""
 
 WATCHED = frozenset({"ConfigMap", "Secret", "Namespace", "GlobalTenantResource", "TenantResource"})
 """The kinds that a history changes."""
@@ -60,61 +68,108 @@ class Watches:
         return all(versions == self._versions(listing.items) for (_, versions), listing in zip(watches, lists, strict=True))
 
 
-class Settling:
-    """A controller of a stage, on its cluster as `wrap` shows it."""
+class Mortal:
+    """Wraps a cluster. At a random write the replica dies: no further write is sent, and none is answered."""
 
-    def __init__(self, stage, wrap):
-        self._running = stage.stopped_manager(patience=PRUNE_DELAY)
-        self._running.wrap = lambda cluster: Watches(wrap(cluster), stage.mark)
-        stage.stack.callback(self._running.stop)
+    def __init__(self, inner, random):
+        self._inner, self._random = inner, random
+        self.dead, self.sending = False, 0
+
+    def __getattr__(self, name):
+        method = getattr(self._inner, name)
+        return partial(self._write, method) if name in ("apply", "delete", "merge_patch", "json_patch") else method
+
+    async def _write(self, method, *where, **how):
+        await self._survive()
+        self.sending += 1
+        try:
+            return await method(*where, **how)
+        finally:
+            self.sending -= 1
+            await self._survive()
+
+    async def _survive(self):
+        self.dead |= self._random is not None and self._random.random() < KILL_RATE
+        if self.dead and not asyncio.current_task().cancelling():
+            await asyncio.Future()
+
+
+class Settling:
+    """The replicas of a stage, on its cluster as `wrap` shows it. With a seed in `kills`, one parent is on a second replica."""
+
+    def __init__(self, stage, wrap, kills=0):
+        self._clock, random, apart = Clock(), Random(kills) if kills else None, stage.name(PARENTS[kills % len(PARENTS)])
+        self._replicas = [stage.stopped_manager(patience=PRUNE_DELAY) for _ in range(2 if kills else 1)]
+        for at, replica in enumerate(self._replicas):
+            replica.clock, replica.wrap = self._clock, lambda cluster: Watches(Mortal(wrap(cluster), random), stage.mark)
+            replica.serves = lambda name, at=at: not kills or (name == apart) == bool(at)
+            stage.stack.callback(replica.stop)
 
     def start(self):
-        """Start the controller, unless it runs."""
-        if not self._running.alive:
-            controller, clock = self._running.start().controller, self._running.clock
-            start = clock.passed
-            jumping = replace(controller.ctx.clock, monotonic=lambda: monotonic() + (clock.passed - start).total_seconds())
+        """Start the replicas that do not run."""
+        start = self._clock.passed
+        for controller in (replica.start().controller for replica in self._replicas if not replica.alive):
+            jumping = replace(controller.ctx.clock, monotonic=lambda: monotonic() + (self._clock.passed - start).total_seconds())
             controller.ctx = replace(controller.ctx, clock=jumping)
 
     def stop(self):
-        """Stop the controller when it is idle, without a jump. A cancelled request could arrive at any later time."""
-        if self._running.alive:
-            self._running.call(self._idle)
-            self._running.stop()
+        """Stop the replicas when they are idle, without a jump. A cancelled request could arrive at any later time."""
+        if self._replicas[0].alive:
+            self._rest()
+            for replica in self._replicas:
+                replica.stop()
 
     def settle(self):
-        """Run until the controller is idle and has no timer. Then let the hour of the delete budget pass."""
-        self.start()
-        assert any(self._running.call(self._jump) for _ in range(MAX_JUMPS)), "the controller never stops retrying"
-        self._running.clock.forward(hours=1)
+        """Run until the replicas are idle and have no timer. Then let the hour of the delete budget pass."""
+        assert any(self._jump() for _ in range(MAX_JUMPS)), "the controller never stops retrying"
+        self._clock.forward(hours=1)
 
-    async def _idle(self, controller):
-        """Wait until every watch is up to date, and no reconcile has run since before that was checked."""
-        informers, queue, sent = controller.informers, controller.queue, self._running.sent
-        async with asyncio.timeout(scaled(30)):
-            while True:
-                await controller.idle()
-                streams, requests = dict(informers._streams), len(sent)
-                if all(stream.synced.is_set() for stream in streams.values()):
-                    current = await controller.cluster.current(stream.task for stream in streams.values())
-                    busy = len(queue) or queue.running or informers._settling or any(one.writes for one in sent[requests:])
-                    if current and not busy and streams == informers._streams:
-                        return
-                await asyncio.sleep(0.003)
+    def _rest(self):
+        """Wait until all replicas are idle together, and start the dead ones again. Returns the seconds until their timers."""
+        while True:
+            self.start()
+            marks = [len(replica.sent) for replica in self._replicas]
+            timers = [replica.call(partial(_idle, replica.sent)) for replica in self._replicas]
+            wrote = any(one.writes for replica, mark in zip(self._replicas, marks, strict=True) for one in replica.sent[mark:])
+            if None not in timers and not (wrote and len(timers) > 1):
+                return list(chain.from_iterable(timers))
+            for replica in compress(self._replicas, (each is None for each in timers)):
+                replica.stop()
 
-    async def _jump(self, controller):
-        """When the controller is idle, move its clocks past its next timer. Returns True if it has none."""
-        await self._idle(controller)
-        queue, now = controller.queue, asyncio.get_running_loop().time()
-        timers = {key: timer.due - now for key, timer in queue._timers.items()}
-        if not timers:
-            return True
-        seconds = max(min(timers.values()), 0) + JUMP
-        self._running.clock.forward(seconds=seconds)
-        queue.stop()
-        for (uid, unit), left in timers.items():
-            if left > seconds:
-                queue.later(uid, unit, left - seconds)
-            else:
-                queue.add(uid, None if unit is None else [unit])
-        return False
+    def _jump(self):
+        """When the replicas are idle, move their clocks past the next timer. Returns True if they have none."""
+        if timers := self._rest():
+            seconds = max(min(timers), 0) + JUMP
+            self._clock.forward(seconds=seconds)
+            for replica in self._replicas:
+                replica.call(partial(_advance, seconds))
+        return not timers
+
+
+async def _idle(sent, controller):
+    """Wait until every watch is up to date, and no reconcile has run since before that was checked. None: the replica is dead."""
+    informers, queue, cluster = controller.informers, controller.queue, controller.cluster
+    async with asyncio.timeout(scaled(30)):
+        while not cluster.dead or cluster.sending:
+            streams, requests = dict(informers._streams), len(sent)
+            if not (len(queue) or queue.running) and all(stream.synced.is_set() for stream in streams.values()):
+                current = await cluster.current(stream.task for stream in streams.values())
+                busy = len(queue) or queue.running or informers._settling or any(one.writes for one in sent[requests:])
+                if current and not busy and not cluster.dead and streams == informers._streams:
+                    return list(_timers(queue).values())
+            await asyncio.sleep(0.003)
+    return None
+
+
+def _timers(queue):
+    return {key: timer.due - asyncio.get_running_loop().time() for key, timer in queue._timers.items()}
+
+
+async def _advance(seconds, controller):
+    queue, timers = controller.queue, _timers(controller.queue)
+    queue.stop()
+    for (uid, unit), left in timers.items():
+        if left > seconds:
+            queue.later(uid, unit, left - seconds)
+        else:
+            queue.add(uid, None if unit is None else [unit])

@@ -9,13 +9,14 @@ from tests.model.world import Unclear, World
 MAX_RUNS = 60
 
 VARIABLE = "COPYHOLD_MODEL_HISTORY"
+KILLS = "COPYHOLD_MODEL_KILLS"
 
 
-def shrink(failure, run, avoided):
-    """Remove steps as long as the history fails. A shorter history must not meet one of the `avoided` situations either."""
+def shrink(failure, run):
+    """Remove steps as long as the history fails."""
     tried = {show(failure.history)}
     while True:
-        for candidate in (_possible(each, avoided) for each in _shorter(failure.history)):
+        for candidate in (_possible(each) for each in _shorter(failure.history)):
             if candidate and show(candidate) not in tried and len(tried) <= MAX_RUNS:
                 tried.add(show(candidate))
                 if shorter := run(candidate):
@@ -25,10 +26,11 @@ def shrink(failure, run, avoided):
             return failure
 
 
-def report(failure, server):
+def report(failure, server, kills=0):
     """The broken rule, the history, and the command that replays it on the `embedded` or the `real` server."""
-    text = show(failure.history)
-    return f"{failure.rule}\n\n    \"{text}\",\n\n{VARIABLE}='{text}' .venv/bin/pytest tests/model -k 'replayed and {server}'"
+    text, seed = show(failure.history), f" {KILLS}={kills}" if kills else ""
+    command = f"{VARIABLE}='{text}'{seed} .venv/bin/pytest tests/model -k 'replayed and {server}'"
+    return f'{failure.rule}\n\n    "{text}",\n\n{command}'
 
 
 def _shorter(history):
@@ -40,12 +42,11 @@ def _shorter(history):
         yield [tuple(step for step in burst if (at, step) not in cut) for at, burst in enumerate(history)]
 
 
-def _possible(history, avoided):
+def _possible(history):
     """The history without the bursts that depended on a removed step."""
     world, kept = World(), []
     for burst in filter(None, history):
         with suppress(Unclear):
-            if not (following := outcome(world, burst)).situations & avoided:
-                world = following
-                kept.append(burst)
+            world = outcome(world, burst)
+            kept.append(burst)
     return kept

@@ -5,7 +5,6 @@ from pathlib import Path
 
 import pytest
 
-from tests.model.faults import FAULTS, SWITCH, avoided
 from tests.model.generator import quick
 from tests.model.outcome import outcome, outcomes
 from tests.model.plots import PLOTS, situations
@@ -24,18 +23,18 @@ def bursts(histories):
 @pytest.fixture(scope="module")
 def histories():
     """The histories of `make test`."""
-    return quick(avoided())
+    return quick()
 
 
 def test_the_quick_histories_have_every_step_policy_and_situation(histories):
-    """Only the situations of the known faults are missing."""
+    """So a new rule of the model needs a plot."""
     rows = bursts(histories)
     claims = [(parent, claim) for *_, end in rows for (parent, _), claim in end.claims.items()]
     met = {name for before, _, end in rows for name in situations(before, end)}
     assert {step[0] for _, burst, _ in rows for step in burst} == STEPS.keys()
     assert {word for _, claim in claims for word in claim.policy} == POLICIES.keys()
     assert {parent for parent, _ in claims} == set(PARENTS)
-    assert met == {name for name, _ in PLOTS} - avoided()
+    assert met == {name for name, _ in PLOTS}
 
 
 def test_the_steps_have_an_effect(histories):
@@ -46,16 +45,6 @@ def test_the_steps_have_an_effect(histories):
         for step in burst:
             before, world = world, after(world, step)
             assert world != before or step[0] in {*RESTARTS, "ready"}, step
-
-
-@pytest.mark.parametrize("name", FAULTS)
-def test_a_switch_adds_the_situation_of_its_fault(name, monkeypatch):
-    """A plot has the situation, so that `make test` meets it as soon as the row is deleted."""
-    fault = FAULTS[name]
-    assert fault.situation in dict(PLOTS)
-    assert all(any(fault.situation in world.situations for world in outcomes(parse(text))) for text in fault.histories)
-    monkeypatch.setenv(SWITCH, name)
-    assert avoided() == {each.situation for each in FAULTS.values()} - {fault.situation}
 
 
 @pytest.mark.parametrize(
@@ -81,7 +70,7 @@ def test_a_failing_history_is_shortened_and_printed_for_a_replay(histories):
         failing = (at for at, burst in enumerate(history) if any(step[0] == "uncordon" for step in burst))
         return next((Failure(history[: at + 1], "the rule") for at in failing), None)
 
-    failure = shrink(next(filter(None, map(run, histories))), run, avoided())
+    failure = shrink(next(filter(None, map(run, histories))), run)
     rule, _, row, _, command = report(failure, "embedded").splitlines()
     assert [step[0] for burst in failure.history for step in burst] == ["add", "cordon", "uncordon"]
     assert rule == "the rule"

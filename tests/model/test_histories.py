@@ -6,14 +6,22 @@ from itertools import chain, count, islice
 
 import pytest
 
-from tests.model.faults import FAULTS, avoided
 from tests.model.generator import generate, quick
 from tests.model.runner import run
-from tests.model.shrinking import VARIABLE, report, shrink
+from tests.model.shrinking import KILLS, VARIABLE, report, shrink
 from tests.model.steps import parse
 
 REGRESSIONS = [
     "add a x 1 default; add b x 2 default; drop a x",
+    "add a x 1 default; rename a x y refused",
+    "add a x 1 once; add b x 1 once; drop a x",
+    "add a x 1 default; add b y 1 default; cordon b; add b x 1 default + drop a x",
+    "add a x 1 default; cordon a; policy a x orphan; delete a",
+    "add a x 1 default; overwrite n1 x; policy a x orphan; drop a x",
+    "add a immutable 1 orphan; set a immutable 2",
+    "add a x 1 default; rehash a 1; rehash a 2",
+    "add a secret 1 default; add b secret 1 default; source 2",
+    "add a x 1 default; cordon a; add a y 1 default; ready a",
 ]
 """When a fault is fixed, add its histories here."""
 
@@ -31,16 +39,17 @@ def play(api, manager_access, crds, policies):
 def check(play, server):
     """Runs histories, and shortens the first one that fails."""
 
-    def check(histories):
-        for failure in filter(None, map(play, histories)):
-            pytest.fail(report(shrink(failure, play, avoided()), "real" if server.programs else "embedded"), pytrace=False)
+    def check(histories, **how):
+        playing = partial(play, **how)
+        for failure in filter(None, map(playing, histories)):
+            pytest.fail(report(shrink(failure, playing), "real" if server.programs else "embedded", **how), pytrace=False)
 
     return check
 
 
 def test_a_few_generated_histories_agree_with_the_model(check):
     """They have every plot once."""
-    check(quick(avoided()))
+    check(quick())
 
 
 @pytest.mark.soak
@@ -48,22 +57,18 @@ def test_a_few_generated_histories_agree_with_the_model(check):
 def test_many_generated_histories_agree_with_the_model(check, server, chunk):
     """The real server is slower, and runs one history of each chunk."""
     seeds = count(FIRST_SEED + chunk, CHUNKS)
-    check(islice(chain.from_iterable(generate(seed, avoided(), noise=4) for seed in seeds), 1 if server.programs else CHUNK))
+    check(islice(chain.from_iterable(generate(seed, noise=4) for seed in seeds), 1 if server.programs else CHUNK))
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("seed", range(FIRST_SEED, FIRST_SEED + 3))
+def test_two_replicas_that_are_killed_agree_with_the_model(check, seed):
+    """The histories have every plot once. A replica dies at about every 40th write, before or after it is sent."""
+    check(generate(seed, noise=1), kills=seed)
 
 
 @pytest.mark.parametrize("text", [os.environ[VARIABLE]] if VARIABLE in os.environ else REGRESSIONS, ids=lambda _: "history")
 def test_a_replayed_history_agrees_with_the_model(play, text):
     """The command in the message of a failure runs this test with its history."""
-    failure = play(parse(text))
+    failure = play(parse(text), kills=int(os.environ.get(KILLS, "0")))
     assert not failure, f"{failure.rule}: {text}"
-
-
-@pytest.mark.parametrize(
-    ("name", "text"), [pytest.param(name, text, id=name) for name, fault in FAULTS.items() for text in fault.histories]
-)
-def test_a_known_fault_is_detected(play, name, text):
-    """This test fails as soon as the controller is right."""
-    failure = play(parse(text))
-    assert failure, f"{name} is fixed: delete its row in tests/model/faults.py, and add its histories to REGRESSIONS"
-    assert FAULTS[name].message in failure.rule
-    assert failure.history == parse(text)

@@ -6,6 +6,9 @@ from typing import NamedTuple
 PARENTS = ("a", "b", "c")
 """`a` and `b` are GlobalTenantResources. `c` is a TenantResource in HOME."""
 
+TENANTS = "c"
+"""The parent of a tenant."""
+
 HOME = "home"
 """The namespace of the source. It never leaves the Tenant, and `b` excludes it."""
 
@@ -59,6 +62,9 @@ class Claim(NamedTuple):
     created: bool
     policy: frozenset
     replacements: frozenset = frozenset()  # the failing targets that its removal waits for
+    payload: tuple = ()  # what it has last applied
+    heirs: frozenset = frozenset()  # the parents that its deletion waits for
+    overdue: bool = False  # the time for which a tenant's parent can delay the deletion is over
 
 
 @dataclass
@@ -68,7 +74,7 @@ class World:
     parents: dict = field(default_factory=dict)  # parent: any of "cordoned", "rollout", "halted" and "deleted"
     targets: dict = field(default_factory=dict)  # (parent, name): Target
     planned: dict = field(default_factory=dict)  # parent: its (name, Target) pairs at its last reconcile
-    failed: dict = field(default_factory=dict)  # parent: the keys that it could not apply
+    failed: dict = field(default_factory=dict)  # parent: the keys that it could not apply, each with its payload
     waiting: dict = field(default_factory=dict)  # parent: the namespaces that its halted rollout has not reached
     objects: dict = field(default_factory=dict)  # key: Object
     claims: dict = field(default_factory=dict)  # (parent, key): Claim

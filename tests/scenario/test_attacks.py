@@ -101,7 +101,7 @@ def test_forged_marks_on_an_object_prove_nothing(stage: Stage) -> None:
     before = {name: stage.read(here(stage, name)) for name in ("plain", "dressed")}
     stage.edit(parent, resources=[group(here(stage, "plain", a="1"), here(stage, "dressed", a="1"))])
     stage.ready(parent, "False")
-    assert stage.api.get(here(stage, "other")).status == 404
+    assert reason(stage, parent, f"ConfigMap {stage.home}/other") == "ReplacementPending"
     for name, live in before.items():
         assert reason(stage, parent, f"ConfigMap {stage.home}/{name}") == "Foreign"
         assert stage.read(live) == live

@@ -48,12 +48,12 @@ def test_a_new_namespace_is_served_during_the_fan_out(stage: Stage) -> None:
     assert {status["conditions"][0]["status"] for status in statuses if "conditions" in status} == {"Unknown"}
 
 
-def test_a_rename_is_blocked_before_its_new_targets_raise_the_budget(stage: Stage) -> None:
+def test_a_change_of_kind_is_blocked_before_its_new_targets_raise_the_budget(stage: Stage) -> None:
     """No single batch exceeds the budget, and 16 of 32 would not either."""
     it = observed(stage)
     made = fleet(stage, it.manager, group(*TARGETS))
     it.calls.clear()
-    stage.edit(made.parent, resources=[group(*(config_map(f"new-{name}") for name in NAMES))])
+    stage.edit(made.parent, resources=[group(*(ref("v1", "Secret", name) for name in NAMES))])
     stage.ready(made.parent, "False")
     first = it.statuses_before(lambda call: call.creates)[0]["processedItems"]
     assert sum(item["status"]["reason"] == "PruneBlocked" for item in first) == made.managed() == 16

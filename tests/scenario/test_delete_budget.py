@@ -85,9 +85,9 @@ def test_a_change_of_one_namespace_deletes_nothing_that_is_blocked(stage: Stage)
     stage.ready(it.parent)
 
 
-def _rename(it: Fleet) -> None:
-    renamed = [config_map(f"new-{name}") for name in NAMES]
-    it.stage.edit(it.parent, resources=[group(*renamed)])
+def _change_kind(it: Fleet) -> None:
+    others = [ref("v1", "Secret", name) for name in NAMES]
+    it.stage.edit(it.parent, resources=[group(*others)])
     it.stage.ready(it.parent, "False")
     it.stage.nudge(it.parent)
     it.blocked("16 of 32")
@@ -131,7 +131,7 @@ def _wait_an_hour(it: Fleet) -> None:
     it.blocked("8 of 16")
 
 
-CHANGES = [_rename, _want_most_again, _fail_to_render, _render_faulty_manifests, _wait_an_hour]
+CHANGES = [_change_kind, _want_most_again, _fail_to_render, _render_faulty_manifests, _wait_an_hour]
 
 
 @pytest.mark.parametrize("change", CHANGES, ids=lambda one: one.__name__[1:])

@@ -102,18 +102,17 @@ def test_a_dependency_of_a_tenant_resource_is_looked_for_in_its_own_namespace(st
 
 
 def test_a_cordoned_parent_does_nothing(stage: Stage) -> None:
-    """cordoned: neither edits nor new namespaces nor drift are acted on, Ready stays as it was; uncordoning catches up."""
+    """cordoned: neither edits nor new namespaces nor drift are acted on, an edit is not Ready; uncordoning catches up."""
     tenant = stage.tenant("solar", of=stage.mark)
     namespace = stage.namespace("space", tenant)
     manager = stage.manager()
     parent = every(stage, "rests", group(config_map("x", {"a": "1"}), config_map("y"), policy={"protect": False}))
-    before = dict(stage.ready(parent))
+    stage.ready(parent)
     stage.edit(parent, cordoned=True, resources=[group(config_map("x", {"a": "2"}), policy={"protect": False})])
     cordoned = eventually(lambda: _is(stage, parent, "Cordoned", "True"))
     assert cordoned["reason"] == "Cordoned"
     ready = stage.condition(parent)
-    assert (ready["status"], ready["reason"], ready["message"]) == (before["status"], before["reason"], before["message"])
-    assert ready["lastTransitionTime"] == before["lastTransitionTime"]
+    assert (ready["status"], ready["reason"]) == ("False", "Cordoned")
     mark = manager.so_far()
     later = stage.namespace("later", tenant)
     stage.api.merge_patch(config_map("x", namespace=namespace), {"data": {"a": "drifted"}}).expect(200)

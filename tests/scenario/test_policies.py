@@ -199,22 +199,22 @@ def test_a_change_that_is_refused_does_not_change_the_policy_in_memory(stage: St
     """10.3.8: after a refused apply the item keeps the policy of the last success; on a first apply it has the new one."""
     refuse_bad(stage)
     stage.manager()
-    parent = once(stage, "refused", group(here(stage, "x", good="1")))
+    parent = once(stage, "refused", group(here(stage, "x", good="1"), policy=ORPHAN))
     stage.ready(parent)
     applied = stage.items(parent)[f"ConfigMap {stage.home}/x"]["status"]["lastApply"]
-    stage.edit(parent, resources=[group(here(stage, "x", bad="1"), here(stage, "y", bad="1"), policy=ORPHAN)])
+    stage.edit(parent, resources=[group(here(stage, "x", bad="1"), here(stage, "y", bad="1"))])
     ready = stage.ready(parent, "False")
     assert "bad is not welcome" in ready["message"]
     items = {name.rpartition("/")[2]: item["status"] for name, item in stage.items(parent).items()}
     for name in ("x", "y"):
         assert (items[name]["status"], items[name]["reason"]) == ("False", "Refused")
-    assert items["x"]["policy"]["deletion"] == "Remove"
+    assert items["x"]["policy"]["deletion"] == "Orphan"
     assert items["x"]["lastApply"] == applied
-    assert items["y"]["policy"]["deletion"] == "Orphan"
+    assert items["y"]["policy"]["deletion"] == "Remove"
     assert "lastApply" not in items["y"]
     assert stage.read(here(stage, "x"))["data"] == {"good": "1"}
     stage.delete(parent)
-    assert stage.api.get(here(stage, "x")).status == 404
+    assert stage.api.get(here(stage, "x")).status == 200
 
 
 def test_content_and_marks_belong_to_the_manager_of_the_parent(stage: Stage) -> None:

@@ -96,7 +96,7 @@ def test_only_the_change_waits_during_a_halt(stage):
         stage.api.delete(config_map(name, namespace=fleet.spaces[1])).expect(200)
     stage.api.merge_patch(ref("v1", "Namespace", fleet.spaces[2]), {"metadata": {"labels": {TENANT_LABEL: None}}}).expect(200)
     fleet.spaces.append(stage.namespace("new", fleet.tenant))
-    eventually(lambda: list(map(fleet.values, ("app", "other", "old"))) == ["bad - - 1 bad", "1 1 - 1 1", "- 1 - 1 -"])
+    eventually(lambda: list(map(fleet.values, ("app", "other", "old"))) == ["bad - - 1 bad", "1 1 - 1 1", "1 1 - 1 -"])
 
     stage.nudge(fleet.parent)
     assert shows(stage, fleet.parent, "RolloutHalted")["rollout"]["pending"] == [fleet.spaces[1], fleet.spaces[3]]

@@ -26,6 +26,7 @@ def test_the_status_holds_account_tenants_size_and_one_item_per_target(stage: St
     live, status = stage.read(config_map("x", namespace=namespace)), stage.read(parent)["status"]
     (item,) = status.pop("processedItems")
     conditions = {condition["type"]: condition for condition in status.pop("conditions")}
+    assert all(re.fullmatch("[0-9a-f]{16}", status.pop(name)) for name in ("appliedSpec", "orphanGroups"))
     assert status == {
         "observedGeneration": 1,
         "selectedTenants": [solar, wind],

@@ -80,8 +80,8 @@ class Clock(Passing):
 class OwnParentsElector(NoElection):
     """What belongs to one test: what is called after its mark, or bears it as a label. Tests share a server, not a manager."""
 
-    def __init__(self, mark: str) -> None:
-        self.mark = mark
+    def __init__(self, mark: str, serves: Callable[[str], bool] = lambda _name: True) -> None:
+        self.mark, self._serves = mark, serves
         self.controller: Controller | None = None
 
     def holds(self, uid: str) -> bool:
@@ -98,7 +98,8 @@ class OwnParentsElector(NoElection):
 
     def _marked(self, manifest: Manifest) -> bool:
         metadata = manifest["metadata"]
-        return self.mark in metadata["name"] or (metadata.get("labels") or {}).get(LABEL) == self.mark
+        marked = self.mark in metadata["name"] or (metadata.get("labels") or {}).get(LABEL) == self.mark
+        return marked and self._serves(metadata["name"])
 
 
 @dataclass
@@ -117,6 +118,7 @@ class RunningController:
     transitions: list[Manifest] = field(default_factory=list)
     receivers: tuple[str, ...] = ()  # the names of notification Secrets
     metrics: Metrics = field(default_factory=Metrics)
+    serves: Callable[[str], bool] = lambda _name: True  # divides the parents of a test between replicas
 
     def __post_init__(self) -> None:
         self._thread: threading.Thread | None = None
@@ -171,7 +173,7 @@ class RunningController:
         client = Client(endpoint(self.access))
         cluster = self.wrap(ApiCluster(client, observer=self._observe))
         renderer = Shared()
-        mine, charts = OwnParentsElector(self.mark), self.charts()
+        mine, charts = OwnParentsElector(self.mark, self.serves), self.charts()
         self.controller = WiredController(
             cluster,
             renderer,

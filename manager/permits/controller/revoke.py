@@ -15,11 +15,12 @@ from apis.problems import Gone, Problem, Stale
 from apis.reasons import Reason
 from apis.record import Record
 from manager.kube.interfaces import Cluster, Resource
-from manager.reconcile.apply import Save, prune_all, settle_outcome
+from manager.reconcile.apply import Save, settle_outcome
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.executor import ExecuteOptions, execute_one
 from manager.reconcile.live import read_metadata, resource_of
 from manager.reconcile.observe import with_successor
+from manager.reconcile.prune import prune_all
 from manager.reconcile.state import WHOLE, ParentState
 from policy.plan.decide import Item, Owner, decide
 from policy.plan.order import RBAC

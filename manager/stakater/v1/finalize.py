@@ -3,8 +3,9 @@
 from dataclasses import replace
 
 from apis.meta import Key
-from manager.reconcile.apply import Save, prune_all
+from manager.reconcile.apply import Save
 from manager.reconcile.context import ReconcileContext, Result
+from manager.reconcile.prune import prune_all
 from manager.reconcile.state import ParentState
 from policy.plan.order import Plan
 from policy.stakater.v1deletion import leave

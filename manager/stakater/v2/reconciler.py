@@ -26,7 +26,6 @@ from manager.reconcile.apply import (
     apply_plan,
     finish,
     plan_targets,
-    prune_all,
     retry_delay,
     set_finalizer,
     throttle_repairs,
@@ -35,6 +34,7 @@ from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.finalize import give_up_without_account
 from manager.reconcile.inventory import without_inventory
 from manager.reconcile.planner import Proposal
+from manager.reconcile.prune import prune, prune_all
 from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.state import ALL_UNITS, WHOLE, ParentState
 from manager.stakater.library import library, unenforced
@@ -143,7 +143,9 @@ class _Reconcile:
                 self.result.requeue_after(WHOLE, SLOW_RETRY_DELAY)
             await self._fail(not_applied([*missing, *verdict.lines]), verdict.later, made)
             return
-        await self._carry_out(plan, _leaving)
+        leaving = plan.having(filter(_leaving, plan.decisions))
+        self.state.put_removals(leaving)
+        self.result.merge(await prune(replace(self.ctx, patience=0.0), self.state, leaving, self._remember))
         await self._succeed(made, made.template)
 
     async def _let_go(self, plan: Plan) -> Plan:

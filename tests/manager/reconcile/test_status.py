@@ -127,10 +127,10 @@ CASES = [
         id="working on a mistake",
     ),
     pytest.param(
-        standing(well(), cordoned=True),
+        standing(well(), cordoned=True, before=report(standing(well()))),
         _row(SUCCEEDED, cordoned=True),
         "Current",
-        "it says what it said before; at first, reconciled",
+        "it keeps its result",
         id="cordoned",
     ),
 ]
@@ -359,7 +359,7 @@ def test_what_was_pruned_within_the_hour_is_remembered() -> None:
 def test_memory_writes_its_own_fields() -> None:
     """The report has none of them."""
     fields = set(report(standing(well(), identity=Identity("a", "b"), tenants=("t",), pruned=(Pruned(1.0, 1),))))
-    assert fields == {"observedGeneration", "conditions", "serviceAccount", "selectedTenants", "pruned", "summary"}
+    assert fields == {"observedGeneration", "conditions", "serviceAccount", "selectedTenants", "pruned", "summary", "appliedSpec"}
 
 
 def test_a_hold_of_any_kind_has_its_own_reason() -> None:

@@ -1,0 +1,81 @@
+"""Predicts which old targets a reconcile would keep, from the previews of its applies. Health cannot be predicted."""
+
+from collections.abc import Awaitable, Callable, Mapping
+from dataclasses import dataclass, replace
+from datetime import datetime
+
+from apis.kind import Parent
+from apis.meta import Key
+from apis.problems import Conflict
+from apis.reasons import Reason
+from apis.record import Record
+from manager.inspect.plan_report import PlannedTarget
+from manager.pacing import gathered
+from manager.reconcile.orphans import match_orphans
+from manager.reconcile.peers import Peers
+from manager.reconcile.plan_context import PlanContext
+from manager.reconcile.planner import Proposal
+from policy.plan.changes import stamped
+from policy.plan.confirmations import confirmed_records, delays
+from policy.plan.decide import PRUNES, Decision
+from policy.plan.departure import departures
+from policy.plan.order import Plan
+from policy.plan.records import settle
+from policy.plan.removal import Facts, judge
+from policy.record_index import RecordIndex
+
+
+@dataclass(frozen=True, slots=True)
+class Prediction:
+    """One preview of a parent. Plan with `records`, and pass the proposal to `targets`."""
+
+    plan_ctx: PlanContext
+    facts: Facts
+
+    @classmethod
+    async def of(cls, plan_ctx: PlanContext, parent: Parent, stored: Mapping[Key, Record], now: datetime) -> "Prediction":
+        """Start from the stored records, with a change to Orphan and a confirmation."""
+        matched, unmatched = await match_orphans(plan_ctx, parent, stored, now)
+        records = RecordIndex({**stored, **matched})
+        records.update(confirmed_records(parent, records))
+        return cls(plan_ctx, Facts(parent, records, now, unmatched=unmatched))
+
+    @property
+    def records(self) -> RecordIndex:
+        """The records before the reconcile."""
+        return self.facts.records
+
+    async def targets(
+        self, proposal: Proposal, preview: Callable[[Decision], Awaitable[PlannedTarget]]
+    ) -> tuple[list[PlannedTarget], list[str]]:
+        """The previews, with the removals as the rule would judge them. Also returns the messages about delayed deletions."""
+        plan, plan_ctx, parent = proposal.plan, self.plan_ctx, self.facts.parent
+        targets = await gathered(preview(each) for each in plan.decisions if each.verb not in PRUNES)
+        facts = replace(self.facts, records=_after(targets, plan), units=proposal.selection.units)
+        if proposal.rendered:
+            facts = replace(facts, has_left=departures(parent.intent(), plan_ctx.tenancy, plan_ctx.reserved))
+        removals = judge(plan.having(plan.removals), facts)
+        if plan.owner.hands_over:
+            removals = judge(removals, replace(facts, claims=await Peers(plan_ctx, parent, facts.now).claims(removals)))
+        targets += await gathered(map(preview, removals.decisions))
+        after = _after(targets, plan)
+        if confirmed := confirmed_records(parent, after):  # the files have the annotation together with the change
+            decisions = (
+                replace(one, item=replace(one.item, record=confirmed.get(one.key, one.item.record))) for one in plan.decisions
+            )
+            return await self.targets(replace(proposal, plan=plan.having(decisions)), preview)
+        return targets, [message for _, message in delays(parent, after)]
+
+
+def _after(targets: list[PlannedTarget], plan: Plan) -> RecordIndex:
+    """The records of the targets that would fail or be skipped."""
+    records = RecordIndex()
+    for target in targets:
+        decision, record = target.decision, target.decision.item.record
+        problem = target.preview.problem or (Conflict("", target.preview.taken) if target.verb != decision.verb else None)
+        unhealthy = record is not None and record.reason in (Reason.PROGRESSING, Reason.UNHEALTHY) and decision.source.policy.wait
+        if not (unhealthy and decision.reason == Reason.UNCHANGED):
+            record = stamped(decision, settle(decision, plan.owner, problem), plan) if problem or not decision.writes else None
+        if record is not None:
+            records[decision.key] = record
+    return records

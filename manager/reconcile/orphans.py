@@ -1,0 +1,46 @@
+"""Finds the records whose group has changed to `deletion: Orphan`, before anything can be pruned."""
+
+from collections.abc import Mapping
+from datetime import datetime
+
+from apis.intent import Deletion
+from apis.kind import Parent
+from apis.meta import Key
+from apis.problems import Invalid
+from apis.record import Record
+from manager.pacing import paced
+from manager.reconcile.plan_context import PlanContext
+from manager.reconcile.sample import sample
+from policy.plan.departure import departures
+from policy.plan.mentions import Mention, Mentions
+from policy.plan.orphaning import UNMATCHED, guess, orphan_groups
+
+
+async def match_orphans(
+    plan_ctx: PlanContext, parent: Parent, records: Mapping[Key, Record], now: datetime
+) -> tuple[dict[Key, Record], dict[Key, str]]:
+    """The changed records, and a message for each one that cannot be matched. Nothing is rendered after a match."""
+    if not parent.kind.library and orphan_groups(parent) in ("", parent.status.get("orphanGroups")):
+        return {}, {}
+    removable = [key for key, one in records.items() if one.policy.deletion is Deletion.REMOVE and (one.uid or one.pending)]
+    try:
+        intent = parent.intent()
+    except Invalid as problem:
+        return {}, dict.fromkeys(removable, UNMATCHED.format(cause=problem))
+    orphaning = [group for group in intent.groups if group.policy.deletion is Deletion.ORPHAN]
+    others = [group for group in intent.groups if group.policy.deletion is Deletion.REMOVE]
+    in_orphaning, in_others = list(map(Mentions, orphaning)), list(map(Mentions, others))
+    keys = {key async for key in paced(removable) if any(mentions(key) for mentions in in_orphaning)}
+    kept = await sample(plan_ctx, parent, intent, orphaning, keys, now)
+    removed = await sample(plan_ctx, parent, intent, others, keys - kept.desired.keys(), now)
+    matched, unmatched, has_left = list(kept.desired), {}, departures(intent, plan_ctx.tenancy, plan_ctx.reserved)
+    async for key in paced(keys.difference(kept.desired, removed.desired)):
+        left = has_left(records[key])
+        other = max((mentions(key) if left or key in removed.unknown else Mention.NONE for mentions in in_others), default=None)
+        deletion = guess(max(mentions(key) for mentions in in_orphaning), other, failed=key in kept.unknown, left=left)
+        if deletion is None:
+            cause = kept.unknown.get(key) or removed.unknown.get(key) or "a group with deletion: Remove names it too"
+            unmatched[key] = UNMATCHED.format(cause=cause)
+        elif deletion is Deletion.ORPHAN:
+            matched.append(key)
+    return {key: records[key].orphaning() for key in matched}, unmatched

@@ -1,0 +1,201 @@
+"""Finds out what other parents want of a target, by rendering them. Their inventories may lag, or be on another replica."""
+
+import asyncio
+from collections.abc import Mapping, Set
+from dataclasses import replace
+from datetime import datetime
+from functools import partial
+
+from apis.copyhold.globaltenantresource import KIND as GLOBAL_RESOURCE
+from apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
+from apis.intent import Creation, Family
+from apis.kind import Parent
+from apis.meta import Key
+from apis.problems import Blocked, Invalid, QuotaExceeded, Stale, Unavailable
+from apis.reasons import Reason
+from manager.kube.interfaces import Actor
+from manager.pacing import gathered, paced
+from manager.reconcile.live import resource_of
+from manager.reconcile.plan_context import PlanContext
+from manager.reconcile.sample import Sample, sample, unit_for
+from manager.reconcile.sources import Source
+from manager.reconcile.ssa import actor_for
+from policy.account import account
+from policy.kube.conditions import ready_of
+from policy.plan.decide import Decision, Item, Owner, Verb
+from policy.plan.mentions import Mention, Mentions
+from policy.plan.order import Plan
+from policy.plan.removal import Claim
+from policy.ssa.agreement import differences
+from policy.ssa.payload import Desired, identity_only, normalise
+
+TENANT_SECONDS = 10.0
+"""How long one reconcile spends on rendering the parents of tenants."""
+
+FEW_HOMES = 4
+"""Up to so many namespaces, their TenantResources are listed separately. A larger list would grow with the cluster."""
+
+
+class Peers:
+    """The other parents, as one plan of this parent sees them."""
+
+    def __init__(self, plan_ctx: PlanContext, parent: Parent, now: datetime) -> None:
+        self._plan_ctx, self._parent, self._now = plan_ctx, parent, now
+        self._seconds = TENANT_SECONDS
+        self.sources: set[Source] = set()  # what the claims depend on
+
+    async def compare(self, items: list[Item]) -> list[Item]:
+        """The items, with `Desired.peers` for each shared target that has changed or is in conflict."""
+        shared: dict[str, dict[Key, Desired]] = {}
+        for item in items:
+            desired, record = item.desired, item.record
+            if not (item.held and desired and record and item.condition is True) or desired.policy.force:
+                continue
+            for hold in item.held if record.payload != desired.digest or record.reason == Reason.FIELD_TAKEN else ():
+                shared.setdefault(hold.parent, {})[item.key] = desired
+        compared: dict[Key, Desired] = {}
+        for uid, targets in sorted(shared.items()):
+            other = self._plan_ctx.parent_of(uid)
+            if other is None or other.kind.gated or other.cordoned or other.deleting:
+                continue
+            async for key, theirs in paced((await self._sample(other, targets.keys()))[0].desired.items()):
+                mine = compared.get(key, targets[key])
+                if theirs.policy.condition not in (None, mine.policy.condition):
+                    continue  # it may not want to write the value that it renders
+                peer = other.manager, tuple(differences(mine.manifest, theirs.manifest))
+                compared[key] = replace(mine, peers=(*mine.peers, peer))
+        return (
+            [replace(item, desired=compared[item.key]) if item.key in compared else item for item in items] if compared else items
+        )
+
+    async def claims(self, plan: Plan) -> dict[Key, list[Claim]]:
+        """The claims on the objects that a plan would delete, or leave to tenants' parents. Raises the problems of reading."""
+        deleted = {each.key: each for each in plan.removals if each.verb == Verb.REMOVE}
+        shared = [each for each in plan.removals if each.reason == Reason.HELD_BY_ANOTHER]
+        claims = {}
+        for each, barred in zip(shared, await gathered(self._barred(plan.owner, each) for each in shared), strict=True):
+            if barred:
+                claims[each.key], deleted[each.key] = barred, each
+        for other in await self._candidates({key.namespace for key in deleted}) if deleted else ():
+            for key, claim in (await self._claims_of(other, plan.owner, deleted)).items():
+                claims.setdefault(key, []).append(claim)
+        return claims
+
+    async def _barred(self, owner: Owner, decision: Decision) -> list[Claim]:
+        """The other parents of a shared object, if none of them could create it."""
+        barred = []
+        for other in (self._plan_ctx.parent_of(hold.parent) for hold in decision.item.held):
+            if other is None or await self._may_create(other, owner, decision):
+                return []
+            barred.append(Claim(other.uid, str(other), tenant=True, permitted=False))
+        return barred
+
+    async def _candidates(self, namespaces: set[str]) -> list[Parent]:
+        """The parents that may have targets in these namespaces. The cache is compared with a list, because a watch may lag."""
+        plan_ctx, reader, world = self._plan_ctx, self._plan_ctx.reader, self._plan_ctx.tenancy
+        found: dict[str, Parent] = {}
+        homes = [
+            home for tenant in {world.owner[one] for one in namespaces if one in world.owner} for home in world.members(tenant)
+        ]
+        for kind, places in ((GLOBAL_RESOURCE, [""]), (TENANT_RESOURCE, sorted(homes) if len(homes) <= FEW_HOMES else [""])):
+            resource = await reader.resource(kind.api_version, kind.kind)
+            listings = await gathered(reader.list(resource, place, metadata=True) for place in places)
+            for listed in (Parent(kind, item) for listing in listings for item in listing.items):
+                known = plan_ctx.parent_of(listed.uid)
+                outdated = known is None or known.generation < listed.generation
+                if outdated and (live := await reader.get(resource, listed.namespace, listed.name)):
+                    found[listed.uid] = Parent(kind, live)
+        found = {one.uid: plan_ctx.parent_of(one.uid) or one for one in plan_ctx.reaching(namespaces)} | found
+        return sorted((one for one in found.values() if one.uid != self._parent.uid and _may_take_over(one)), key=str)
+
+    async def _claims_of(self, other: Parent, owner: Owner, deleted: Mapping[Key, Decision]) -> dict[Key, Claim]:
+        found, named = await self._sample(other, deleted.keys())
+        kin, world = other.kind.kin == self._parent.kind.kin, self._plan_ctx.tenancy
+        conditions = sorted({one.policy.condition for one in found.desired.values() if one.policy.condition})
+        verdicts = (
+            await self._plan_ctx.renderer.conditions([(text, None) for text in conditions], self._now) if conditions else []
+        )
+        idle = {text for text, verdict in zip(conditions, verdicts, strict=True) if verdict is False}  # they create nothing
+        keys = [
+            key
+            for key, one in found.desired.items()
+            if one.policy.condition not in idle and _can_join(one, deleted[key], kin=kin)
+        ]
+        keys += [key for key, problem in found.unknown.items() if (kin and key in named) or isinstance(problem, Unavailable)]
+        self.sources.update(found.sources if keys else ())
+        hidden = (
+            other.namespace
+            and self._parent.namespace
+            and world.owner.get(other.namespace) != world.owner.get(self._parent.namespace)
+        )
+        claim = partial(
+            Claim, other.uid, f"a {other.kind.kind} of another tenant" if hidden else str(other), other.kind.namespaced
+        )
+        permitted = await gathered(self._may_create(other, owner, deleted[key]) for key in keys)
+        return {
+            key: claim(key in found.desired, key in found.desired or key in named, may)
+            for key, may in zip(keys, permitted, strict=True)
+        }
+
+    async def _sample(self, other: Parent, keys: Set[Key]) -> tuple[Sample, set[Key]]:
+        """What another parent renders of these targets, and which of them its spec names."""
+        try:
+            intent = other.intent()
+        except Invalid:
+            return Sample(), set()  # it renders nothing, and its own status says why
+        # Rendering all units of a parent is costly. If it is Ready, that is done only for the targets that it names.
+        least = Mention.PATTERN if _ready(other) == "True" else Mention.POSSIBLE
+        groups, asked, named = [], set[Key](), set[Key]()
+        for group in intent.groups:
+            mentions = Mentions(group)
+            found = {key: how async for key in paced(keys) if (how := mentions(key)) and (how >= least or unit_for(intent, key))}
+            groups += [group] if found else []
+            asked.update(found)
+            named.update(key for key, how in found.items() if how >= Mention.PATTERN)
+        loop = asyncio.get_running_loop()
+        started = loop.time()
+        try:
+            async with asyncio.timeout(self._seconds if other.kind.namespaced else None):
+                return await sample(self._plan_ctx, other, intent, groups, asked, self._now), named
+        except TimeoutError:
+            return Sample(unknown=dict.fromkeys(asked, Unavailable(f"{other} takes too long to render"))), named
+        finally:
+            self._seconds -= loop.time() - started if other.kind.namespaced else 0.0
+
+    async def _may_create(self, other: Parent, owner: Owner, decision: Decision) -> bool:
+        """Whether a TenantResource could create the object as it is now, by a server-side dry run. Raises Unavailable."""
+        plan_ctx, key, resource = self._plan_ctx, decision.key, resource_of(decision.source)
+        if other.kind is not TENANT_RESOURCE or plan_ctx.check_create is None:
+            return True
+        try:
+            live = await plan_ctx.reader.get(resource, key.namespace, key.name, actor=actor_for(owner))
+        except Blocked:
+            live = None  # only the verb create can be checked then
+        try:
+            actor = Actor(account(other.intent(), other.namespace, plan_ctx.accounts), other.uid)
+            await plan_ctx.check_create(
+                resource, normalise(live or identity_only(decision.source.ref, "", "")), actor=actor, sensitive=True
+            )
+        except (QuotaExceeded, Invalid, Stale):
+            return True  # the request was authorized, and the existing object is in its way
+        except Blocked:
+            return False
+        return True
+
+
+def _ready(parent: Parent) -> str:
+    """The status of the Ready condition for the current generation."""
+    ready = ready_of(parent.status)
+    return str(ready["status"]) if ready.get("observedGeneration") == parent.generation else "Unknown"
+
+
+def _may_take_over(other: Parent) -> bool:
+    """A template instance has no conditions or waves. Once it is reconciled, it has adopted all that it will adopt."""
+    return not other.deleting and not other.kind.gated and (other.kind.family is Family.NATIVE or _ready(other) == "Unknown")
+
+
+def _can_join(desired: Desired, decision: Decision, *, kin: bool) -> bool:
+    """Whether a parent can take over the existing object. If not, it can only create the object after its deletion."""
+    if desired.write_options.owner is not None and decision.item.live and decision.item.live.controller:
+        return False
+    return kin or (desired.policy.creation is Creation.MERGE and not desired.policy.condition)

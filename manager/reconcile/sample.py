@@ -1,0 +1,76 @@
+"""Renders some groups of any parent, only to find out whether they have certain targets."""
+
+from collections.abc import Sequence, Set
+from dataclasses import dataclass, field, replace
+from datetime import datetime
+
+from apis.intent import Group, Intent, NameFilter, ScopeKind
+from apis.kind import Parent
+from apis.meta import Key
+from apis.problems import Problem
+from apis.reasons import Reason
+from manager.kube.interfaces import Actor
+from manager.reconcile.desired import render
+from manager.reconcile.plan_context import PlanContext, frozen_units
+from manager.reconcile.sources import Inputs, Reads, Source
+from policy.account import account
+from policy.plan.decide import Owner
+from policy.ssa.payload import Desired
+from policy.tenancy import Unit, select
+
+UNITS = 100
+"""Units that are rendered at a time."""
+
+_NOWHERE = NameFilter(exclude=("*",))
+
+
+@dataclass(slots=True)
+class Sample:
+    """Those of the targets that were rendered, and for the others the problem that leaves the answer open."""
+
+    desired: dict[Key, Desired] = field(default_factory=dict)
+    unknown: dict[Key, Problem] = field(default_factory=dict)
+    sources: dict[Source, set[str]] = field(default_factory=dict)
+
+
+def unit_for(intent: Intent, key: Key) -> str:
+    """The only unit that can render a target, or "" if any unit can."""
+    return key.namespace if intent.scope.kind in (ScopeKind.NAMESPACE, ScopeKind.ALL_NAMESPACES) else ""
+
+
+async def sample(
+    plan_ctx: PlanContext, parent: Parent, intent: Intent, groups: Sequence[Group], keys: Set[Key], now: datetime
+) -> Sample:
+    """Render these groups as the parent's ServiceAccount, for the units that can have these targets."""
+    found, names = Sample(), {unit_for(intent, key) for key in keys}
+    if not groups or not keys:
+        return found
+    # The other groups are emptied instead of removed, because messages name a group by its position.
+    part = replace(intent, groups=tuple(one if one in groups else Group("", namespace_names=_NOWHERE) for one in intent.groups))
+    try:
+        selected = select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved).units
+        units = [selected[name] for name in (selected if "" in names else sorted(names)) if name in selected]
+        names = {unit.key for unit in units}
+        failed = await _render(plan_ctx, parent, part, units, keys, now, found)
+    except Problem as problem:
+        failed = {} if problem.reason == Reason.NO_TENANT else dict.fromkeys(names, problem)
+    if failed:
+        failed[""] = next(iter(failed.values()))
+        found.unknown = {key: failed[unit] for key in keys - found.desired.keys() if (unit := unit_for(intent, key)) in failed}
+    return found
+
+
+async def _render(
+    plan_ctx: PlanContext, parent: Parent, intent: Intent, units: Sequence[Unit], keys: Set[Key], now: datetime, found: Sample
+) -> dict[str, Problem]:
+    actor, reads, failed = Actor(account(intent, parent.namespace, plan_ctx.accounts), parent.uid), Reads(), dict[str, Problem]()
+    frozen = frozen_units(plan_ctx, parent, intent)
+    for at in range(0, len(units), UNITS):
+        inputs = Inputs(
+            plan_ctx.reader, plan_ctx.renderer, parent, intent, plan_ctx.tenancy, actor, sources=found.sources, common=reads
+        )
+        part = [unit for unit in units[at : at + UNITS] if unit.key not in frozen]
+        rendering = await render(plan_ctx, inputs, intent, Owner(parent.manager, parent.uid, ""), part, {}, now)
+        found.desired |= {key: target for key, target in rendering.desired.items() if key in keys}
+        failed |= {each.unit: each.problem for each in rendering.problems}
+    return failed

@@ -1,0 +1,29 @@
+"""What is at stake when an object of a kind is deleted or kept."""
+
+from apis.meta import Key, Manifest, text_at
+
+_DECLARED_GROUPS = frozenset(
+    {"", "apps", "autoscaling", "batch", "policy"}
+    | {f"{name}.k8s.io" for name in ("admissionregistration", "apiregistration", "coordination", "discovery", "node")}
+    | {f"{name}.k8s.io" for name in ("flowcontrol.apiserver", "gateway.networking", "networking", "rbac.authorization")}
+    | {f"{name}.k8s.io" for name in ("resource", "scheduling", "storage")}
+)
+"""The API groups whose objects can be created again from their manifests, apart from the kinds below."""
+
+_STATEFUL = frozenset({"Namespace", "PersistentVolume", "PersistentVolumeClaim", "StatefulSet"})
+
+
+def is_stateless(key: Key) -> bool:
+    """Whether the kind is known to contain neither data nor other objects. A CRD does, and a custom resource may."""
+    return key.group in _DECLARED_GROUPS and key.kind not in _STATEFUL
+
+
+def keeps_claims(live: Manifest) -> bool:
+    """Whether the object is a StatefulSet whose claims outlive it. A new one of the same name uses them again."""
+    retention = text_at(live, "spec", "persistentVolumeClaimRetentionPolicy", "whenDeleted")
+    return (live["apiVersion"], live["kind"]) == ("apps/v1", "StatefulSet") and retention != "Delete"
+
+
+def grants_access(key: Key) -> bool:
+    """Whether the object is a role or a binding."""
+    return key.group == "rbac.authorization.k8s.io"

@@ -1,0 +1,117 @@
+"""Notes which failures and removals belong to the same change, in `Record.change`.
+
+Each plan has a higher number than all records. A target keeps the number of the plan that withdrew it, or that first tried its
+manifest. A failure with a lower number than a removal existed before that removal.
+"""
+
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+
+from apis.intent import Deletion
+from apis.meta import Key
+from apis.reasons import Reason
+from apis.record import Change, Record
+from policy.kube.contents import is_stateless
+from policy.plan.decide import PRUNES, Decision
+from policy.plan.health import needs_check
+from policy.plan.order import Plan
+from policy.record_index import RecordIndex
+from policy.ssa.payload import Desired
+
+_HASHED = re.compile(r"(.+)-(?=[a-z]*\d)[a-z0-9]{8,}")
+"""A name with a hash of the content, as kustomize generates it."""
+
+
+def numbered(plan: Plan, records: RecordIndex) -> Plan:
+    """The plan with its number. The record of each withdrawn target gets the number, and the name of its replacement."""
+    plan = replace(plan, number=records.latest + 1)
+    unrendered = [(each, record) for each in plan.decisions if each.item.desired is None and (record := each.item.record)]
+    if not unrendered:
+        return plan
+    wanted = {each.key: each for each in plan.decisions if each.item.desired is not None}
+    changing = {each.source.unit for each in wanted.values() if each.writes}
+    withdrawn = {
+        each.key: withdrawal(record) or Change(plan.number)
+        for each, record in unrendered
+        if each.verb in PRUNES
+        or each.reason == Reason.NAMESPACE_CORDONED
+        # After an error of rendering, it shows only later whether the target was withdrawn with this change.
+        or (each.reason == Reason.UNRESOLVED and record.change is None and record.unit in changing)
+    }
+    names = _replacements([(record, withdrawn[each.key]) for each, record in unrendered if each.key in withdrawn], wanted)
+    changes = {key: change._replace(replacement=names.get(key, "")) for key, change in withdrawn.items()}
+    return plan.having(with_change(each, changes[each.key]) if each.key in changes else each for each in plan.decisions)
+
+
+def withdrawal(record: Record | None) -> Change | None:
+    """The change that withdrew a target, if any."""
+    return record.change if record and record.change and not record.change.payload else None
+
+
+def is_replaced(record: Record | None) -> bool:
+    """Whether a withdrawn target is stateless and has a replacement, so that its removal is no loss."""
+    return bool(record and record.change and record.change.replacement)
+
+
+def with_change(decision: Decision, change: Change) -> Decision:
+    """The decision with this change in its record."""
+    record = decision.item.record
+    if record is None or record.change == change:
+        return decision
+    return replace(decision, item=replace(decision.item, record=replace(record, change=change)))
+
+
+def _replacements(withdrawn: Sequence[tuple[Record, Change]], wanted: Mapping[Key, Decision]) -> dict[Key, str]:
+    """A new target replaces one target of its kind, namespace and unit. A target with a condition may contain generated data."""
+    taken = {record.key._replace(name=change.replacement) for record, change in withdrawn}
+    free: dict[tuple[str, ...], list[str]] = {}
+    for key, each in wanted.items():
+        before = each.item.record
+        if key not in taken and not each.source.policy.condition:
+            if before is None or withdrawal(before) or not (before.uid or before.change):
+                free.setdefault((*key[:3], each.source.unit), []).append(key.name)
+            elif before.ok and (
+                hashed := _HASHED.fullmatch(key.name)
+            ):  # a copied source is created before the old one is deleted
+                free.setdefault((*key[:3], each.source.unit, hashed[1]), []).append(key.name)
+    names: dict[Key, str] = {}
+    for record, change in sorted(withdrawn, key=lambda pair: -pair[1].number):
+        key, earlier, hashed = record.key, record.key._replace(name=change.replacement), _HASHED.fullmatch(record.key.name)
+        if earlier in wanted or earlier in names:
+            names[key] = names.get(earlier, earlier.name)
+        elif is_stateless(key) and record.reason != Reason.CONDITION_NOT_MET:
+            place = *key[:3], record.unit
+            if found := free.get(place) or (hashed and free.get((*place, hashed[1]))):
+                names[key] = found.pop()
+    return names
+
+
+def stamped(decision: Decision, record: Record | None, plan: Plan) -> Record | None:
+    """The record after an apply or a skip, with its change if that is unfinished. A change to Orphan needs no apply."""
+    desired, before = decision.item.desired, decision.item.record
+    if not plan.number or desired is None or record is None:
+        return record
+    change = _change(decision, desired, plan) if not record.ok or needs_check(desired, record) else None
+    if change is not None and before is not None and before.uid != record.uid:
+        change = change._replace(confirmed="")  # it was given for the previous object
+    if desired.policy.deletion is Deletion.ORPHAN:
+        record = record.orphaning()
+    return record if change == record.change else replace(record, change=change)
+
+
+def _change(decision: Decision, desired: Desired, plan: Plan) -> Change | None:
+    before, live = decision.item.record, decision.item.live
+    if before is None:
+        return Change(plan.number, plan.number, desired.digest)
+    earlier = None if withdrawal(before) else before.change
+    generated = desired.policy.condition and not (decision.writes and before.uid)  # each rendering may differ
+    if earlier is not None and (earlier.payload == desired.digest or generated):
+        return earlier
+    if decision.reason == Reason.CONDITION_NOT_MET or before.payload == desired.digest:
+        return None
+    if earlier is not None:
+        return earlier._replace(number=plan.number, payload=desired.digest)
+    mine = live.held_by(plan.owner.manager) if live is not None else None
+    failed = bool(before.payload) and (not before.ok or mine is None or mine.fields != before.fields)
+    return Change(plan.number, 0 if failed else plan.number, desired.digest)

@@ -1,0 +1,47 @@
+"""Describes the deletions that the removal rule delays, and accepts a user's confirmation of them."""
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from apis.kind import Parent
+from apis.meta import CONFIRM_PRUNE, Key
+from apis.reasons import Reason
+from apis.record import Change, Record
+from policy.plan.failures import counted, some, target_causes
+from policy.record_index import RecordIndex
+from policy.ssa.payload import digest_of
+
+
+def confirmed_records(parent: Parent, records: RecordIndex) -> dict[Key, Record]:
+    """The records that the parent's annotation newly confirms. `seen` confirms them for the delete budget too."""
+    given = parent.annotations.get(CONFIRM_PRUNE)
+    for reason in (Reason.REPLACEMENT_PENDING, Reason.RECREATE_BLOCKED) if given else ():
+        waiting = list(records.with_reason(reason))
+        if given == (digest := _digest(parent, waiting)):
+            changes = ((one, (one.change or Change())._replace(confirmed=reason)) for one in waiting)
+            return {one.key: replace(one, seen=digest, change=change) for one, change in changes if change != one.change}
+    return {}
+
+
+def delays(parent: Parent, records: RecordIndex) -> Iterator[tuple[Reason, str]]:
+    """The type and the message of a condition for each cause that delays a deletion."""
+    annotate = f"annotate the parent with {CONFIRM_PRUNE}="
+    if kept := list(records.with_reason(Reason.HANDOVER_PENDING)):
+        yield Reason.HANDOVER_PENDING, _keeping(kept)
+    if kept := list(records.with_reason(Reason.REPLACEMENT_PENDING)):
+        remedy = f"if the old objects are in the way, {annotate}{_digest(parent, kept)}"
+        yield Reason.REPLACEMENT_PENDING, f"{_keeping(kept)}; {remedy}"
+    if blocked := list(records.with_reason(Reason.RECREATE_BLOCKED)):
+        what = f"{counted(len(blocked), 'target')} that may contain data ({some(sorted(str(one.key) for one in blocked))})"
+        remedy = f"revert the change, or to confirm exactly these deletions, {annotate}{_digest(parent, blocked)}"
+        yield Reason.PRUNE_BLOCKED, f"policy.recreate would delete {what}: {remedy}"
+
+
+def _keeping(records: list[Record]) -> str:
+    return f"keeping {counted(len(records), 'old target')}: {some(target_causes(records))}"
+
+
+def _digest(parent: Parent, records: list[Record]) -> str:
+    """An annotation that stays on the parent must not confirm a later mistake. Only kinds with a budget store its expiry."""
+    epoch = parent.status.get("expiredConfirmation", "") if parent.kind.prune_budget else parent.generation
+    return digest_of([epoch, *sorted((*one.key, one.uid, one.reason) for one in records)])

@@ -1,0 +1,60 @@
+"""Tells from the text of a group, without rendering it, whether it may have a target."""
+
+import re
+from enum import IntEnum
+
+from apis.intent import Group
+from apis.meta import Key, text_at
+
+_EXPRESSIONS = re.compile(r"\{[{%#](?:.*[}%#]\}|.*)", re.DOTALL)  # from the first to the last, which may be unclosed
+_NAME = re.compile(r"""\bname["']?:[ \t]*["']?([\w.:-]*)(\{[{%])?""")
+
+
+class Mention(IntEnum):
+    """How clearly a group refers to a target."""
+
+    NONE = 0  # it cannot render the target
+    POSSIBLE = 1  # a template can render anything
+    PATTERN = 2  # it has the kind, and a name or a selector that may match
+    EXACT = 3
+
+
+class Mentions:
+    """The kinds and names in a group."""
+
+    def __init__(self, group: Group) -> None:
+        self._template = group.template
+        self._names = set(_NAME.findall(group.template))
+        self._open = bool(group.template or group.instance)
+        self._exact: set[tuple[str, str, str]] = set()
+        self._patterns: set[tuple[str, str]] = set()
+        for one in (*group.targets, *group.rendered):
+            self._add(text_at(one, "kind"), text_at(one, "metadata", "name"), text_at(one, "metadata", "namespace"))
+        for query in group.copies:
+            self._add(query.kind, query.name, "")
+
+    def _add(self, kind: str, name: str, namespace: str) -> None:
+        self._open |= kind.endswith("List")
+        if kind and name and "{" not in kind + name:
+            self._exact.add((kind, name, "" if "{" in namespace else namespace))
+            self._exact.add((kind, name, "/"))  # a cluster-scoped target ignores its namespace
+        else:
+            self._patterns.add((kind, name))
+
+    def __call__(self, key: Key) -> Mention:
+        """The clearest reference to this target."""
+        if not self._exact.isdisjoint({(key.kind, key.name, ""), (key.kind, key.name, key.namespace or "/")}):
+            return Mention.EXACT
+        if any(_fits(kind, key.kind) and _fits(name, key.name) for kind, name in self._patterns):
+            return Mention.PATTERN
+        if key.kind in self._template and any(
+            key.name.startswith(text) if more else key.name == text for text, more in self._names
+        ):
+            return Mention.PATTERN
+        return Mention.POSSIBLE if self._open else Mention.NONE
+
+
+def _fits(template: str, text: str) -> bool:
+    """Whether a string with expressions may render to this text. An empty string stands for any."""
+    start, *rest = _EXPRESSIONS.split(template)
+    return text.startswith(start.strip()) and text.endswith(rest[-1].strip()) if rest else template in ("", text)

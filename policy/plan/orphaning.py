@@ -1,0 +1,32 @@
+"""Matches a change to `deletion: Orphan` to the records. It needs no write to a target, so it counts in every state."""
+
+from apis.intent import Deletion
+from apis.kind import Parent
+from apis.meta import text_at
+from policy.plan.mentions import Mention
+from policy.ssa.fields import at
+from policy.ssa.payload import digest_of
+
+UNMATCHED = (
+    "it is kept, because it may belong to a group with deletion: Orphan ({cause}): "
+    "correct that, or set the same deletion policy in all groups"
+)
+
+
+def orphan_groups(parent: Parent) -> str:
+    """A digest of the groups with `deletion: Orphan`, or "" if there are none. The rest of the spec may be invalid."""
+    groups = at(parent.object, ("spec", "resources"))
+    found = [one for one in groups if text_at(one, "policy", "deletion") == Deletion.ORPHAN] if isinstance(groups, list) else []
+    return digest_of(found) if found else ""
+
+
+def guess(orphan: Mention, other: Mention | None, *, failed: bool, left: bool) -> Deletion | None:
+    """The policy of a target that no group has rendered, or None if it is unclear.
+
+    `orphan` is its mention in the groups with Orphan, and `other` in the other groups, if there are any. `failed`: the groups
+    with Orphan failed to render for its unit. `left`: its unit is no longer served.
+    """
+    needed = Mention.POSSIBLE if failed else Mention.PATTERN if left else Mention.EXACT
+    if orphan < needed or (other is Mention.EXACT and orphan < other):
+        return Deletion.REMOVE
+    return Deletion.ORPHAN if other is None or orphan > max(other, Mention.POSSIBLE) else None

@@ -1,0 +1,224 @@
+"""The removal rule, and the pure facts that it is based on."""
+
+from dataclasses import replace
+from datetime import UTC, datetime, timedelta
+
+import pytest
+
+from apis.intent import Deletion, Group, Query, ScopeKind
+from apis.problems import QuotaExceeded
+from apis.reasons import Reason
+from apis.record import SHARED, Change
+from policy.inventory import decode, encode, records_of, status_items
+from policy.kube.contents import is_stateless, keeps_claims
+from policy.kube.quota import fits_instead
+from policy.plan.changes import numbered
+from policy.plan.decide import decide
+from policy.plan.departure import departures
+from policy.plan.mentions import Mention, Mentions
+from policy.plan.order import Plan
+from policy.plan.orphaning import guess
+from policy.plan.removal import Claim, Facts, judge
+from policy.record_index import RecordIndex
+from policy.ssa.agreement import differences, disputed
+from tests.policy.test_tenancy import WORLD, intent
+from tests.support.build import OWNER, hold, item, live, parent, record, ref, want
+from tests.support.stage import config_map
+
+NOW = datetime(2026, 1, 1, tzinfo=UTC)
+MAP, ROLE = want("old"), want("old", kind="RoleBinding", api="rbac.authorization.k8s.io/v1")
+GLOBAL, TENANT = Claim("b", "b", tenant=False), Claim("c", "c", tenant=True)
+NONE, POSSIBLE, PATTERN, EXACT = Mention
+
+
+def verdict(target, *failed, owner=OWNER, **facts):
+    """The reason for a target that the plan number 5 has withdrawn."""
+    withdrawn = record(target, change=Change(5, offered="2026-01-01T00:00:00Z"))
+    known = Facts(parent(), RecordIndex({one.key: one for one in failed}), NOW, {"solar-dev", "other"}, lambda _: False)
+    return judge(Plan(owner, (decide(item(None, live(hold()), withdrawn), owner),)), replace(known, **facts)).decisions[0].reason
+
+
+@pytest.mark.parametrize(
+    ("target", "unit", "change", "waits"),
+    [
+        pytest.param(ROLE, "solar-dev", Change(5, 5, "p"), True, id="the same change"),
+        pytest.param(MAP, "solar-dev", Change(6, 6, "p"), True, id="a later change"),
+        pytest.param(MAP, "solar-dev", Change(4, 4, "p"), False, id="an earlier change"),
+        pytest.param(MAP, "solar-dev", None, False, id="no change"),
+        pytest.param(MAP, "solar-dev", Change(5), False, id="another removal"),
+        pytest.param(MAP, "solar-dev", Change(5, 4, "p"), True, id="data, and an old failure that has changed"),
+        pytest.param(ROLE, "solar-dev", Change(5, 4, "p"), False, id="access, and an old failure that has changed"),
+        pytest.param(MAP, "other", Change(5, 5, "p"), False, id="another namespace"),
+        pytest.param(MAP, SHARED, Change(5, 5, "p"), True, id="a shared failure"),
+        pytest.param(want("old", unit=SHARED), "other", Change(5, 5, "p"), True, id="a shared removal"),
+        pytest.param(want("old", unit=""), "other", Change(5, 5, "p"), True, id="another scope"),
+    ],
+)
+def test_a_removal_waits_for_the_failures_of_its_change(target, unit, change, waits):
+    """Neither a permit nor a namespace that has left ever waits."""
+    failed = record(want("new", unit=unit), ok=False, change=change)
+    assert verdict(target, failed) == (Reason.REPLACEMENT_PENDING if waits else Reason.NOT_WANTED)
+    assert verdict(target, failed, has_left=lambda _: True) == Reason.NOT_WANTED
+    assert verdict(target, failed, owner=replace(OWNER, temporary=True), claims={target.key: [GLOBAL]}) == Reason.NOT_WANTED
+
+
+@pytest.mark.parametrize(
+    ("target", "kind", "claim", "kept"),
+    [
+        (ROLE, "GlobalTenantResource", GLOBAL, [0, 30, 300]),
+        (MAP, "GlobalTenantResource", TENANT, [0]),
+        (MAP, "TenantResource", TENANT, [0, 30]),
+        (MAP, "TenantResource", replace(TENANT, permitted=False), []),
+        (MAP, "TenantResource", replace(GLOBAL, rendered=False), [0, 30, 300]),
+        (MAP, "TenantResource", replace(GLOBAL, rendered=False, named=False), [0, 30]),
+        (ROLE, "TenantResource", replace(GLOBAL, rendered=False), [0]),
+    ],
+)
+def test_a_claim_keeps_a_target_for_its_time(target, kind, claim, kept):
+    """`kept` are the seconds at which the target is still kept."""
+    facts = {"parent": parent(kind=kind), "claims": {target.key: [claim]}}
+    reasons = {at: verdict(target, now=NOW + timedelta(seconds=at), **facts) for at in (0, 30, 300)}
+    assert [at for at, reason in reasons.items() if reason == Reason.HANDOVER_PENDING] == kept
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "applied", "names"),
+    [
+        pytest.param([record(MAP), record(want("x"))], want("new"), False, ["new", ""], id="one for one"),
+        pytest.param([record(MAP)], want("new"), True, [""], id="an existing target"),
+        pytest.param([record(want("a-5f7h2k9m"))], want("a-8c4d6g2t"), True, ["a-8c4d6g2t"], id="an existing hash"),
+        pytest.param([record(MAP)], want("new", kind="Secret"), False, [""], id="another kind"),
+        pytest.param([record(MAP)], want("new", namespace="other"), False, [""], id="another namespace"),
+        pytest.param([record(MAP)], want("new", condition="object == null"), False, [""], id="generated data"),
+        pytest.param([record(want(kind="Namespace"))], want("new", kind="Namespace"), False, [""], id="stateful"),
+        pytest.param([record(MAP, change=Change(1, replacement="x"))], want("new"), True, [""], id="withdrawn again"),
+        pytest.param(
+            [record(MAP, change=Change(1, replacement="x")), record(want("x"))], want("y"), False, ["y", "y"], id="twice"
+        ),
+    ],
+)
+def test_a_new_target_replaces_one_stateless_target(old, new, applied, names):
+    """Only these removals pass the delete budget."""
+    items = [item(new, live(hold()), record(new)) if applied else item(new), *(item(None, live(hold()), one) for one in old)]
+    plan = numbered(Plan(OWNER, tuple(decide(one, OWNER) for one in items)), RecordIndex({one.key: one for one in old}))
+    assert [each.item.record.change.replacement for each in plan.removals] == names
+
+
+def test_a_change_is_stored_in_both_forms():
+    """In the status, and in a TargetRecord."""
+    records = {one.key: one for one in (record(), record(MAP, change=Change(2, 1, "p", "new", ("b",), "then", "why")))}
+    assert records_of(status_items(records.values())) == decode(encode("name", 1, records)) == records
+
+
+@pytest.mark.parametrize(
+    ("api", "kind"),
+    [
+        ("v1", "PersistentVolume"),
+        ("apps/v1", "StatefulSet"),
+        ("apiextensions.k8s.io/v1", "CustomResourceDefinition"),
+        ("example.com/v1", "Job"),
+    ],
+)
+def test_a_kind_with_data_or_an_unknown_kind_is_not_stateless(api, kind):
+    """A custom resource may stand for a database."""
+    assert not is_stateless(ref(kind=kind, api=api).key)
+
+
+@pytest.mark.parametrize(
+    ("fields", "mention"),
+    [
+        ({"targets": (config_map("db-1"),)}, EXACT),
+        ({"targets": (config_map("db-1", namespace="other"), config_map("db-2"), config_map("{{ x }}-2"))}, NONE),
+        ({"targets": (config_map("db-{{ x }}{{ y }}"),)}, PATTERN),
+        ({"targets": (config_map("db-{{ x"),)}, PATTERN),
+        ({"copies": (Query("", "v1", "ConfigMap", "platform"),)}, PATTERN),
+        ({"copies": (Query("", "v1", "Secret", "platform", "db-1"),)}, NONE),
+        ({"template": 'kind: ConfigMap\nmetadata: {name: "db-{{ x }}"}'}, PATTERN),
+        ({"template": "kind: ConfigMap\nmetadata: {name: db}"}, POSSIBLE),
+    ],
+)
+def test_the_text_of_a_group_shows_whether_it_may_have_a_target(fields, mention):
+    """The target is the ConfigMap db-1."""
+    assert Mentions(Group("", **fields))(ref("db-1").key) is mention
+
+
+@pytest.mark.parametrize(
+    ("orphan", "other", "state", "deletion"),
+    [
+        (PATTERN, NONE, "rendered", Deletion.REMOVE),
+        (EXACT, NONE, "rendered", Deletion.ORPHAN),
+        (POSSIBLE, NONE, "left", Deletion.REMOVE),
+        (PATTERN, POSSIBLE, "left", Deletion.ORPHAN),
+        (PATTERN, EXACT, "left", Deletion.REMOVE),
+        (EXACT, EXACT, "left", None),
+        (POSSIBLE, NONE, "failed", None),
+        (POSSIBLE, None, "failed", Deletion.ORPHAN),
+    ],
+)
+def test_an_unrendered_target_is_orphaned_only_if_its_group_is_clear(orphan, other, state, deletion):
+    """None makes the removal wait."""
+    assert guess(orphan, other, failed=state == "failed", left=state == "left") is deletion
+
+
+@pytest.mark.parametrize(
+    ("scope", "namespace", "unit", "tenant", "left"),
+    [
+        (ScopeKind.NAMESPACE, "free", "free", "solar", True),
+        (ScopeKind.NAMESPACE, "", "free", "solar", True),
+        (ScopeKind.NAMESPACE, "solar-dev", "solar", "solar", False),
+        (ScopeKind.NAMESPACE, "", SHARED, "", False),
+        (ScopeKind.TENANT, "free", "deleted", "deleted", True),
+        (ScopeKind.TENANT, "solar-dev", "solar-dev", "solar", False),
+        (ScopeKind.NONE, "free", "free", "", False),
+    ],
+)
+def test_a_change_of_the_scope_is_no_departure(scope, namespace, unit, tenant, left):
+    """While a Tenant is invalid, nothing has left."""
+    of, one = replace(intent(scope), groups=(Group(""),)), record(want(namespace=namespace, unit=unit), tenant=tenant)
+    worlds = WORLD, replace(WORLD, unclear=frozenset({"broken"}))
+    assert [departures(of, world, frozenset())(one) for world in worlds] == [left, False]
+
+
+@pytest.mark.parametrize(
+    ("field", "managers", "agreed"),
+    [
+        (".data.a", "b", True),
+        (".data.ab", "b", False),
+        (".data", "b", False),
+        (".data.a", "b, kubectl", False),
+        (".ports[port=1].x", "b", False),
+    ],
+)
+def test_only_fields_on_which_all_managers_agree_are_forced(field, managers, agreed):
+    """An atomic map differs if one of its keys does."""
+    paths = differences({"data": {"a": "2"}, "ports": [1]}, {"data": {"a": "2", "ab": "1"}, "ports": [2]})
+    assert (not disputed(replace(MAP, peers=(("b", tuple(paths)),)), {field: managers})) == agreed
+
+
+CLAIM = {"kind": "PersistentVolumeClaim", "spec": {"storageClassName": "slow", "resources": {"requests": {"storage": "1Gi"}}}}
+POD = {"kind": "Pod", "spec": {"containers": [{"resources": {"limits": {"cpu": "1"}}}]}}
+
+
+@pytest.mark.parametrize(
+    ("old", "name", "amounts", "fits"),
+    [
+        ({"kind": "Job"}, "count/jobs.batch", "1 3 3", True),
+        ({"kind": "Job"}, "count/jobs.batch", "1 4 3", False),
+        (CLAIM, "requests.storage", "2Gi 1Gi 2Gi", True),
+        (CLAIM, "requests.storage", "3Gi 1Gi 2Gi", False),
+        (CLAIM, "fast.storageclass.storage.k8s.io/requests.storage", "1Gi 1Gi 1Gi", False),
+        ({"kind": "Service", "spec": {"type": "ClusterIP"}}, "services.loadbalancers", "1 1 1", False),
+        (POD, "limits.cpu", "1 1 1", True),
+        (POD | {"status": {"phase": "Failed"}}, "limits.cpu", "1 1 1", False),
+    ],
+)
+def test_a_new_object_fits_if_the_old_one_frees_enough(old, name, amounts, fits):
+    """The amounts are: requested, used, and the limit."""
+    assert fits_instead(QuotaExceeded("", {name: tuple(amounts.split())}), old, old) == fits
+
+
+@pytest.mark.parametrize("policy", ["Retain", "Delete"])
+def test_a_stateful_set_keeps_its_claims_unless_it_deletes_them(policy):
+    """Recreating it then needs no confirmation."""
+    spec = {"persistentVolumeClaimRetentionPolicy": {"whenDeleted": policy}}
+    assert keeps_claims({"apiVersion": "apps/v1", "kind": "StatefulSet", "spec": spec}) == (policy == "Retain")
