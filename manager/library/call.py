@@ -150,7 +150,13 @@ class Call:
         """The owner as a parent whose groups have the policies that are in effect, and the warnings about the others."""
         ref, metadata = self.given.ref, manifest["metadata"]
         namespace, deleting = ref.namespace if resource.namespaced else "", "deletionTimestamp" in metadata
-        groups = tuple(group for group in self.groups(namespace, deleting) if group.rendered)  # finalizing ignores the others
+        try:
+            given = self.groups(namespace, False)
+        except errors.InvalidInput:
+            if not deleting:
+                raise
+            given = self.groups(namespace, True)  # finalizing needs only the inventory, and the groups with Orphan
+        groups = tuple(group for group in given if group.rendered)
         found = await find_protection(self.shared, self.identity, metadata["uid"], object_path(resource, namespace, ref.name))
         cluster.protection = found
         warns = found.warning and not deleting and any(group.policy.protect for group in groups)
