@@ -125,6 +125,8 @@ def test_a_cordoned_parent_does_nothing(stage: Stage) -> None:
     stage.edit(parent, cordoned=False)
     assert eventually(lambda: _is(stage, parent, "Cordoned", "False"))["reason"] == "Active"
     stage.there(config_map("x", namespace=later))
+    eventually(lambda: _is(stage, parent, "ReplacementPending", "True"))  # the changed target is in conflict
+    stage.api.delete(config_map("x", namespace=namespace)).expect(200)
     stage.gone(config_map("y", namespace=namespace))
 
 

@@ -170,7 +170,11 @@ def test_plan_predicts_what_is_kept_and_the_confirmation(stage, server, tmp_path
         }
         (tmp_path / "a.yaml").write_text(yaml.safe_dump(edited))
         kubeconfig = str(server.kubeconfig(tmp_path / "kubeconfig"))
-        return CliRunner().invoke(main, ["plan", "--kubeconfig", kubeconfig, "-f", str(tmp_path / "a.yaml")]).output
+        return (
+            CliRunner()
+            .invoke(main, ["plan", "--kubeconfig", kubeconfig, "-f", str(tmp_path / "a.yaml"), f"gtr/{stage.name('a')}"])
+            .output
+        )
 
     assert "old: ReplacementPending" in plan(group(REFUSED), claim("slow"))
     assert "old: HandoverPending" in plan(claim("slow"))
