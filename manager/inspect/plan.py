@@ -14,7 +14,7 @@ from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from apis.record import Record
 from manager.controller.cache import Cache
-from manager.controller.inventories import Inventories as Inventories
+from manager.controller.inventories import Inventories
 from manager.dryrun.folder import is_unapplied
 from manager.dryrun.preview import Previewer
 from manager.inspect.plan_report import PlannedTarget, PlanReport, PlanState

@@ -1,11 +1,9 @@
 """The stage "observe": finds the live object of each rendered or recorded target, and evaluates its condition."""
 
 from collections.abc import Mapping, Sequence
-from dataclasses import replace
-from datetime import datetime
 from functools import partial
 
-from apis.intent import Deletion, Intent, ScopeKind
+from apis.intent import Intent, ScopeKind
 from apis.kind import EVERY, Parent, parents
 from apis.meta import Key, Manifest
 from apis.problems import Forbidden, Problem
@@ -17,9 +15,9 @@ from manager.reconcile.desired import Rendering
 from manager.reconcile.live import LiveReader, resource_of
 from manager.reconcile.plan_context import PlanContext, PlanRequest
 from manager.reconcile.sources import Inputs
+from manager.reconcile.succession import with_succession
 from policy.plan.decide import Item
 from policy.plan.former_hooks import sparing_hooks
-from policy.plan.succession import extends, succeeds
 from policy.record_index import RecordIndex
 from policy.ssa.ownership import Live, observe
 from policy.ssa.payload import Desired
@@ -48,7 +46,7 @@ async def observe_records(
     live_reader = _live_reader(plan_ctx, parent, actor)
     wanted = [record for key, record in records.items() if request.only is None or key in request.only]
     items = await gathered(_leaving(live_reader, parent, record, known=True, request=request) for record in wanted)
-    return [await with_successor(plan_ctx, parent, item, request.now) for item in items] if parent.kind.gated else items
+    return [await with_succession(plan_ctx, parent, item, request.now) for item in items]
 
 
 def _is_known(rendering: Rendering, intent: Intent, plan_ctx: PlanContext, record: Record) -> bool:
@@ -107,18 +105,7 @@ async def _staying(
         _item(live_reader, parent, target, records.get(target.key), conditions.get(target.key, True), bodies, request)
         for target in asked_for
     )
-    return [*at_once.values(), *[_continued(plan_ctx, parent, await _with_offer(plan_ctx, parent, item)) for item in read]]
-
-
-async def _with_offer(plan_ctx: PlanContext, parent: Parent, item: Item) -> Item:
-    """A condition such as `object == null` keeps a parent from joining an object, until the other parent wants to delete it."""
-    for hold in item.held if item.kin and item.condition is False else ():
-        other = plan_ctx.parent_of(hold.parent)
-        if other is not None and plan_ctx.records_of is not None and parent.uid in other.status.get("heirs", ()):
-            record = (await plan_ctx.records_of(other)).get(item.key)
-            if record is not None and record.change is not None and parent.uid in record.change.heirs:
-                return replace(item, offered_by=hold.manager)
-    return item
+    return [*at_once.values(), *[await with_succession(plan_ctx, parent, item, request.now) for item in read]]
 
 
 def _in_spec(verdict: bool | Problem, target: Desired) -> bool | Problem:
@@ -127,16 +114,6 @@ def _in_spec(verdict: bool | Problem, target: Desired) -> bool | Problem:
         return verdict
     group = target.sources[0].partition("]")[0]
     return verdict.reworded(f"{group}].policy.condition{', ' if verdict.message.startswith('line ') else ': '}{verdict}")
-
-
-def _continued(plan_ctx: PlanContext, parent: Parent, item: Item) -> Item:
-    """A follow-up permit joins the targets of its predecessor whatever their condition says, or they would be deleted."""
-    if item.condition is not False or item.desired is None or item.desired.policy.deletion == Deletion.ORPHAN:
-        return item
-    if not parent.kind.gated or item.live is None or item.live.held_by(parent.manager) is not None:
-        return item
-    others = (plan_ctx.parent_of(hold.parent) for hold in item.held)
-    return replace(item, condition=any(other is not None and extends(parent, other) for other in others))
 
 
 def _cached_item(
@@ -197,16 +174,3 @@ async def _leaving(live_reader: LiveReader, parent: Parent, record: Record, *, k
     held = live_reader.held(live, parent.manager)
     going = live_reader.place_is_going(record.key)
     return Item(record.key, None, live, record, unit_problem or True, known=known, held=held, namespace_terminating=going)
-
-
-async def with_successor(plan_ctx: PlanContext, permit: Parent, item: Item, now: datetime) -> Item:
-    """Note whether another permit continues a target. A user can forge managedFields, so that permit's record must agree.
-
-    Two permits that end together may each see the other as Active. A release is pinned to the resourceVersion, so the second
-    release fails, and its permit deletes the target.
-    """
-    for hold in item.held:
-        other = plan_ctx.parent_of(hold.parent)
-        if other is not None and succeeds(other, permit, now) and await plan_ctx.created_by(hold.parent, item.key):
-            return replace(item, successor=True)
-    return item

@@ -19,9 +19,9 @@ from manager.reconcile.apply import Save, settle_outcome
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.executor import ExecuteOptions, execute_one
 from manager.reconcile.live import read_metadata, resource_of
-from manager.reconcile.observe import with_successor
 from manager.reconcile.prune import prune_all
 from manager.reconcile.state import WHOLE, ParentState
+from manager.reconcile.succession import with_successor
 from policy.plan.decide import Item, Owner, decide
 from policy.plan.order import RBAC
 from policy.ssa.ownership import observe

@@ -1,0 +1,51 @@
+"""Plugs into the stage "observe": notes that a target passes from one parent or permit to the next."""
+
+from dataclasses import replace
+from datetime import datetime
+
+from apis.intent import Deletion
+from apis.kind import Parent
+from manager.reconcile.plan_context import PlanContext
+from policy.plan.decide import Item
+from policy.plan.succession import extends, succeeds
+
+
+async def with_succession(plan_ctx: PlanContext, parent: Parent, item: Item, now: datetime) -> Item:
+    """The item, with what the other parents of its object mean for this parent."""
+    if not parent.kind.gated:
+        return await _with_offer(plan_ctx, parent, item)
+    return _continued(plan_ctx, parent, item) if item.desired else await with_successor(plan_ctx, parent, item, now)
+
+
+async def _with_offer(plan_ctx: PlanContext, parent: Parent, item: Item) -> Item:
+    """A condition such as `object == null` keeps a parent from joining an object, until the other parent wants to delete it."""
+    for hold in item.held if item.kin and item.condition is False else ():
+        other = plan_ctx.parent_of(hold.parent)
+        if other is not None and plan_ctx.records_of is not None and parent.uid in other.status.get("heirs", ()):
+            record = (await plan_ctx.records_of(other)).get(item.key)
+            if record is not None and record.change is not None and parent.uid in record.change.heirs:
+                return replace(item, offered_by=hold.manager)
+    return item
+
+
+def _continued(plan_ctx: PlanContext, parent: Parent, item: Item) -> Item:
+    """A follow-up permit joins the targets of its predecessor whatever their condition says, or they would be deleted."""
+    if item.condition is not False or item.desired is None or item.desired.policy.deletion == Deletion.ORPHAN:
+        return item
+    if item.live is None or item.live.held_by(parent.manager) is not None:
+        return item
+    others = (plan_ctx.parent_of(hold.parent) for hold in item.held)
+    return replace(item, condition=any(other is not None and extends(parent, other) for other in others))
+
+
+async def with_successor(plan_ctx: PlanContext, permit: Parent, item: Item, now: datetime) -> Item:
+    """Note whether another permit continues a target. A user can forge managedFields, so that permit's record must agree.
+
+    Two permits that end together may each see the other as Active. A release is pinned to the resourceVersion, so the second
+    release fails, and its permit deletes the target.
+    """
+    for hold in item.held:
+        other = plan_ctx.parent_of(hold.parent)
+        if other is not None and succeeds(other, permit, now) and await plan_ctx.created_by(hold.parent, item.key):
+            return replace(item, successor=True)
+    return item
