@@ -8,7 +8,7 @@ that it reaches cost a request. Source: https://kubernetes.io/docs/reference/acc
 from collections.abc import Sequence
 
 from apis.meta import Manifest
-from apis.problems import Unavailable
+from apis.problems import Blocked, Gone, Unavailable
 from manager.admission import policies
 from manager.embedded.meta.attributes import AuthDecision, RequestAttributes, User
 from manager.embedded.policies.matching import labels
@@ -18,6 +18,7 @@ from manager.embedded.policies.request import AdmissionRequest, Operation, Versi
 from manager.embedded.policies.variables import questions, values
 from manager.kube.interfaces import Cluster
 from manager.kube.interfaces import Resource as Served
+from manager.kube.resources import CRDS
 
 QUESTIONS = 32
 """Rights that one review may ask about. Every further one would keep the user waiting for another answer of the API server."""
@@ -62,6 +63,7 @@ class Reviewer:
 
     def __init__(self, cluster: Cluster, policy: policies.AdmissionPolicy) -> None:
         self._cluster = cluster
+        self._crd = policy.crd
         self._policy = compile_policy(policy.manifests()[0])
 
     async def review(self, request: Manifest) -> Manifest:
@@ -98,8 +100,12 @@ class Reviewer:
         named = self._policy.param_kind
         if named is None:
             return [None]
-        resource = await self._cluster.resource(named["apiVersion"], named["kind"])
-        return (await self._cluster.list(resource)).items
+        try:
+            return (await self._cluster.list(await self._cluster.resource(named["apiVersion"], named["kind"]))).items
+        except (Blocked, Gone):
+            if await self._cluster.get(CRDS, "", self._crd, metadata=True) is not None:
+                raise
+            return []  # the objects were deleted with their CRD
 
 
 def admission_request(request: Manifest) -> AdmissionRequest:

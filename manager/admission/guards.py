@@ -19,6 +19,7 @@ permission: an administrator must be able to force a deletion, although that lea
 import json
 from collections.abc import Sequence
 
+from apis.copyhold.tenant import KIND as TENANT
 from apis.intent import Family
 from apis.kind import EVERY, kinds, parents
 from apis.meta import GROUP, TENANT_LABEL
@@ -115,6 +116,7 @@ def tenants() -> AdmissionPolicy:
     """
     return AdmissionPolicy(
         name="copyhold-tenants",
+        crd=TENANT.crd_name,
         rules=(
             ResourceRule(("",), ("namespaces",), ("CREATE", "UPDATE")),
             ResourceRule(("",), ("namespaces/status",), ("UPDATE",)),
@@ -152,6 +154,7 @@ def tenant_label() -> AdmissionPolicy:
     """Who may set or remove `copyhold.dev/tenant`. It also counts for a Tenant that is created or restored later."""
     return AdmissionPolicy(
         name="copyhold-tenant-label",
+        crd=TENANT.crd_name,
         rules=(
             ResourceRule(("",), ("namespaces",), ("CREATE", "UPDATE")),
             # Both let a namespace's labels be changed.

@@ -28,8 +28,9 @@ permit after its `keepUntil`.
 import json
 from collections.abc import Sequence
 
-from apis.copyhold import VERSION
+from apis.copyhold import globalresourcepermittemplate, resourcepermit
 from apis.copyhold.permitstatus import ActorType, Phase
+from apis.kind import Kind
 from apis.meta import FINALIZER, GROUP, PARENT_EXTRA
 from manager.admission.policies import NOT_SYSTEM, AdmissionPolicy, ResourceRule, Validation
 
@@ -121,7 +122,7 @@ def accounts() -> tuple[AdmissionPolicy, AdmissionPolicy]:
     return (
         _account(
             "copyhold-permit-accounts",
-            "ResourcePermit",
+            resourcepermit.KIND,
             {
                 "account": "params.?status.?request.?impersonation.orValue({})",
                 "acts": (
@@ -136,7 +137,7 @@ def accounts() -> tuple[AdmissionPolicy, AdmissionPolicy]:
         ),
         _account(
             "copyhold-template-accounts",
-            "GlobalResourcePermitTemplate",
+            globalresourcepermittemplate.KIND,
             {
                 "account": "params.?spec.?impersonation.orValue({})",
                 "acts": (
@@ -151,12 +152,13 @@ def accounts() -> tuple[AdmissionPolicy, AdmissionPolicy]:
     )
 
 
-def _account(name: str, kind: str, variables: dict[str, str], message: str, remedy: str) -> AdmissionPolicy:
+def _account(name: str, kind: Kind, variables: dict[str, str], message: str, remedy: str) -> AdmissionPolicy:
     ending = "namespaceObject != null && has(namespaceObject.metadata.deletionTimestamp)"
     return AdmissionPolicy(
         name=name,
         rules=(ResourceRule(("",), ("serviceaccounts",), ("DELETE",)),),
-        params=(f"{GROUP}/{VERSION}", kind),
+        params=(kind.api_version, kind.kind),
+        crd=kind.crd_name,
         conditions={"not-a-system-component": NOT_SYSTEM},
         variables=variables,
         validations=(

@@ -75,6 +75,7 @@ class AdmissionPolicy:
     first used. `label` preselects objects that carry (or carried) that label. `params` is a kind (apiVersion, kind): the policy
     is then evaluated once for each of its objects (of a namespaced kind: those in the request's namespace). `native` is one for
     which no webhook stands in on servers without policies: it would hold up others while nobody answers.
+    `crd` is set if the policy sees objects that are not Copyhold's: it must not outlive that CRD or the controller.
     """
 
     name: str
@@ -85,6 +86,7 @@ class AdmissionPolicy:
     label: str = ""
     params: tuple[str, str] | None = None
     native: bool = False
+    crd: str = ""
 
     def manifests(self) -> tuple[Manifest, Manifest]:
         """The policy and its binding. The server's defaults are spelled out, so that the stored spec equals this one."""

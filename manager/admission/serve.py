@@ -16,6 +16,7 @@ from apis.problems import Invalid, Problem
 from apis.reasons import Reason
 from manager.admission import webhooks
 from manager.admission.certificates import Certificates, FileCertificates, LocalCertificates, SecretCertificates
+from manager.admission.lifetime import find_owners
 from manager.admission.server import Handler, Server
 from manager.admission.webhooks import EVERYWHERE, USUAL, Place, Service, Url, WebhookScope, WebhookSelection
 from manager.kube.interfaces import Cluster
@@ -124,12 +125,13 @@ async def serve(
     reach: WebhookScope = EVERYWHERE,
     asked: WebhookSelection = USUAL,
     unregistered: set[str] | None = None,
+    owned: bool = False,
 ) -> AsyncIterator[Place]:
     """Serve and register within the block, and give the place, with the port that was bound.
 
     At the start every replica registers; afterwards the one for which `holds` is true repairs what others change. What is `asked`
     must have a handler among `handlers`. `unregistered` is kept up to date with the names of the optional configurations that are
-    not in force.
+    not in force. If they are `owned`, the configurations end with Copyhold's CRDs.
     Raises Invalid when the address or the certificate cannot be had, and the problems of the cluster.
     """
     certificates = serving.certificates(cluster, namespace, now)
@@ -139,7 +141,7 @@ async def serve(
     place = Url(serving.place.host, port) if isinstance(serving.place, Url) and not serving.place.port else serving.place
     keeping: asyncio.Task[None] | None = None
     try:
-        registration = _Registration(cluster, place, reach, asked, set() if unregistered is None else unregistered)
+        registration = _Registration(cluster, place, reach, asked, set() if unregistered is None else unregistered, owned)
         await registration.update(certificates.bundle, write=True)
         keeping = asyncio.create_task(_kept(registration, certificates, holds, period), name="admission")
         yield place
@@ -173,11 +175,14 @@ class _Registration:
     reach: WebhookScope
     asked: WebhookSelection
     unregistered: set[str]
+    owned: bool
 
     async def update(self, bundle: str, *, write: bool) -> None:
         """Repair the configurations if `write` is set, and record which optional ones are not in force."""
-        if write and (written := await webhooks.keep(self.cluster, self.place, bundle, self.reach, self.asked, self._refused)):
-            log.info("webhooks written", names=list(written))
+        if write:
+            owners = await find_owners(self.cluster) if self.owned else None
+            if written := await webhooks.keep(self.cluster, self.place, bundle, self.reach, self.asked, self._refused, owners):
+                log.info("webhooks written", names=list(written))
         if optional := self.asked.optional(self.place, self.reach):
             missing = await webhooks.missing(self.cluster, optional)
             self.unregistered.clear()

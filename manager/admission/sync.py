@@ -1,15 +1,17 @@
 """Lists, installs and repairs Copyhold's admission policies, and removes them together with the webhook configurations."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from contextlib import suppress
 
 import orjson
 
 from apis.intent import Family
 from apis.kind import NATIVE
 from apis.meta import Manifest
-from apis.problems import Gone
+from apis.problems import Gone, Stale
 from manager.admission import guards, permits
 from manager.admission.fallback import kind_of, supports_policies
+from manager.admission.lifetime import Owners, with_settled_owners
 from manager.admission.origin import origin
 from manager.admission.policies import API_VERSION, BINDING, MUTATING, POLICY, SELECTOR, VALIDATING, AdmissionPolicy
 from manager.admission.protection import protection
@@ -52,19 +54,41 @@ def manifests(
 
 
 async def keep(
-    cluster: Cluster, *, manager_namespace: str, allowed: Sequence[str] = (), families: frozenset[Family] = NATIVE
+    cluster: Cluster,
+    *,
+    manager_namespace: str,
+    allowed: Sequence[str] = (),
+    families: frozenset[Family] = NATIVE,
+    owners: Owners | None = None,
 ) -> tuple[str, ...]:
     """Make the live policies what they should be; answers the names (`Kind/name`) that had to be written.
 
     Guarantees: policies that are already right are only read. What others added to a policy, which would weaken it, is gone
-    afterwards. Where the server does not serve the kind (see `older.py`), there is nothing to keep.
-    Assumes that the CRDs are served: the server refuses a policy over Tenants before.
+    afterwards. Where the server does not serve the kind (see `fallback.py`), there is nothing to keep.
+    With `owners`, the policies end with the installation, and one whose CRD is missing is deleted instead.
     Raises the problems of the cluster; Stale when another replica was at it in the same moment.
     """
     if not await supports_policies(cluster):
         return ()
-    wanted = manifests(manager_namespace=manager_namespace, allowed=allowed, families=families)
-    return tuple([_title(manifest) for manifest in wanted if await put(cluster, manifest)])
+    written = []
+    for policy in policies(manager_namespace=manager_namespace, allowed=allowed, families=families):
+        for manifest in policy.manifests():
+            if owners is not None and not owners.allow(policy.crd):
+                await delete(cluster, manifest["kind"], policy.name)
+            elif await put(cluster, manifest if owners is None else owners.own(manifest, policy.crd)):
+                written.append(_title(manifest))
+    return tuple(written)
+
+
+async def delete(cluster: Cluster, kind: str, name: str, unwanted: Callable[[Manifest], bool] = lambda _live: True) -> None:
+    """Delete one policy, binding or webhook configuration, if it exists and is unwanted. Raises the cluster's problems."""
+    resource = await cluster.resource(API_VERSION, kind)
+    live = await cluster.get(resource, "", name)
+    if live is None or not unwanted(live):
+        return
+    metadata = live["metadata"]
+    with suppress(Stale):  # another replica was first
+        await cluster.delete(resource, "", name, uid=metadata["uid"], resource_version=metadata["resourceVersion"])
 
 
 async def remove(cluster: Cluster) -> tuple[str, ...]:
@@ -97,19 +121,14 @@ async def put(cluster: Cluster, wanted: Manifest) -> bool:
     if live is None:
         await cluster.apply(resource, "", name, orjson.dumps(wanted), manager=MANAGER, force=True)
         return True
-    wanted = with_platform_selectors(wanted, live)
-    if _right(live, wanted):
+    wanted = with_settled_owners(with_platform_selectors(wanted, live), live)
+    labels = live["metadata"].get("labels", {}) | wanted["metadata"]["labels"]
+    wanted = wanted | {"metadata": live["metadata"] | wanted["metadata"] | {"labels": labels}}
+    if all(live.get(field) == value for field, value in wanted.items()):
         return False
     # Not an apply: it leaves what others added, as a condition that lets everything out, or a second action, which is invalid.
-    labels = live["metadata"].get("labels", {}) | wanted["metadata"]["labels"]
-    await cluster.replace(resource, wanted | {"metadata": live["metadata"] | {"labels": labels}})
+    await cluster.replace(resource, wanted)
     return True
-
-
-def _right(live: Manifest, wanted: Manifest) -> bool:
-    labels = live["metadata"].get("labels", {})
-    same = all(live.get(field) == value for field, value in wanted.items() if field != "metadata")
-    return same and labels.items() >= wanted["metadata"]["labels"].items()
 
 
 def _title(manifest: Manifest) -> str:

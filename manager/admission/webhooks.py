@@ -28,10 +28,11 @@ from apis.copyhold import VERSION, globaltenantresource, tenantresource
 from apis.copyhold.resourcepermit import TRANSITION
 from apis.meta import GROUP, Manifest
 from apis.problems import Blocked, Forbidden, Invalid, Problem, Stale
+from manager.admission.lifetime import Owners
 from manager.admission.match_conditions import conditions
 from manager.admission.permits import is_manager
 from manager.admission.policies import API_VERSION, LABELS, MUTATING, VALIDATING, AdmissionPolicy
-from manager.admission.sync import put
+from manager.admission.sync import delete, put
 from manager.kube.interfaces import Cluster
 from manager.transport.proxy import authority
 
@@ -102,11 +103,20 @@ class WebhookScope:
     """Under which name our configurations stand, and for which namespaces alone: then nothing cluster-scoped is asked about.
 
     `labels` are those that an object of a family of Template Operator must have to be asked about, whatever its scope.
+    `installed` is the result of `lifetime.installed_condition`.
     """
 
     name: str = NAME
     namespaces: tuple[str, ...] = ()
     labels: tuple[tuple[str, str], ...] = ()
+    installed: str = ""
+
+    def while_installed(self, webhook: Manifest) -> Manifest:
+        """The webhook with a match condition by which the API server skips it after the controller was removed."""
+        if not self.installed:
+            return webhook
+        condition = {"name": "copyhold-is-installed", "expression": self.installed}
+        return webhook | {"matchConditions": [*webhook.get("matchConditions", ()), condition]}
 
     @property
     def standing(self) -> str:
@@ -164,7 +174,7 @@ def native(place: Place, bundle: str, reach: WebhookScope = EVERYWHERE) -> tuple
 
 def standing(policies: Sequence[AdmissionPolicy], place: Place, bundle: str, reach: WebhookScope = EVERYWHERE) -> Manifest:
     """The configuration that stands for policies where the API server has none: a webhook for each of them. Pure."""
-    return configuration(VALIDATING, reach.standing, [_for(policy, place, bundle) for policy in policies], reach)
+    return configuration(VALIDATING, reach.standing, [_for(policy, place, bundle, reach) for policy in policies], reach)
 
 
 def path_of(policy: AdmissionPolicy) -> str:
@@ -172,14 +182,15 @@ def path_of(policy: AdmissionPolicy) -> str:
     return f"/policies/{policy.name}"
 
 
-def _for(policy: AdmissionPolicy, place: Place, bundle: str) -> Manifest:
+def _for(policy: AdmissionPolicy, place: Place, bundle: str, reach: WebhookScope) -> Manifest:
     matched = policy.manifests()[0]["spec"]["matchConstraints"]
-    return webhook(place, bundle, path_of(policy), f"{policy.name}.policies.{GROUP}", seconds=10, failure="Fail") | {
+    made = webhook(place, bundle, path_of(policy), f"{policy.name}.policies.{GROUP}", seconds=10, failure="Fail") | {
         "rules": matched["resourceRules"],
         "objectSelector": matched["objectSelector"],
         "sideEffects": "None",
         "matchConditions": conditions(policy),
     }
+    return reach.while_installed(made) if policy.crd else made
 
 
 @dataclass(frozen=True, slots=True)
@@ -195,7 +206,8 @@ class WebhookSelection:
 
     def manifests(self, place: Place, bundle: str, reach: WebhookScope) -> list[Manifest]:
         """The configurations that go with this process when it is the only one."""
-        return [*(native(place, bundle, reach) if self.permits else ()), *self.more(place, bundle, reach)]
+        more = [one | {"webhooks": list(map(reach.while_installed, one["webhooks"]))} for one in self.more(place, bundle, reach)]
+        return [*(native(place, bundle, reach) if self.permits else ()), *more]
 
     def optional(self, place: Place, reach: WebhookScope) -> list[str]:
         """The names of the configurations that the controller can run without. GKE Autopilot refuses their wildcard rule."""
@@ -212,23 +224,28 @@ async def keep(
     reach: WebhookScope = EVERYWHERE,
     asked: WebhookSelection = USUAL,
     refused: Callable[[str, Problem], None] | None = None,
+    owners: Owners | None = None,
 ) -> tuple[str, ...]:
     """Make the live configurations what they should be; answers the names (`Kind/name`) that had to be written.
 
     Without policies, what stood for them before the API server was renewed goes.
     If the cluster refuses an optional configuration, `refused` is called with its name, and the others are still written.
+    With `owners`, the configurations end with the CRDs.
     Raises the problems of the cluster; Stale after `ATTEMPTS` conflicts.
     """
     wanted, optional = asked.manifests(place, bundle, reach), asked.optional(place, reach)
     if asked.policies:
-        wanted.append(standing(asked.policies, place, bundle, reach))
+        policies = [policy for policy in asked.policies if owners is None or owners.allow(policy.crd)]
+        wanted.append(standing(policies, place, bundle, reach))
     elif asked.permits:
-        await _delete(cluster, VALIDATING, reach.standing, lambda _live: True)
+        await delete(cluster, VALIDATING, reach.standing)
     written = []
     for manifest in wanted:
         name = manifest["metadata"]["name"]
         try:
-            if await _put(cluster, manifest):
+            if owners is not None and not owners.allow():
+                await delete(cluster, manifest["kind"], name)
+            elif await _put(cluster, manifest if owners is None else owners.own(manifest)):
                 written.append(f"{manifest['kind']}/{name}")
         except (Blocked, Forbidden, Invalid) as problem:
             if refused is None or name not in optional:
@@ -261,17 +278,7 @@ async def withdraw(cluster: Cluster, place: Place, reach: WebhookScope = EVERYWH
     """
     for manifest in asked.manifests(place, "", reach):
         places, name = _places(manifest), manifest["metadata"]["name"]
-        await _delete(cluster, manifest["kind"], name, lambda live, places=places: _places(live) == places)  # type: ignore[misc]
-
-
-async def _delete(cluster: Cluster, kind: str, name: str, unwanted: Callable[[Manifest], bool]) -> None:
-    resource = await cluster.resource(API_VERSION, kind)
-    live = await cluster.get(resource, "", name)
-    if live is None or not unwanted(live):
-        return
-    metadata = live["metadata"]
-    with contextlib.suppress(Stale):  # somebody was first
-        await cluster.delete(resource, "", name, uid=metadata["uid"], resource_version=metadata["resourceVersion"])
+        await delete(cluster, manifest["kind"], name, lambda live, places=places: _places(live) == places)  # type: ignore[misc]
 
 
 def _places(configuration: Manifest) -> list[Manifest]:

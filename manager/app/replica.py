@@ -20,10 +20,11 @@ from apis.meta import Manifest, Ref
 from apis.problems import Blocked, Forbidden, Invalid, Problem
 from apis.reasons import Reason
 from manager.admission import fallback
+from manager.admission.lifetime import find_owners, installed_condition
 from manager.admission.policies import AdmissionPolicy
 from manager.admission.serve import serve
 from manager.admission.sync import keep, policies
-from manager.admission.webhooks import WebhookSelection
+from manager.admission.webhooks import WebhookScope, WebhookSelection
 from manager.app import memory, preflight
 from manager.app.instrumentation import build_observer, request_observer
 from manager.app.leases import Leases
@@ -175,6 +176,7 @@ async def replica(settings: Settings) -> AsyncIterator["asyncio.Future[None]"]:
             asked = dict(template_handlers(cluster, settings.families, settings.accounts))
             if settings.native:
                 asked |= handlers(cluster, renderer, permits.keyring.sign, clock, policies=standing)
+            installed = await startup.step("checking the permissions", lambda: installed_condition(cluster, settings.namespace))
             serving = partial(
                 serve,
                 cluster,
@@ -183,6 +185,8 @@ async def replica(settings: Settings) -> AsyncIterator["asyncio.Future[None]"]:
                 namespace=settings.namespace,
                 holds=partial(electing.holder.holds, POLICIES),
                 unregistered=unregistered,
+                reach=WebhookScope(installed=installed),
+                owned=True,
                 asked=WebhookSelection(
                     settings.native, standing if settings.native else (), partial(configurations, settings.families)
                 ),
@@ -268,8 +272,13 @@ async def _keep(cluster: Cluster, settings: Settings, holder: Holder) -> None:
     """One replica repairs: two of different versions would rewrite each other's text for ever. At the start each looks."""
     if not holder.holds(POLICIES):
         return
+    owners = await find_owners(cluster, settings.namespace)
     written = await keep(
-        cluster, manager_namespace=settings.namespace, allowed=settings.accounts.nameable, families=settings.guarded
+        cluster,
+        manager_namespace=settings.namespace,
+        allowed=settings.accounts.nameable,
+        families=settings.guarded,
+        owners=owners,
     )
     if written:
         log.info("admission policies written", names=list(written))

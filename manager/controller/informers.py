@@ -27,7 +27,7 @@ from apis.copyhold.tenant import KIND as TENANT
 from apis.intent import Family
 from apis.kind import EVERY, NATIVE, Kind, kinds, parents
 from apis.meta import MANAGED, Key, older
-from apis.problems import Gone, Problem, Unavailable
+from apis.problems import Gone, Problem
 from manager.controller.cache import Cache
 from manager.controller.handlers import EventHandlers, relevant_fields, resource_of, without_managed_fields
 from manager.controller.source_watches import SourceWatches
@@ -50,7 +50,7 @@ DISTRUST_DELAY = 30.0
 """Seconds for which the watch of a kind of target may be down before reconciles read these targets from the API server."""
 
 REPAIR_DELAY = 5.0
-"""Seconds after which the repair of the admission policies is retried if the API server was unavailable."""
+"""Seconds after which a failed repair of the admission policies is retried."""
 
 BATCH_DELAY = 0.005
 """Seconds for which changes of namespaces and Tenants are collected into one batch."""
@@ -326,6 +326,8 @@ class Informers:
         if event.type == "DELETED" or before is None or relevant_fields(before) != relevant_fields(event.object):
             self._namespaces.add(name)
             self._settle()
+            if name in self._triggers.reserved and terminating(event.object):
+                self.repair_policies()  # some must now end with this namespace
 
     def _settle(self) -> None:
         if self._started and self._settling is None:
@@ -456,6 +458,8 @@ class Informers:
     # Kinds and policies.
 
     def _crd(self, event: Event) -> None:
+        if self._started and event.object["metadata"]["name"].endswith(f".{TENANT.group}"):
+            self.repair_policies()  # the CRDs own them
         if self._capsule and event.object["metadata"]["name"] == CAPSULE_CRD:
             # The API server deletes every Tenant before it stops serving the kind. That must not prune their targets.
             removed = event.type == "DELETED" or terminating(event.object)
@@ -485,6 +489,5 @@ class Informers:
                 await self._keep_policies()
             except Problem as problem:
                 log.warning("admission policies not updated", reason=str(problem.reason), message=str(problem))
-                if isinstance(problem, Unavailable):
-                    self._unkept = True
-                    await asyncio.sleep(REPAIR_DELAY)
+                self._unkept = True
+                await asyncio.sleep(REPAIR_DELAY)

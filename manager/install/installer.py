@@ -15,6 +15,7 @@ from apis.meta import GROUP, PROTECTED, TARGET_PREFIX, TENANT_LABEL, Manifest
 from apis.problems import Blocked, Forbidden, Gone, Problem, Stale, Unavailable
 from apis.reasons import Reason
 from manager.admission.fallback import kind_of
+from manager.admission.lifetime import find_owners
 from manager.admission.policies import POLICY, SELECTOR
 from manager.admission.sync import keep
 from manager.admission.sync import remove as remove_policies
@@ -63,7 +64,8 @@ async def install(
         return Installed(tuple(created))  # our webhook says what they would say, from when the manager serves it
     there = (await cluster.list(policy, labels=SELECTOR, metadata=True)).items
     if update or not there:
-        await keep(cluster, manager_namespace=namespace, allowed=allowed, families=families | NATIVE)
+        owners = await find_owners(cluster)
+        await keep(cluster, manager_namespace=namespace, allowed=allowed, families=families | NATIVE, owners=owners)
     await _until(lambda: _obeyed(cluster))
     return Installed(tuple(created), not there)
 

@@ -7,6 +7,7 @@ import pytest
 
 import copyhold
 from manager.transport.client import READ_TIMEOUT
+from tests.manager.admission.test_lifetime import check_outage_and_removal
 from tests.oldest.assets import find
 from tests.realserver.server import RealServer
 from tests.support.api import eventually, ref
@@ -109,3 +110,9 @@ def test_quiet_watches_are_not_reported(replica: Replica) -> None:
         assert replica.probe("/readyz")[0] == 200
 
     lasts(READ_TIMEOUT + 15, quiet)
+
+
+def test_namespaces_can_be_created_after_the_controllers_namespace_is_deleted(pytestconfig: pytest.Config, tmp_path) -> None:
+    """The webhook that guards Tenants stays registered, and the API server skips it."""
+    with RealServer(found(pytestconfig, find)) as server, places(server, tmp_path) as prepared:
+        check_outage_and_removal(prepared, "namespace")

@@ -1,0 +1,131 @@
+"""However Copyhold is removed, its admission policies and webhooks stop refusing requests for other objects."""
+
+from contextlib import suppress
+from functools import partial
+from pathlib import Path
+
+import pytest
+
+from apis.intent import Family
+from apis.kind import EVERY, kinds
+from apis.meta import GROUP
+from manager.admission.policies import API_VERSION, BINDING, MUTATING, POLICY, VALIDATING
+from manager.admission.sync import policies
+from manager.admission.webhooks import Url, WebhookScope, WebhookSelection
+from manager.stakater.admission.hooks import configurations
+from tests.realserver.access import Access
+from tests.support.api import Api, eventually, ref
+from tests.support.controller_rbac import NAMESPACE
+from tests.support.embedded import beside
+from tests.support.exchange import Broken
+from tests.support.fallback import older_embedded, older_real
+from tests.support.permit_requests import SERVING
+from tests.support.process import install
+from tests.support.process import place as places
+from tests.support.rbac import bind
+from tests.support.stage import RBAC
+
+CRDS = [ref("apiextensions.k8s.io/v1", "CustomResourceDefinition", kind.crd_name) for kind in kinds()]
+ROLES = [ref(f"{RBAC}/v1", "ClusterRole", "copyhold-manager"), ref(f"{RBAC}/v1", "Role", "copyhold-leases", NAMESPACE)]
+PARTS = {"CRDs": CRDS, "roles": ROLES, "namespace": [ref("v1", "Namespace", NAMESPACE)]}
+OUTWARD = {"copyhold-tenants", "copyhold-tenant-label", "copyhold-permit-accounts", "copyhold-template-accounts"}
+
+
+def test_every_policy_that_sees_other_objects_ends_with_a_crd() -> None:
+    """A new policy for a built-in kind needs a label or `crd`."""
+    groups = {GROUP, *(kind.group for kind in kinds(EVERY))}
+    every = policies(manager_namespace=NAMESPACE, families=EVERY)
+    outward = {one.name for one in every if not one.label and any(not groups.issuperset(rule.groups) for rule in one.rules)}
+    assert outward == {one.name for one in every if one.crd} == OUTWARD
+
+
+def test_the_webhooks_for_template_operator_end_with_the_controller_and_that_for_permits_does_not() -> None:
+    """A permit must never be stored without its webhook."""
+    asked = WebhookSelection(more=partial(configurations, frozenset({Family.V1, Family.V2})))
+    hooks = [hook for one in asked.manifests(Url("127.0.0.1", 1), "", WebhookScope(installed="here")) for hook in one["webhooks"]]
+    closed = [hook for hook in hooks if hook["failurePolicy"] == "Fail"]
+    assert [hook["name"] for hook in closed if hook["matchConditions"][-1]["expression"] != "here"] == ["permits.copyhold.dev"]
+
+
+def names(api: Api, *admission: str) -> set[str]:
+    """The names of the objects of these kinds."""
+    return {item["metadata"]["name"] for kind in admission for item in api.list(API_VERSION, kind).expect(200).body["items"]}
+
+
+def developer(api: Api) -> Api:
+    """A user who may manage namespaces and ServiceAccounts, and has no permissions for Copyhold's kinds."""
+    rules = [{"apiGroups": [""], "resources": ["namespaces", "serviceaccounts"], "verbs": ["create", "delete"]}]
+    api.create(ref(f"{RBAC}/v1", "ClusterRole", "developer") | {"rules": rules}).expect(201)
+    role, user = ({"apiGroup": RBAC, "kind": kind, "name": "developer"} for kind in ("ClusterRole", "User"))
+    bind(api, ref(f"{RBAC}/v1", "ClusterRoleBinding", "developer") | {"roleRef": role, "subjects": [user]})
+    return api.as_user("developer")
+
+
+@pytest.mark.parametrize(
+    ("part", "running"),
+    [
+        pytest.param("CRDs", True, marks=(pytest.mark.e2e, pytest.mark.essential)),
+        *(pytest.param(*row, marks=pytest.mark.soak) for row in (("CRDs", False), ("roles", False), ("namespace", True))),
+    ],
+)
+def test_no_request_is_refused_after_a_removal_and_a_restart(server: Access, tmp_path: Path, part: str, running: bool) -> None:
+    """A policy with parameters refuses everything while the API server does not know their kind."""
+    with beside(server) as own, places(own, tmp_path) as place:
+        api, user, replica = place.api, developer(place.api), place.replica(*SERVING)
+        place.settled(replica)
+        before = names(api, BINDING)
+        if not running:
+            replica.kill()
+        for each in PARTS[part]:
+            api.delete(each).expect(200)
+        if part == "CRDs":
+            eventually(lambda: not names(api, POLICY, MUTATING, VALIDATING))  # a binding without its policy has no effect
+        else:
+            eventually(lambda: names(api, BINDING) == before - OUTWARD)
+        own.restart("kube-apiserver")
+        eventually(lambda: is_ready(api), timeout=60)
+        user.create(ref("v1", "Namespace", "shop")).expect(201)
+        user.delete(user.create(ref("v1", "ServiceAccount", "app", "shop")).expect(201).body).expect(200)
+
+
+def is_ready(api: Api) -> bool:
+    """Whether the API server has started."""
+    with suppress(Broken):  # it does not listen yet
+        return api.request("GET", "/readyz").status == 200
+    return False
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("part", ["CRDs", "roles"])
+def test_the_policies_return_if_a_deleted_part_is_applied_again(server: Access, tmp_path: Path, part: str) -> None:
+    """The controller needs no restart."""
+    with beside(server) as own, places(own, tmp_path) as place:
+        place.settled(place.replica(*SERVING))
+        before = names(place.api, BINDING)
+        for each in PARTS[part]:
+            place.api.delete(each).expect(200)
+            eventually(lambda each=each: place.api.get(each).expect(404))
+        eventually(lambda: not names(place.api, BINDING) & OUTWARD)
+        install(place.api)
+        eventually(lambda: names(place.api, BINDING) == names(place.api, POLICY) == before, timeout=60)
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("part", PARTS)
+def test_the_webhook_for_namespaces_fails_closed_in_an_outage_but_not_after_a_removal(
+    server: Access, tmp_path: Path, part: str
+) -> None:
+    """The API server has no ValidatingAdmissionPolicy."""
+    with older_real(server.programs) if server.programs else older_embedded() as own, places(own, tmp_path) as place:
+        check_outage_and_removal(place, part)
+
+
+def check_outage_and_removal(place, part: str) -> None:
+    """Kill the controller, and then delete one part of the installation."""
+    user, replica = developer(place.api), place.replica(*SERVING)
+    place.settled(replica)
+    replica.kill()
+    eventually(lambda: user.create(ref("v1", "Namespace", "shop"), dryRun="All").expect(500))
+    for each in PARTS[part]:
+        place.api.delete(each).expect(200)
+    eventually(lambda: user.create(ref("v1", "Namespace", "shop")).expect(201))
