@@ -16,19 +16,13 @@ import click
 from manager.cli.common import (
     FILE,
     Commands,
-    confirm,
-    connect,
     context_option,
     default_account_option,
     failing_plainly,
     in_loop,
-    kubeconfig_option,
     namespace_option,
-    plain,
-    say,
     say_warning,
     timeout_option,
-    yes_option,
 )
 from manager.cli.completion import completion
 from manager.cli.console.command import console
@@ -47,6 +41,7 @@ from manager.cli.import_capsule import import_
 from manager.cli.init import init
 from manager.cli.permit.main import permit
 from manager.cli.plan import plan
+from manager.cli.release import release
 from manager.cli.render import render
 from manager.cli.rollout import rollout
 from manager.cli.run import run
@@ -130,75 +125,6 @@ def crds(groups: tuple[str, ...], selectable_fields: bool = False) -> int:
                 yaml.safe_dump(crd(kind, selectable=selectable_fields), sort_keys=False, width=120, allow_unicode=True), nl=False
             )
     return 0
-
-
-@main.command()
-@click.argument("kind")
-@click.argument("name", default="")
-@click.option("-n", "--namespace", default="", metavar="NAMESPACE", help="The namespace of the object, if it is namespaced.")
-@click.option(
-    "--force", is_flag=True, help="Also remove the labels and annotations of existing parents. They may apply them again."
-)
-@kubeconfig_option
-@context_option
-@yes_option
-@failing_plainly
-def release(kind: str, name: str, namespace: str, force: bool, kubeconfig: str | None, context: str | None, yes: bool) -> int:
-    """Unlock an object whose parent no longer exists.
-
-    The command removes that parent's labels and annotations, and keeps the content of the object. KIND is a kind, a plural or a
-    short name, as in kubectl. Add .GROUP if it is ambiguous. The request uses your credentials, so the audit log shows your name.
-
-    \b
-    Examples:
-      copyhold release configmap settings -n solar-dev
-      copyhold release configmap/settings -n solar-dev
-
-    \b
-    Exit codes:
-      0  success, or there is nothing to do
-      1  an error
-      2  wrong usage, or not confirmed
-    """
-    from manager.install.release import check_parents, free, library_owners, living, whoami
-    from manager.kube.restmapper import resolve_kind
-
-    if not name:
-        kind, _, name = kind.partition("/")
-    if not name:
-        raise click.UsageError("Missing argument 'NAME': write KIND NAME or KIND/NAME")
-
-    async def work() -> int:
-        async with connect(kubeconfig, context) as cluster:
-            resource = await resolve_kind(cluster, kind)
-            if resource.namespaced and not namespace:
-                raise click.UsageError(f"{resource.kind} is namespaced: add -n NAMESPACE")
-            place = namespace if resource.namespaced else ""
-            found = await cluster.get(resource, place, name, metadata=True)
-            title = f"{resource.kind} {place}/{name}" if place else f"{resource.kind} {name}"
-            if found is None:
-                say(f"copyhold: {title} does not exist: correct the name or the namespace")
-                return 1
-            owners, unsure = await library_owners(cluster, found)
-            held = check_parents(found, await living(cluster) | owners)
-            for uid in held.dead:
-                click.echo(f"{title}: removing the labels and annotations of the deleted parent {plain(uid)}")
-            for uid, parent in held.living.items():
-                what, hint = ("removing", "") if force else ("keeping", " (--force removes them too)")
-                state = "may exist: its kind cannot be listed" if uid in unsure else "exists"
-                click.echo(plain(f"{title}: {what} the labels and annotations of {parent} ({uid}), which {state}{hint}"))
-            uids = (*held.dead, *(held.living if force else ()))
-            if not uids:
-                click.echo(f"{title}: nothing to remove")
-                return 0
-            if not confirm("Remove them?", yes=yes):
-                return 2
-            staying = held.living.keys() - set(uids)
-            await free(cluster, await whoami(cluster), resource, place, name, uids, staying.__contains__)
-            click.echo(f"{title}: released")
-            return 0
-
-    return in_loop(work())
 
 
 @main.command()
@@ -427,5 +353,5 @@ def cel(expression: str, assignments: tuple[str, ...], declarations: tuple[str, 
     return 0
 
 
-for command in (completion, console, explain, import_, init, permit, plan, render, rollout, run, uninstall):
+for command in (completion, console, explain, import_, init, permit, plan, release, render, rollout, run, uninstall):
     main.add_command(command)

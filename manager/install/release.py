@@ -14,11 +14,12 @@ import orjson
 
 from apis.kind import EVERY, Kind, Parent, parents
 from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, GROUP, PARENT_EXTRA, PARENT_PREFIX, TARGET_PREFIX, Manifest, Ref
-from apis.problems import Blocked, Forbidden, Invalid, Problem, Stale
+from apis.problems import Blocked, Forbidden, Gone, Invalid, Problem, Stale
 from apis.reasons import Reason
 from manager.kube.addressing import request_info
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
+from manager.kube.resources import CRDS
 from policy.ssa.ownership import applied_by, disowning, is_library, library_prefix, library_title, observe, orphan_patch
 
 REVIEW = Resource("authentication.k8s.io", "v1", "SelfSubjectReview", "selfsubjectreviews", False)
@@ -76,11 +77,15 @@ async def library_owners(cluster: ApiCluster, manifest: Manifest) -> tuple[dict[
 async def _metadata(cluster: ApiCluster, kind: Kind) -> list[Manifest]:
     try:
         resource = await cluster.resource(kind.api_version, kind.kind)
+        return (await cluster.list(resource, metadata=True)).items
+    except Gone:
+        if await cluster.get(CRDS, "", kind.crd_name, metadata=True) is None:
+            return []
+        raise
     except Blocked as blocked:
         if blocked.reason == Reason.KIND_UNKNOWN:
             return []
         raise
-    return (await cluster.list(resource, metadata=True)).items
 
 
 @dataclass(frozen=True, slots=True)

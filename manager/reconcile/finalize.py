@@ -6,6 +6,7 @@ from datetime import timedelta
 from functools import partial
 from typing import Protocol
 
+from apis.intent import Deletion
 from apis.kind import Parent
 from apis.problems import Problem
 from apis.reasons import Reason
@@ -21,6 +22,7 @@ from manager.reconcile.prune import record_choices
 from manager.reconcile.state import WHOLE, ParentState
 from policy.kube.timestamps import format_time
 from policy.plan.cordon import cordon
+from policy.plan.deletion import ORPHANING
 from policy.plan.left_behind import describe, release_command
 
 _TRANSIENT = frozenset({Reason.UNAVAILABLE, Reason.STALE})
@@ -118,6 +120,8 @@ def _leave_behind(ctx: ReconcileContext, state: ParentState, records: Iterable[R
             "target left behind", parent=str(state.parent), target=str(key), cause=cause, command=release_command(key)
         )
     if left:
-        ctx.observer.event(state.parent, "Warning", Reason.TARGETS_LEFT_BEHIND, describe(cause, left))
+        orphans = ORPHANING in state.parent.finalizers or any(each.policy.deletion == Deletion.ORPHAN for each in dropped)
+        note = describe(cause, left, state.parent.uid, deletable=not orphans)
+        ctx.observer.event(state.parent, "Warning", Reason.TARGETS_LEFT_BEHIND, note)
     for record in dropped:
         state.put(record.key, None)

@@ -1,10 +1,16 @@
-"""Describes the targets that a deleted parent could not prune, with the commands that unlock them."""
+"""The targets that a deleted parent could not prune: the commands that clean them up, and what those do with each target."""
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
+from enum import StrEnum
 from shlex import join
 
-from apis.meta import Key
+from apis.meta import Key, Manifest, Ref
+from policy.kube.cluster_objects import belongs_to_cluster
 from policy.plan.failures import counted
+from policy.plan.restore import was_restored
+from policy.ssa.ownership import observe
+from policy.ssa.permit_marks import permit_marks
+from policy.ssa.retention import Retention
 
 NOTE_BYTES = 1024
 """The API server's limit for the note of an Event."""
@@ -16,14 +22,38 @@ def release_command(key: Key) -> str:
     return join(["copyhold", "release", kind, key.name, *(["--namespace", key.namespace] if key.namespace else [])])
 
 
-def describe(cause: str, keys: Sequence[Key]) -> str:
-    """The note of the Event. It contains as many whole commands as fit, and ends with them so that they can be pasted."""
+def describe(cause: str, keys: Sequence[Key], parent: str = "", *, deletable: bool = False) -> str:
+    """The note of the Event. It ends with the command, so that it can be pasted.
+
+    A target does not show its `policy.deletion`, so the note suggests deleting only if no target is to be orphaned.
+    """
     head = f"{cause}, so Copyhold left {counted(len(keys), 'target')} behind."
-    note = f"{head} The controller's log has a `copyhold release` command for each."
-    for count in range(1, len(keys) + 1):
-        which = "To unlock, run" if count == len(keys) else f"The controller's log lists all. To unlock the first {count}, run"
-        longer = f"{head} {which}: {'; '.join(map(release_command, keys[:count]))}"
-        if len(longer.encode()) > NOTE_BYTES:
-            break
-        note = longer
-    return note
+    if len(keys) == 1 and len((note := f"{head} To unlock, run: {release_command(keys[0])}").encode()) <= NOTE_BYTES:
+        return note
+    option = " With --delete, the command deletes the objects that the parent created." if deletable else ""
+    return f"{head}{option} To unlock, run: copyhold release {f'--parent {parent}' if parent else '--all'}"
+
+
+class Cleanup(StrEnum):
+    """What `copyhold release` does with a target that it has found by its labels. The value is shown to the user."""
+
+    UNLOCK = "unlock"
+    DELETE = "delete"
+    PERMIT = "skip, because the controller must still revoke a permit's access"
+    RESTORED = "skip, because it was restored from a backup, and its parent may follow"
+
+
+def cleanup_of(manifest: Manifest, dead: Collection[str], living: Collection[str], parent: str, *, delete: bool) -> Cleanup:
+    """Decide about an object with the labels of `dead` and `living` parents. `parent` is the UID that the user named, if any."""
+    key, live = Ref.of(manifest).key, observe(manifest)
+    if any(permit.uid in dead for permit in permit_marks(key, manifest["metadata"])):
+        return Cleanup.PERMIT
+    marks = {hold.parent: hold.mark for hold in live.holdings}
+    origins = [origin for origin in live.origins if origin.names(key, origin.title, origin.user)]
+    if any(origin.parent != parent and (origin.parent not in marks or was_restored(manifest)) for origin in origins):
+        return Cleanup.RESTORED
+    created = marks.get(parent) == "created" and all(origin.created for origin in origins if origin.parent == parent)
+    kept = (
+        living or belongs_to_cluster(key) or live.retention is not Retention.DELETE or any(one.orphans for one in live.holdings)
+    )
+    return Cleanup.DELETE if delete and created and not kept else Cleanup.UNLOCK

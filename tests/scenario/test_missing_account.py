@@ -15,11 +15,11 @@ from tests.support.ownership import marks
 from tests.support.stage import Stage, config_map, group
 
 
-def deployed(stage: Stage, *targets: Manifest) -> tuple[Manifest, Identity]:
+def deployed(stage: Stage, *targets: Manifest, **fields) -> tuple[Manifest, Identity]:
     """A Ready parent, and its ServiceAccount, which is in another namespace and has lost its binding since."""
     account = stage.service_account("deployer", stage.namespace("gitops"), cluster_admin=True)
     named = {"name": account.name, "namespace": account.namespace}
-    parent = stage.global_resource("app", group(*targets), scope="None", serviceAccount=named)
+    parent = stage.global_resource("app", group(*targets, **fields), scope="None", serviceAccount=named)
     stage.ready(parent)
     unbind(stage, account)
     return parent, account
@@ -44,6 +44,38 @@ def test_a_parent_is_deleted_after_the_grace_period_and_the_reported_commands_un
         words = [*shlex.split(command)[1:], "--yes", "--kubeconfig", str(server.kubeconfig(tmp_path / "admin"))]
         assert CliRunner().invoke(main, words).exit_code == 0
     assert [bool(marks(stage.read(target))) for target in targets] == [False, False]
+
+
+@pytest.mark.e2e
+@pytest.mark.essential
+@pytest.mark.usefixtures("policies")
+def test_one_command_deletes_the_created_targets_and_unlocks_the_adopted_ones(
+    stage: Stage, server: Access, tmp_path: Path
+) -> None:
+    """A GitOps tool prunes the parent together with its ServiceAccount. Until then, and for other parents, nothing changes."""
+
+    def release(*words: str):
+        return CliRunner().invoke(main, ["release", *words, "--kubeconfig", str(server.kubeconfig(tmp_path / "admin"))])
+
+    manager, second = stage.manager(), stage.namespace("second")
+    created, adopted, other = (config_map(name, {"a": "1"}, stage.home) for name in ("created", "adopted", "other"))
+    unlocked = config_map("unlocked", namespace=second)
+    stage.create(adopted)
+    stage.ready(stage.global_resource("other", group(other), scope="None"))
+    parent, account = deployed(stage, created, adopted, unlocked, policy={"creation": "Merge"})
+    deleting = ("--parent", parent["metadata"]["uid"], "--delete")
+    assert "still exists" in release(*deleting, "--yes").stderr
+    stage.delete(manifest_of(account))
+    stage.api.delete(parent).expect(200)
+    reports(stage, parent, "does not exist: create it again")
+    let_pass(stage, manager, parent, 61)
+    stage.gone(parent)
+    assert "With --delete" in left_behind(manager)[0]
+    assert release(*deleting).exit_code == 2
+    stage.api.delete(created).expect(403)
+    assert "unlocked: 1, deleted: 0, skipped: 0" in release("--all", "--namespace", second, "--yes").stdout
+    assert "unlocked: 1, deleted: 1, skipped: 0" in release(*deleting, "--yes").stdout
+    assert [stage.api.delete(each).status for each in (created, adopted, unlocked, other)] == [404, 200, 200, 403]
 
 
 def test_a_service_account_without_its_binding_keeps_the_parent_waiting(stage: Stage) -> None:

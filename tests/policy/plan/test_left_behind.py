@@ -2,8 +2,8 @@
 
 import pytest
 
-from apis.meta import Key
-from policy.plan.left_behind import NOTE_BYTES, describe, release_command
+from apis.meta import ACCOUNT_PREFIX, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX, Key
+from policy.plan.left_behind import NOTE_BYTES, Cleanup, cleanup_of, describe, release_command
 
 
 @pytest.mark.parametrize(
@@ -18,11 +18,41 @@ def test_a_command_names_the_group_and_is_quoted_for_the_shell(key: Key, argumen
     assert release_command(key) == f"copyhold release {arguments}"
 
 
-def test_a_long_note_ends_with_a_whole_command() -> None:
-    """A command that is cut could name another object."""
-    keys = [Key("", "ConfigMap", "solar", f"settings-{number}") for number in range(100)]
-    note = describe("ServiceAccount a/b does not exist", keys)
-    commands = note.partition("run: ")[2].split("; ")
-    assert len(note.encode()) <= NOTE_BYTES
-    assert commands == [release_command(key) for key in keys[: len(commands)]]
-    assert f"left 100 targets behind. The controller's log lists all. To unlock the first {len(commands)}," in note
+@pytest.mark.parametrize(("names", "deletable"), [(["a", "b"], True), (["a", "b"], False), (["x" * NOTE_BYTES], False)])
+def test_one_command_covers_all_targets(names: list[str], deletable: bool) -> None:
+    """The note suggests deleting only if no target was to be orphaned."""
+    note = describe(
+        "ServiceAccount a/b does not exist", [Key("", "ConfigMap", "solar", name) for name in names], "p", deletable=deletable
+    )
+    assert note.endswith("run: copyhold release --parent p")
+    assert ("--delete" in note) == deletable
+
+
+def target(mark="created", origin="", title="GlobalTenantResource//app", name="x", applied="2026-01-02", annotations=()):
+    """A ConfigMap of the parent `p`. Without `applied`, it has no managedFields."""
+    fields = {"f:metadata": {"f:labels": {f"f:{PARENT_PREFIX}p": {}}}}
+    entry = {"manager": "copyhold.dev/globaltenantresource/p", "operation": "Apply", "fieldsV1": fields, "time": applied}
+    stated = {f"{ORIGIN_PREFIX}p": f"ConfigMap./solar/{name} {origin or mark} Object {title}", f"{ACCOUNT_PREFIX}p": "user"}
+    metadata = {"name": name, "namespace": "solar", "uid": "u", "resourceVersion": "1", "creationTimestamp": "2026-01-02"}
+    metadata |= {"labels": {MANAGED: "true", f"{PARENT_PREFIX}p": mark}, "annotations": stated | dict(annotations)}
+    return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata | {"managedFields": [entry] if applied else []}}
+
+
+@pytest.mark.parametrize(
+    ("manifest", "living", "with_all", "with_delete"),
+    [
+        pytest.param(target(), (), Cleanup.UNLOCK, Cleanup.DELETE, id="created"),
+        pytest.param(target("adopted"), (), Cleanup.UNLOCK, Cleanup.UNLOCK, id="adopted"),
+        pytest.param(target(origin="adopted"), (), Cleanup.UNLOCK, Cleanup.UNLOCK, id="forged label"),
+        pytest.param(target(), ("q",), Cleanup.UNLOCK, Cleanup.UNLOCK, id="shared"),
+        pytest.param(target(name="kube-root-ca.crt"), (), Cleanup.UNLOCK, Cleanup.UNLOCK, id="needed by the cluster"),
+        pytest.param(target(annotations={"helm.sh/resource-policy": "keep"}), (), Cleanup.UNLOCK, Cleanup.UNLOCK, id="kept"),
+        pytest.param(target(applied="2026-01-01"), (), Cleanup.RESTORED, Cleanup.DELETE, id="restored"),
+        pytest.param(target(applied=""), (), Cleanup.RESTORED, Cleanup.UNLOCK, id="restored without managedFields"),
+        pytest.param(target(title="ResourcePermit/solar/p"), (), Cleanup.PERMIT, Cleanup.PERMIT, id="temporary access"),
+    ],
+)
+def test_only_what_the_parent_provably_created_is_deleted(manifest, living, with_all, with_delete) -> None:
+    """`--all` deletes nothing, and leaves the labels that a restore or a revocation still needs."""
+    assert cleanup_of(manifest, ["p"], living, "", delete=False) is with_all
+    assert cleanup_of(manifest, ["p"], living, "p", delete=True) is with_delete

@@ -1,0 +1,153 @@
+"""The command `copyhold release`."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+from uuid import UUID
+
+import click
+
+from manager.cli.common import (
+    confirm,
+    connect,
+    context_option,
+    failing_plainly,
+    in_loop,
+    kubeconfig_option,
+    plain,
+    say,
+    yes_option,
+)
+
+if TYPE_CHECKING:
+    from manager.kube.client import ApiCluster
+
+
+@click.command()
+@click.argument("kind", default="")
+@click.argument("name", default="")
+@click.option(
+    "-n", "--namespace", default="", metavar="NAMESPACE", help="The namespace of the object. It also limits --all and --parent."
+)
+@click.option("--all", "everything", is_flag=True, help="Unlock the targets of all deleted parents.")
+@click.option("--parent", type=click.UUID, metavar="UID", help="Unlock all targets of the deleted parent with this UID.")
+@click.option(
+    "--delete",
+    is_flag=True,
+    help="With --parent: delete the objects that it created and no other parent manages, even if they had deletion: Orphan.",
+)
+@click.option(
+    "--force", is_flag=True, help="Also remove the labels and annotations of existing parents. They may apply them again."
+)
+@kubeconfig_option
+@context_option
+@yes_option
+@failing_plainly
+def release(
+    kind: str,
+    name: str,
+    namespace: str,
+    force: bool,
+    kubeconfig: str | None,
+    context: str | None,
+    yes: bool,
+    everything: bool = False,
+    parent: UUID | None = None,
+    delete: bool = False,
+) -> int:
+    """Unlock an object whose parent no longer exists.
+
+    The command removes that parent's labels and annotations, and keeps the content of the object. KIND is a kind, a plural or a
+    short name, as in kubectl. Add .GROUP if it is ambiguous. The request uses your credentials, so the audit log shows your name.
+
+    \b
+    Examples:
+      copyhold release configmap settings -n solar-dev
+      copyhold release configmap/settings -n solar-dev
+      copyhold release --all
+
+    \b
+    Exit codes:
+      0  success, or there is nothing to do
+      1  an error
+      2  wrong usage, or not confirmed
+    """
+    if sum(map(bool, (kind, everything, parent))) != 1:
+        raise click.UsageError("choose the objects with exactly one of KIND NAME, --all and --parent")
+    if delete and not parent:
+        raise click.UsageError("--delete works only with --parent: `copyhold release --all` lists the UIDs before it asks")
+    if force and not kind:
+        raise click.UsageError("--force works only with KIND NAME: leave it out")
+    if kind and not name:
+        kind, _, name = kind.partition("/")
+    if not (everything or parent or name):
+        raise click.UsageError("Missing argument 'NAME': write KIND NAME or KIND/NAME")
+
+    async def work() -> int:
+        async with connect(kubeconfig, context) as cluster:
+            if everything or parent:
+                return await _release_many(cluster, namespace, str(parent or ""), delete=delete, yes=yes)
+            return await _release_one(cluster, kind, namespace, name, force=force, yes=yes)
+
+    return in_loop(work())
+
+
+async def _release_one(cluster: ApiCluster, kind: str, namespace: str, name: str, *, force: bool, yes: bool) -> int:
+    from manager.install.release import check_parents, free, library_owners, living, whoami
+    from manager.kube.restmapper import resolve_kind
+
+    resource = await resolve_kind(cluster, kind)
+    if resource.namespaced and not namespace:
+        raise click.UsageError(f"{resource.kind} is namespaced: add -n NAMESPACE")
+    place = namespace if resource.namespaced else ""
+    found = await cluster.get(resource, place, name, metadata=True)
+    title = f"{resource.kind} {place}/{name}" if place else f"{resource.kind} {name}"
+    if found is None:
+        say(f"copyhold: {title} does not exist: correct the name or the namespace")
+        return 1
+    owners, unsure = await library_owners(cluster, found)
+    held = check_parents(found, await living(cluster) | owners)
+    for uid in held.dead:
+        click.echo(f"{title}: removing the labels and annotations of the deleted parent {plain(uid)}")
+    for uid, parent in held.living.items():
+        what, hint = ("removing", "") if force else ("keeping", " (--force removes them too)")
+        state = "may exist: its kind cannot be listed" if uid in unsure else "exists"
+        click.echo(plain(f"{title}: {what} the labels and annotations of {parent} ({uid}), which {state}{hint}"))
+    uids = (*held.dead, *(held.living if force else ()))
+    if not uids:
+        click.echo(f"{title}: nothing to remove")
+        return 0
+    if not confirm("Remove them?", yes=yes):
+        return 2
+    staying = held.living.keys() - set(uids)
+    await free(cluster, await whoami(cluster), resource, place, name, uids, staying.__contains__)
+    click.echo(f"{title}: released")
+    return 0
+
+
+async def _release_many(cluster: ApiCluster, namespace: str, parent: str, *, delete: bool, yes: bool) -> int:
+    from apis.meta import MANAGED, PARENT_PREFIX
+    from manager.install.left_behind import clean_up, select
+    from manager.install.search import search
+    from policy.plan.failures import counted
+    from policy.plan.left_behind import Cleanup
+
+    found = await search(cluster, f"{PARENT_PREFIX}{parent}" if parent else MANAGED, namespace)
+    left = await select(cluster, found, parent, delete=delete)
+    if parent and found.objects and not left:
+        say(f"copyhold: the parent with UID {parent} still exists, or its kind cannot be listed: delete the parent first")
+        return 1
+    for target in left:
+        click.echo(plain(f"{target.ref.key} of the deleted parent {', '.join(target.owned.dead)}: {target.cleanup}"))
+    unlocked, deleted = ([target for target in left if target.cleanup is verb] for verb in (Cleanup.UNLOCK, Cleanup.DELETE))
+    chosen = unlocked + deleted
+    if chosen and not confirm(f"Unlock {counted(len(unlocked), 'object')}, and delete {len(deleted)}?", yes=yes):
+        return 2
+    failures = found.failures + await clean_up(cluster, chosen)
+    for what, problem in failures:
+        say(f"copyhold: {what}: {problem}")
+    if failures:
+        say("copyhold: some objects may be left: fix the cause, and run this command again")
+        return 1
+    click.echo(f"unlocked: {len(unlocked)}, deleted: {len(deleted)}, skipped: {len(left) - len(chosen)}")
+    return 0

@@ -1,0 +1,71 @@
+"""Finds all targets of deleted parents, and unlocks or deletes them with an administrator's permissions."""
+
+import asyncio
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+
+from apis.meta import Manifest, Ref
+from apis.problems import Gone, Problem
+from manager.install.release import Administrator, OwnedObject, check_parents, free, library_owners, living, whoami
+from manager.install.search import Search
+from manager.install.uninstall import MAX_CONCURRENT_RELEASES
+from manager.kube.client import ApiCluster
+from manager.kube.interfaces import Resource
+from policy.plan.left_behind import Cleanup, cleanup_of
+from policy.ssa.ownership import applied_by, is_library
+
+
+@dataclass(frozen=True, slots=True)
+class LeftTarget:
+    """One target of a deleted parent, and what happens to it."""
+
+    resource: Resource
+    owned: OwnedObject
+    cleanup: Cleanup
+
+    @property
+    def ref(self) -> Ref:
+        """The identity of the target."""
+        return Ref.of(self.owned.manifest)
+
+
+async def select(cluster: ApiCluster, found: Search, parent: str, *, delete: bool) -> list[LeftTarget]:
+    """The found objects of deleted parents, or of the deleted `parent`. The parents are listed last, so that a new one counts."""
+    alive = await living(cluster)
+    owners: dict[frozenset[str], Mapping[str, str]] = {}
+    left = []
+    for resource, manifest in found.objects:
+        holders = frozenset(filter(is_library, applied_by(manifest)))
+        if holders not in owners:
+            owners[holders] = alive | (await library_owners(cluster, manifest))[0]
+        owned = check_parents(manifest, owners[holders])
+        if parent in owned.dead if parent else owned.dead:
+            left.append(LeftTarget(resource, owned, cleanup_of(manifest, owned.dead, owned.living, parent, delete=delete)))
+    return left
+
+
+async def clean_up(cluster: ApiCluster, targets: Sequence[LeftTarget]) -> list[tuple[str, Problem]]:
+    """Unlock or delete the targets, and return what failed."""
+    administrator, slots = await whoami(cluster), asyncio.Semaphore(MAX_CONCURRENT_RELEASES)
+    failures: list[tuple[str, Problem]] = []
+
+    async def one(target: LeftTarget) -> None:
+        async with slots:
+            try:
+                await _clean_up(cluster, administrator, target)
+            except Gone:
+                return  # another client has deleted it
+            except Problem as problem:
+                failures.append((str(target.ref.key), problem))
+
+    await asyncio.gather(*map(one, targets))
+    return failures
+
+
+async def _clean_up(cluster: ApiCluster, administrator: Administrator, target: LeftTarget) -> None:
+    """Delete first, so that a second run still finds the target. Unlocking then removes the finalizer of a v2 instance."""
+    owned, where = target.owned, (target.resource, target.ref.namespace, target.ref.name)
+    metadata: Manifest = owned.manifest["metadata"]
+    if target.cleanup is Cleanup.DELETE:
+        await cluster.delete(*where, uid=metadata["uid"], resource_version=metadata["resourceVersion"], proof=owned.dead[0])
+    await free(cluster, administrator, *where, owned.dead, owned.living.__contains__)
