@@ -141,6 +141,8 @@ uninstall:
   enabled: true
   # keep: parents and targets stay for a new installation. remove: all parents are deleted, and their targets are pruned.
   targets: keep
+  # expire: active permits end, and their access is revoked. keep: their access stays until Copyhold is installed again.
+  permits: expire
   # How many seconds the Job waits for the controller.
   timeout: 240
 

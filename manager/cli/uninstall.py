@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from dataclasses import dataclass, field
 from datetime import UTC, datetime
+from time import monotonic
 from typing import TYPE_CHECKING
 
 import click
@@ -18,6 +21,7 @@ from manager.cli.common import (
     kubeconfig_option,
     namespace_option,
     say,
+    say_warning,
     timeout_option,
     yes_option,
 )
@@ -25,6 +29,7 @@ from manager.cli.family_options import FAMILIES
 
 if TYPE_CHECKING:
     from apis.intent import Family
+    from manager.install.uninstall import UninstallFailure
     from manager.kube.client import ApiCluster
 
 KEEP, KEEP_PARENTS, REMOVE, HAND_OVER = "keep", "keep-parents", "remove", "hand-over"
@@ -63,7 +68,12 @@ KEEP, KEEP_PARENTS, REMOVE, HAND_OVER = "keep", "keep-parents", "remove", "hand-
     "--stop",
     "deployment",
     metavar="NAME",
-    help="With --keep and --keep-parents: first scale this Deployment of the controller's namespace to zero.",
+    help="Scale this Deployment of the controller's namespace to zero: first, or with --remove after the targets are pruned.",
+)
+@click.option(
+    "--keep-permits",
+    is_flag=True,
+    help="With --keep and --keep-parents: do not end the active permits. Their access then outlasts its duration.",
 )
 @click.option("--force", is_flag=True, help="Except with --remove: continue although a controller seems to run.")
 @timeout_option(600, "How long to wait for the controller to prune the targets (--remove) or to stop (--stop).")
@@ -83,16 +93,17 @@ def uninstall(
     kubeconfig: str | None,
     context: str | None,
     yes: bool,
+    keep_permits: bool = False,
 ) -> int:
     """Remove Copyhold's finalizers and admission policies, and optionally all parents.
 
-    Choose what happens to the parents and targets with --keep-parents, --keep, --remove or --hand-over. If the command was
-    interrupted, run it again.
+    Choose what happens to the parents and targets with --keep-parents, --keep, --remove or --hand-over. The command ends all
+    active permits, unless you add --keep-permits or --family. If it was interrupted, run it again.
 
     \b
     Examples:
       copyhold uninstall --keep-parents --stop copyhold
-      copyhold uninstall --remove --crds
+      copyhold uninstall --remove --stop copyhold --crds
 
     \b
     Exit codes:
@@ -101,68 +112,155 @@ def uninstall(
       2  wrong usage, or not confirmed
     """
     from apis.intent import Family
-    from apis.kind import EVERY
-    from manager.install import uninstall as steps
-    from manager.install.release import whoami
+    from manager.kube.clock import ServerTime
+    from manager.telemetry.log import configure
 
     families = frozenset(Family(word) for word in words)
-    _check_usage(mode, families, crds=crds, deployment=deployment)
+    _check_usage(mode, families, crds=crds, deployment=deployment, keep_permits=keep_permits)
+    configure("error")
 
     async def work() -> int:
-        async with connect(kubeconfig, context) as cluster:
+        from manager.install.uninstall import check_crds_unused
+
+        clock = ServerTime(lambda: datetime.now(UTC), monotonic)
+        async with connect(kubeconfig, context, heard=clock.heard) as cluster:
+            run = _Uninstall(cluster, mode, namespace, families, deployment, timeout, clock, keep_permits, yes)
             if crds:
-                await steps.check_crds_unused(cluster)
-            if deployment is not None:
-                if not confirm(f"This will scale Deployment {namespace}/{deployment} to zero. Continue?", yes=yes):
+                await check_crds_unused(cluster)
+            if deployment is not None and mode != REMOVE:
+                if not await run.confirm(f"scale Deployment {namespace}/{deployment} to zero"):
                     return 2
-                with Progress() as tell:
-                    await steps.stop(cluster, namespace, deployment, tell, timeout)
+                await run.stop()
             if mode != REMOVE and not force and await _runs(cluster, namespace, families):
                 return 1
             if mode == HAND_OVER:
                 return await _hand_over(cluster, families, yes=yes)
-            if mode == KEEP_PARENTS:
-                return await _keep_parents(cluster, yes=yes)
-            only = steps.of(families or EVERY)
-            parents = await steps.every(cluster, only)
-            what = "release all targets of" if mode == KEEP else "remove all targets of"
-            if not confirm(f"This will {what} {len(parents)} parents and delete the parents. Continue?", yes=yes):
-                return 2
-            administrator = await whoami(cluster)
-            with Progress() as tell:
-                if mode == KEEP:
-                    failures = await steps.keep(cluster, administrator, only, tell)
-                else:
-                    failures = await steps.remove(cluster, only, tell, say, timeout)
-                if not failures and families:
-                    failures = await steps.clean_up_after(cluster, families)
-                elif not failures:
-                    failures = await steps.clean(cluster, administrator, tell)
-            if _told([(failure.what, failure.problem) for failure in failures]):
-                return 1
-            if families:
-                click.echo(
-                    f"removed: {len(parents)} instances, their labels and records, and the admission rules for {_named(families)}"
-                )
-                return 0
-            click.echo(f"removed: {len(parents)} parents, their labels and records, and the admission policies")
-            if crds:
-                click.echo(f"deleted {len(await steps.delete_crds(cluster))} CustomResourceDefinitions")
-            for line in steps.farewell(namespace, crds=not crds):
-                click.echo(f"to delete the rest, run: {line}")
-            return 0
+            return await (run.keep_parents() if mode == KEEP_PARENTS else run.delete_parents(crds=crds))
 
     return in_loop(work())
 
 
-def _check_usage(mode: str | None, families: frozenset[Family], *, crds: bool, deployment: str | None) -> None:
+@dataclass(frozen=True, slots=True)
+class _Uninstall:
+    """The steps of one run. Those that return a number return the exit code."""
+
+    cluster: ApiCluster
+    mode: str | None
+    namespace: str
+    families: frozenset[Family]
+    deployment: str | None
+    timeout: float
+    now: Callable[[], datetime]
+    keep_permits: bool
+    yes: bool
+    announced: set[str] = field(default_factory=set)  # the UIDs of the permits that the user was told about
+
+    @property
+    def ends_permits(self) -> bool:
+        return not (self.keep_permits or self.families)
+
+    async def confirm(self, what: str) -> bool:
+        """Name each active permit once, and ask."""
+        from manager.install.permits import grants
+        from manager.install.uninstall import every
+
+        for permit in (
+            () if self.families else await every(self.cluster, lambda one: grants(one) and one.uid not in self.announced)
+        ):
+            self.announced.add(permit.uid)
+            kept = "does not end until Copyhold is installed again" if self.mode == KEEP_PARENTS else "never ends"
+            say(f"copyhold: warning: {permit} grants access, which {'the uninstall revokes' if self.ends_permits else kept}")
+        return confirm(f"This will {what}. Continue?", yes=self.yes)
+
+    async def stop(self) -> None:
+        from manager.install.permits import ask_controller
+        from manager.install.uninstall import managers, stop
+
+        if self.deployment is None:
+            return
+        with Progress() as tell:
+            if self.ends_permits and await managers(self.cluster, self.namespace, datetime.now(UTC)):
+                await ask_controller(self.cluster, tell)
+            await stop(self.cluster, self.namespace, self.deployment, tell, self.timeout)
+
+    async def access_remains(self) -> bool:
+        """End the permits, and report the targets that could not be revoked."""
+        from manager.install.permits import end_access
+
+        if not self.ends_permits or not _failed(await end_access(self.cluster, self.namespace, self.now, say_warning)):
+            return False
+        say("copyhold: the uninstall has stopped, because this access would never end: fix the cause, and uninstall again")
+        return True
+
+    async def keep_parents(self) -> int:
+        from manager.install.detach import detach
+        from manager.install.release import whoami
+        from manager.install.uninstall import every
+
+        if not await self.confirm("remove Copyhold's admission policies and finalizers; parents and targets stay"):
+            return 2
+        if await self.access_remains():
+            return 1
+        kept = await every(self.cluster, lambda parent: not parent.deleting)
+        with Progress() as tell:
+            failures = await detach(self.cluster, await whoami(self.cluster), tell)
+        if _failed(failures):
+            return 1
+        click.echo(f"kept: {len(kept)} parents and their targets, which are unprotected until Copyhold is installed again")
+        click.echo("to delete the parents and remove Copyhold's labels from the targets, run: copyhold uninstall --keep")
+        return 0
+
+    async def delete_parents(self, *, crds: bool) -> int:
+        from apis.kind import EVERY
+        from manager.install import uninstall as steps
+        from manager.install.release import whoami
+
+        cluster, families, only = self.cluster, self.families, steps.of(self.families or EVERY)
+        count, prune = len(await steps.every(cluster, only)), self.mode == REMOVE
+        if not await self.confirm(f"{'remove' if prune else 'release'} all targets of {count} parents and delete the parents"):
+            return 2
+        administrator = await whoami(cluster)
+        if prune:
+            with Progress() as tell:
+                failures = await steps.remove(cluster, only, tell, say, self.timeout)
+            if _failed(failures):
+                return 1
+            await self.stop()
+        if await self.access_remains():
+            return 1
+        with Progress() as tell:
+            failures = [] if prune else await steps.keep(cluster, administrator, only, tell)
+            if not failures:
+                failures = await (
+                    steps.clean_up_after(cluster, families) if families else steps.clean(cluster, administrator, tell)
+                )
+        if _failed(failures):
+            return 1
+        if families:
+            click.echo(f"removed: {count} instances, their labels and records, and the admission rules for {_named(families)}")
+            return 0
+        click.echo(f"removed: {count} parents, their labels and records, and the admission policies")
+        if crds:
+            click.echo(f"deleted {len(await steps.delete_crds(cluster))} CustomResourceDefinitions")
+        elif prune and self.deployment is None:
+            say_warning("a running controller creates the admission policies again; they are deleted with the CRDs")
+        for line in steps.farewell(self.namespace, crds=not crds):
+            click.echo(f"to delete the rest, run: {line}")
+        return 0
+
+
+def _check_usage(
+    mode: str | None, families: frozenset[Family], *, crds: bool, deployment: str | None, keep_permits: bool
+) -> None:
     """Raise UsageError for what does not go together."""
     if mode is None:
         raise click.UsageError(
             "choose what happens to the targets: --keep-parents, --keep or --remove; for Template Operator also --hand-over"
         )
-    if deployment is not None and mode not in (KEEP, KEEP_PARENTS):
-        raise click.UsageError("--stop works only with --keep and --keep-parents: leave it out")
+    if deployment is not None and mode == HAND_OVER:
+        raise click.UsageError("--stop does not work with --hand-over: leave it out")
+    if keep_permits and mode == REMOVE:
+        raise click.UsageError("--remove deletes all permits: leave out --keep-permits")
     if mode == KEEP_PARENTS and (crds or families):
         raise click.UsageError("--keep-parents keeps all parents and their CRDs: leave out --crds and --family")
     if mode == HAND_OVER and not families:
@@ -192,26 +290,6 @@ async def _runs(cluster: ApiCluster, namespace: str, families: frozenset[Family]
     return bool(running)
 
 
-async def _keep_parents(cluster: ApiCluster, *, yes: bool) -> int:
-    from manager.install.detach import detach, granting
-    from manager.install.release import whoami
-    from manager.install.uninstall import every
-
-    parents = await every(cluster)
-    for permit in granting(parents):
-        say(f"copyhold: warning: {permit} grants access, which does not end until Copyhold is installed again")
-    if not confirm("This will remove Copyhold's admission policies and finalizers; parents and targets stay. Continue?", yes=yes):
-        return 2
-    with Progress() as tell:
-        failures = await detach(cluster, await whoami(cluster), tell)
-    if _told([(failure.what, failure.problem) for failure in failures]):
-        return 1
-    kept = sum(not parent.deleting for parent in parents)
-    click.echo(f"kept: {kept} parents and their targets, which are unprotected until Copyhold is installed again")
-    click.echo("to delete the parents and remove Copyhold's labels from the targets, run: copyhold uninstall --keep")
-    return 0
-
-
 async def _hand_over(cluster: ApiCluster, families: frozenset[Family], *, yes: bool) -> int:
     from manager.stakater.handover import hand_over
 
@@ -222,6 +300,10 @@ async def _hand_over(cluster: ApiCluster, families: frozenset[Family], *, yes: b
         return 1
     click.echo(f"handed over: {_named(families)}; instances, Templates and targets are unchanged")
     return 0
+
+
+def _failed(failures: list[UninstallFailure]) -> bool:
+    return _told([(failure.what, failure.problem) for failure in failures])
 
 
 def _told(failures: list[tuple[str, Problem]]) -> bool:

@@ -1,39 +1,29 @@
 """Uninstalls Copyhold so that a new installation continues: parents, inventories and targets stay, with their labels.
 
 It removes only what would block users while no controller runs: admission policies, webhooks and finalizers. A new controller
-restores the policies and the parents' finalizers. A permit with targets keeps its finalizer, so that its access is revoked later.
+restores the policies and the parents' finalizers. A permit that was not ended keeps its finalizer, so that it is revoked later.
 """
 
-from collections.abc import Iterable
 from datetime import UTC, datetime
 
 from apis.kind import Parent
 from apis.meta import FINALIZER, Ref
 from apis.problems import Problem
 from manager.admission.sync import remove as remove_policies
+from manager.install.permits import grants
 from manager.install.release import Administrator
 from manager.install.uninstall import Tell, UninstallFailure, every, keep, served_resource, targets_of, unfinalize
 from manager.kube.client import ApiCluster
 from manager.reconcile.inventory import API_VERSION, KIND, RECORD_OF
 from manager.stakater.cleanup import unhold
-from policy.permits.schedule import holds
-
-
-def granting(parents: Iterable[Parent]) -> list[Parent]:
-    """The permits whose access does not end while no controller runs."""
-    return [parent for parent in parents if _grants(parent)]
-
-
-def _grants(parent: Parent) -> bool:
-    return parent.kind.gated and holds(parent.status)
 
 
 async def detach(cluster: ApiCluster, administrator: Administrator, tell: Tell) -> list[UninstallFailure]:
     """Remove the policies and finalizers, and return what failed. A terminating parent is deleted, and its targets unlocked."""
     tell("deleting the admission policies")
     await remove_policies(cluster)
-    failures = await keep(cluster, administrator, lambda parent: parent.deleting and not _grants(parent), tell)
-    for parent in await every(cluster, lambda parent: not parent.deleting and not _grants(parent)):
+    failures = await keep(cluster, administrator, lambda parent: parent.deleting and not grants(parent), tell)
+    for parent in await every(cluster, lambda parent: not parent.deleting and not grants(parent)):
         tell(f"removing the finalizers of {parent}")
         try:
             await _remove_finalizers(cluster, parent)

@@ -1,7 +1,8 @@
 """Uninstalls Copyhold, including its finalizers, labels, annotations and policies. If interrupted, it can be run again.
 
     --remove   1. delete all parents, and wait until the running controller has pruned their targets and removed the finalizers
-    --keep     0. with --stop, scale the controller's Deployment to zero
+                  and then, with --stop, scale the controller's Deployment to zero
+    --keep     0. with --stop, scale the controller's Deployment to zero; end the permits (`permits.py`)
                1. for each parent: unlabel its targets, delete it, remove its finalizer, and delete its TargetRecords
     both       2. remove leftover labels and annotations, orphaned TargetRecords, admission policies and, if requested, CRDs
 
@@ -17,17 +18,18 @@ from time import monotonic
 
 from apis.intent import Family
 from apis.kind import EVERY, NATIVE, Kind, Parent, kinds, parents
-from apis.meta import FINALIZER, MANAGED, Key, Manifest, Ref
-from apis.problems import Blocked, Forbidden, Gone, Problem, Stale, Unavailable
+from apis.meta import FINALIZER, Key, Manifest, Ref
+from apis.problems import Blocked, Gone, Problem, Stale, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
 from manager.admission.sync import remove as remove_policies
 from manager.election.group import served_by
-from manager.install.release import MAX_ATTEMPTS, Administrator, free, parents_of
+from manager.install.release import MAX_ATTEMPTS, Administrator, free, living, parents_of
+from manager.install.search import search
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
 from manager.kube.resources import DEPLOYMENTS, LEASES
-from manager.reconcile.inventory import API_VERSION, KIND, RECORD_OF, Inventory, is_of_library, sweep
+from manager.reconcile.inventory import API_VERSION, KIND, RECORD_OF, Inventory, is_of_library
 from manager.reconcile.live import resource_of
 from manager.reconcile.recover import recover
 from manager.stakater.cleanup import unhold
@@ -144,7 +146,14 @@ def _is_ours(parent: Parent) -> bool:
 
 async def _all(cluster: ApiCluster, kind: Kind) -> list[Manifest]:
     resource = await _served(cluster, kind.api_version, kind.kind)
-    return [] if resource is None else (await cluster.list(resource)).items
+    return [] if resource is None else await _list(cluster, resource)
+
+
+async def _list(cluster: ApiCluster, resource: Resource, labels: str = "") -> list[Manifest]:
+    try:
+        return (await cluster.list(resource, labels=labels)).items
+    except Gone:
+        return []  # a terminating CRD is deleted after its last object
 
 
 async def _served(cluster: ApiCluster, api_version: str, kind: str) -> Resource | None:
@@ -262,7 +271,7 @@ async def targets_of(cluster: ApiCluster, parent: Parent) -> dict[Key, Record]:
     except Gone:
         return {}
     except Blocked as problem:
-        if problem.reason != Reason.UNRESOLVED:
+        if problem.reason not in (Reason.UNRESOLVED, Reason.KIND_UNKNOWN):
             raise
     return await recover(cluster, parent)
 
@@ -308,8 +317,10 @@ async def unfinalize(cluster: ApiCluster, resource: Resource, key: Key, uid: str
 
 
 async def _drop_shards(cluster: ApiCluster, uid: str) -> None:
-    resource = await cluster.resource(API_VERSION, KIND)
-    for shard in (await cluster.list(resource, labels=f"{RECORD_OF}={uid}", metadata=True)).items:
+    resource = await _served(cluster, API_VERSION, KIND)
+    if resource is None:
+        return
+    for shard in await _list(cluster, resource, labels=f"{RECORD_OF}={uid}"):
         metadata = shard["metadata"]
         try:
             others = [name for name in metadata.get("finalizers") or () if name != FINALIZER]
@@ -330,8 +341,10 @@ async def clean(cluster: ApiCluster, administrator: Administrator, tell: Tell) -
     tell("removing Copyhold's finalizer from Templates")
     failures += [UninstallFailure(what, problem) for what, problem in await unhold(cluster, lambda: datetime.now(UTC))]
     tell("deleting the inventories")
-    if await _served(cluster, API_VERSION, KIND) is not None:
-        await sweep(cluster, ())
+    records = await _served(cluster, API_VERSION, KIND)
+    owners = [record["parent"] for record in await _list(cluster, records)] if records is not None else []
+    for uid in {owner["uid"] for owner in owners if not is_of_library(owner)} - (await living(cluster)).keys():
+        await _drop_shards(cluster, uid)
     tell("deleting the admission policies")
     await remove_policies(cluster)
     return failures
@@ -344,24 +357,17 @@ async def clean_up_after(cluster: ApiCluster, families: frozenset[Family]) -> li
 
 
 async def _unmark(cluster: ApiCluster, administrator: Administrator) -> list[UninstallFailure]:
-    failures: list[UninstallFailure] = []
-    for resource in await cluster.served():
-        if not {"list", "patch"} <= resource.verbs:
-            continue
+    found = await search(cluster)
+    failures = [UninstallFailure(*failure) for failure in found.failures]
+    for resource, manifest in found.objects:
+        ref = Ref.of(manifest)
+        uids = [uid for uid, holder in parents_of(manifest).items() if not is_library(holder)]  # those need no controller
         try:
-            listing = await cluster.list(resource, labels=MANAGED, metadata=True)
-        except (Forbidden, Gone) as problem:
-            failures.append(UninstallFailure(f"listing {resource.plural}", problem))
+            await free(cluster, administrator, resource, ref.namespace, ref.name, uids, _nobody)
+        except Gone:
             continue
-        for manifest in listing.items:
-            ref = Ref.of(manifest)
-            uids = [uid for uid, holder in parents_of(manifest).items() if not is_library(holder)]  # those need no controller
-            try:
-                await free(cluster, administrator, resource, ref.namespace, ref.name, uids, _nobody)
-            except Gone:
-                continue
-            except Problem as problem:
-                failures.append(UninstallFailure(str(ref), problem))
+        except Problem as problem:
+            failures.append(UninstallFailure(str(ref), problem))
     return failures
 
 

@@ -168,6 +168,9 @@ def test_definitions_stay_when_the_release_goes(helm: Helm) -> None:
         pytest.param({"notifications": {"secrets": ["team/slack"]}}, ("notifications",), id="a Secret of another namespace"),
         pytest.param({"families": ["stakater-v3"]}, ("families",), id="a family that there is not"),
         pytest.param({"uninstall": {"targets": "forget"}}, ("uninstall", "targets"), id="a third way to leave"),
+        pytest.param(
+            {"uninstall": {"targets": "remove", "permits": "keep"}}, ("uninstall", "permits"), id="deleted permits kept"
+        ),
     ],
 )
 def test_a_value_that_means_nothing_is_refused(helm: Helm, values: Manifest, words: tuple[str, ...]) -> None:
@@ -284,8 +287,12 @@ READ = ["get", "list", "watch"]
         ),
         pytest.param({"networkPolicy": {"apiServerPorts": [16443]}}, egress, [16443], id="the port of the API server"),
         pytest.param(
-            {"uninstall": {"targets": "remove"}}, hooked, ["uninstall", "--remove", "--yes", "--timeout=240"], id="remove"
+            {"uninstall": {"targets": "remove"}},
+            hooked,
+            ["uninstall", "--remove", "--yes", "--timeout=240", "--stop=copyhold"],
+            id="remove",
         ),
+        pytest.param({"uninstall": {"permits": "keep"}}, lambda manifests: hooked(manifests)[-1], "--keep-permits", id="permits"),
         pytest.param({}, hooked, ["uninstall", "--keep-parents", "--yes", "--timeout=240", "--stop=copyhold"], id="keep"),
         pytest.param(
             {"serviceAccountGracePeriod": 0},

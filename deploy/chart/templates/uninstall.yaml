@@ -2,9 +2,12 @@
 {{- $pod := (include "copyhold.objects" (list $ "manager/deployment.yaml") | fromJsonArray | first).spec.template.spec }}
 {{- $container := first $pod.containers }}
 {{- $mode := ternary "--keep-parents" "--remove" (eq .Values.uninstall.targets "keep") }}
-{{- $args := list "uninstall" $mode "--yes" (printf "--timeout=%v" .Values.uninstall.timeout) }}
-{{- if eq .Values.uninstall.targets "keep" }}
-{{- $args = append $args "--stop=copyhold" }}
+{{- $args := list "uninstall" $mode "--yes" (printf "--timeout=%v" .Values.uninstall.timeout) "--stop=copyhold" }}
+{{- if eq (toString .Values.uninstall.permits) "keep" }}
+{{- if ne .Values.uninstall.targets "keep" }}
+{{- fail "uninstall.targets=remove deletes all permits: set uninstall.permits to expire, or uninstall.targets to keep" }}
+{{- end }}
+{{- $args = append $args "--keep-permits" }}
 {{- end }}
 ---
 apiVersion: v1

@@ -62,7 +62,7 @@ def test_a_new_installation_continues_with_the_parents_and_their_generated_value
 
 
 @pytest.mark.soak
-def test_a_permit_that_grants_access_is_reported_and_keeps_its_finalizer(server: Access, tmp_path: Path) -> None:
+def test_a_kept_permit_is_reported_and_keeps_its_finalizer(server: Access, tmp_path: Path) -> None:
     """Only the next installation can revoke the access. A permit without targets needs neither."""
     with beside(server) as own, Api(own.access.url, own.access.ca, own.access.token) as api:
         install_crds(api, kinds())
@@ -73,7 +73,9 @@ def test_a_permit_that_grants_access_is_reported_and_keeps_its_finalizer(server:
             api.create(permit | {"spec": {"template": {"kind": "ResourcePermitTemplate", "name": "reader"}}}).expect(201)
         api.merge_patch(active, {"status": {"phase": "Active", "processedItems": [ITEM]}}, subresource="status").expect(200)
 
-        result = call("uninstall", "--keep-parents", "--yes", "--kubeconfig", str(own.access.kubeconfig(tmp_path / "own")))
+        result = call(
+            "uninstall", "--keep-parents", "--keep-permits", "--yes", "--kubeconfig", str(own.access.kubeconfig(tmp_path / "own"))
+        )
         assert result.exit_code == 0, result.output
         assert [line for line in result.stderr.splitlines() if "warning" in line] == [
             "copyhold: warning: ResourcePermit default/active grants access, which does not end until Copyhold is installed again"

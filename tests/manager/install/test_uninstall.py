@@ -291,11 +291,11 @@ def test_keep_refuses_while_a_manager_runs(stage: Stage, kubeconfig: str) -> Non
     assert f"kubectl -n {stage.home} scale" in result.stderr
 
 
-def test_a_manager_that_is_to_take_things_back_is_not_stopped(kubeconfig: str) -> None:
-    """`--stop` with `--remove` is a contradiction."""
-    result = call("uninstall", "--remove", "--stop", "copyhold", "--kubeconfig", kubeconfig)
+def test_permits_cannot_be_both_removed_and_kept(kubeconfig: str) -> None:
+    """`--keep-permits` with `--remove` is a contradiction."""
+    result = call("uninstall", "--remove", "--keep-permits", "--kubeconfig", kubeconfig)
     assert result.exit_code == 2
-    assert "--stop works only with --keep" in result.stderr
+    assert "leave out --keep-permits" in result.stderr
 
 
 def test_nothing_is_done_unasked(stage: Stage, kubeconfig: str) -> None:

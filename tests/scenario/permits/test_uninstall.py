@@ -1,15 +1,22 @@
-"""`copyhold uninstall --remove` with a permit that is retained as a record."""
+"""`copyhold uninstall` ends the access of permits, with or without a controller."""
 
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
+from click.testing import CliRunner
 
+from apis.kind import kinds
+from manager.admission.policies import AdmissionPolicy, ResourceRule, Validation
+from manager.cli.commands import main
 from tests.realserver.access import Access
-from tests.support.api import eventually
+from tests.support.api import eventually, ref
+from tests.support.controller_rbac import NAMESPACE
 from tests.support.embedded import beside
 from tests.support.permit_requests import SERVING, granted, permit_namespace, phases, request_permit
 from tests.support.process import place as places
 from tests.support.process import uninstalled
+from tests.support.stage import RBAC
 
 
 @pytest.mark.soak
@@ -21,12 +28,106 @@ def test_remove_revokes_the_access_and_names_the_command_that_deletes_the_record
         namespace = permit_namespace(place, "1h")
         eventually(lambda: request_permit(place, namespace).expect(201))
         eventually(lambda: granted(place, namespace))
-        administrator = own.access.kubeconfig(tmp_path / "administrator")
-        code, said = uninstalled(administrator, "--remove", "--yes")
+        code, said = uninstalled(administrator(place), "--remove", "--yes")
         assert code == 1
         assert "its keepFor retains it until" in said
         assert granted(place, namespace) == []
         assert replica.terminate() == 0
-        code, said = uninstalled(administrator, "--keep", "--yes")
+        code, said = uninstalled(administrator(place), "--keep", "--yes")
         assert code == 0, said
         eventually(lambda: phases(place, namespace) == {})
+
+
+@pytest.fixture
+def active(server: Access, tmp_path: Path):
+    """An installation of its own with a replica, an Active permit, and the permit's RoleBinding."""
+    with beside(server) as own, places(own, tmp_path) as place:
+        replica = place.replica(*SERVING)
+        place.settled(replica)
+        namespace = permit_namespace(place, "1h")
+        permit = eventually(lambda: request_permit(place, namespace).expect(201)).body
+        eventually(lambda: list(phases(place, namespace).values()) == ["Active"])
+        yield place, replica, permit, ref(f"{RBAC}/v1", "RoleBinding", permit["metadata"]["name"], namespace)
+
+
+def administrator(place) -> Path:
+    """The kubeconfig of a cluster administrator."""
+    return place.server.access.kubeconfig(place.folder / "administrator")
+
+
+def assert_ended(place, permit) -> None:
+    """The permit is Expired, blocks nothing, and has an audit trail that verifies."""
+    live = place.api.get(permit).expect(200).body
+    status, metadata = live["status"], live["metadata"]
+    assert (status["phase"], status["transitions"][-1]["message"]) == ("Expired", "Copyhold was uninstalled")
+    assert not status.get("processedItems")
+    assert not metadata.get("finalizers")
+    words = ["permit", "verify", metadata["name"], "-n", metadata["namespace"], "--kubeconfig", str(administrator(place))]
+    assert (result := CliRunner().invoke(main, words)).exit_code == 0, result.output
+
+
+@pytest.mark.soak
+def test_a_running_controller_revokes_the_access_before_it_is_stopped(active) -> None:
+    """It therefore reports the end as usual."""
+    place, replica, permit, binding = active
+    with ThreadPoolExecutor() as pool:
+        run = pool.submit(uninstalled, administrator(place), "--keep-parents", "--stop=copyhold", "--yes")
+        eventually(lambda: place.api.get(ref("apps/v1", "Deployment", "copyhold", NAMESPACE)).body["spec"]["replicas"] == 0)
+        place.api.get(binding).expect(404)
+        assert replica.terminate() == 0
+        assert run.result()[0] == 0, run.result()
+    assert "Copyhold was uninstalled" in replica.text()
+    assert_ended(place, permit)
+
+
+@pytest.mark.e2e
+def test_without_a_controller_the_command_revokes_the_access_for_good(active) -> None:
+    """A binding that a finalizer keeps is emptied. The next installation reports the end, and grants nothing."""
+    place, replica, permit, binding = active
+    assert replica.terminate() == 0
+    place.api.merge_patch(binding, {"metadata": {"finalizers": ["example.com/hold"]}}).expect(200)
+    code, said = uninstalled(administrator(place), "--keep-parents", "--yes")
+    assert code == 0, said
+    assert not place.api.get(binding).expect(200).body.get("subjects")
+    assert_ended(place, permit)
+    place.api.merge_patch(binding, {"metadata": {"finalizers": None}}).expect(200)
+    assert "Copyhold was uninstalled" in str(place.replica(*SERVING).told("permit"))
+    place.api.get(binding).expect(404)
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("deleted", ["permit", "keys", "CRDs"])
+def test_the_access_ends_after_parts_of_the_installation_were_deleted(active, deleted: str) -> None:
+    """`--keep` would otherwise leave the binding without the labels that identify it."""
+    place, replica, permit, binding = active
+    assert replica.terminate() == 0
+    crds = [ref("apiextensions.k8s.io/v1", "CustomResourceDefinition", kind.crd_name) for kind in kinds()]
+    for each in {"permit": [permit], "keys": [ref("v1", "Secret", "copyhold-permit-keys", NAMESPACE)], "CRDs": crds}[deleted]:
+        place.api.delete(each).expect(200)
+    if deleted == "permit":
+        place.api.merge_patch(permit, {"metadata": {"finalizers": None}}).expect(200)
+    code, said = uninstalled(administrator(place), "--keep", "--yes")
+    assert (code, "is not signed" in said) == (0, deleted == "keys"), said
+    place.api.get(binding).expect(404)
+    for each in crds if deleted == "CRDs" else [permit]:
+        eventually(lambda each=each: place.api.get(each).expect(404))
+
+
+@pytest.mark.soak
+def test_the_uninstall_stops_at_access_that_it_cannot_revoke(active) -> None:
+    """It names the target, and continues after the cause is removed."""
+    place, replica, permit, binding = active
+    assert replica.terminate() == 0
+    policy = AdmissionPolicy(
+        "frozen", (ResourceRule((RBAC,), ("rolebindings",), ("DELETE",)),), (Validation("false", "no", "'no'"),)
+    )
+    made = [place.api.create(each).expect(201).body for each in policy.manifests()]
+    probe = ref(f"{RBAC}/v1", "RoleBinding", "granter", permit["metadata"]["namespace"])
+    eventually(lambda: place.api.delete(probe, dryRun="All").expect(403))
+    code, said = uninstalled(administrator(place), "--keep-parents", "--yes")
+    assert (code, "revoking RoleBinding" in said, "the uninstall has stopped" in said) == (1, True, True), said
+    assert place.api.get(permit).body["metadata"]["finalizers"]
+    place.api.delete(made[1]).expect(200)
+    eventually(lambda: place.api.delete(probe, dryRun="All").expect(200))
+    assert uninstalled(administrator(place), "--keep-parents", "--yes")[0] == 0
+    place.api.get(binding).expect(404)

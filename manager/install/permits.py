@@ -1,0 +1,149 @@
+"""Ends all temporary access before an uninstall, because nothing would revoke it afterwards.
+
+A running controller is asked first, so that it emits the usual Events and notifications. After it has stopped, the command
+revokes what is left with the administrator's permissions, and records that in the audit trail.
+"""
+
+import asyncio
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import replace
+from datetime import datetime
+from functools import partial
+from time import monotonic
+
+from apis.copyhold.permitstatus import Phase
+from apis.kind import Parent
+from apis.meta import Manifest, Ref
+from apis.problems import Blocked, Gone, Problem, Stale
+from apis.reasons import Reason
+from apis.record import Record
+from manager.install.release import MAX_ATTEMPTS, living
+from manager.install.search import search
+from manager.install.uninstall import POLL_INTERVAL, Tell, UninstallFailure, every, served_resource, targets_of
+from manager.kube.client import ApiCluster
+from manager.permits.controller.revoke import empty
+from manager.permits.signing.keys import Keyring
+from manager.reconcile.executor import ExecuteOptions, execute_one
+from manager.reconcile.inventory import Inventory, without_inventory
+from policy.permits import manager_steps, reasons
+from policy.permits.actors import actor_of
+from policy.permits.schedule import holds
+from policy.permits.trail import append
+from policy.plan.decide import Decision, Item, Owner, Verb, decide
+from policy.plan.left_behind import release_command
+from policy.plan.leftovers import decide_leftover
+from policy.ssa.ownership import observe
+from policy.ssa.permit_marks import permit_marks
+
+MESSAGE = "Copyhold was uninstalled"
+
+CONTROLLER_TIMEOUT = 15.0
+"""Seconds that a running controller has to revoke the permits."""
+
+
+def grants(parent: Parent) -> bool:
+    """Whether this is a permit with targets."""
+    return parent.kind.gated and holds(parent.status)
+
+
+async def ask_controller(cluster: ApiCluster, tell: Tell) -> None:
+    """Expire the permits as a user would, and wait a moment for their targets to be revoked."""
+    patch = {"status": {"phase": str(Phase.EXPIRED), "review": {"message": MESSAGE}}}
+    for permit in await every(cluster, lambda parent: grants(parent) and parent.status.get("phase") != Phase.EXPIRED):
+        tell(f"expiring {permit}")
+        resource = await cluster.resource(permit.kind.api_version, permit.kind.kind)
+        try:
+            await cluster.merge_patch(resource, permit.namespace, permit.name, patch, subresource="status")
+        except Problem:
+            return  # the webhook does not work; `end_access` does not need it
+    deadline = monotonic() + CONTROLLER_TIMEOUT
+    while (left := await every(cluster, grants)) and monotonic() < deadline:
+        tell(f"waiting for the controller to revoke {left[0]}")
+        await asyncio.sleep(POLL_INTERVAL)
+
+
+async def end_access(cluster: ApiCluster, namespace: str, now: Callable[[], datetime], warn: Tell) -> list[UninstallFailure]:
+    """Revoke the targets of all permits, also of deleted ones, and return what failed. `namespace` is the controller's."""
+    options = ExecuteOptions(cluster, now, (await living(cluster)).__contains__)
+    failures: list[UninstallFailure] = []
+    for permit in await every(cluster, grants):
+        owner = Owner(permit.manager, permit.uid, "", temporary=True, itself=True, controller_namespace=namespace)
+        try:
+            records = (await targets_of(cluster, permit)).values()
+            failed = [
+                each
+                for record in records
+                for each in await _revoke(cluster, options, owner, record, partial(decide, owner=owner))
+            ]
+            failures += failed
+            if not failed:
+                await _record_end(cluster, permit, Keyring(cluster, namespace, now), now(), warn)
+        except Gone:
+            continue  # the permit was deleted, so the search finds its targets
+        except Problem as problem:
+            failures.append(UninstallFailure(str(permit), problem))
+    return failures or await _revoke_leftovers(cluster, options, namespace, warn)
+
+
+async def _revoke_leftovers(cluster: ApiCluster, options: ExecuteOptions, namespace: str, warn: Tell) -> list[UninstallFailure]:
+    found = await search(cluster)
+    for what, problem in found.failures:
+        warn(f"{what} failed, so that kind was not checked for the targets of deleted permits: {problem}")
+    failures: list[UninstallFailure] = []
+    for resource, manifest in found.objects:
+        ref, metadata = Ref.of(manifest), manifest["metadata"]
+        record = Record(ref, resource.plural, not resource.namespaced, "", "", uid=metadata["uid"])
+        ended = sorted((replace(one, until="") for one in permit_marks(ref.key, metadata)), key=lambda one: not one.created)
+        for permit in ended:
+            owner = Owner(permit.manager, permit.uid, "", temporary=True, itself=True)
+            rule = partial(decide_leftover, permit=permit, deleted=ended, now=options.now(), controller_namespace=namespace)
+            failures += await _revoke(cluster, options, owner, record, rule)
+    return failures
+
+
+Rule = Callable[[Item], Decision]
+
+
+async def _revoke(
+    cluster: ApiCluster, options: ExecuteOptions, owner: Owner, record: Record, rule: Rule
+) -> list[UninstallFailure]:
+    """Revoke one target, and return the failure if there is one."""
+    try:
+        for _ in range(MAX_ATTEMPTS - 1):
+            with suppress(Stale):  # the next attempt reads the object again
+                await _attempt(cluster, options, owner, record, rule)
+                return []
+        await _attempt(cluster, options, owner, record, rule)
+    except Problem as problem:
+        return [UninstallFailure(f"revoking {record.key}", problem)]
+    return []
+
+
+async def _attempt(cluster: ApiCluster, options: ExecuteOptions, owner: Owner, record: Record, rule: Rule) -> None:
+    key, resource = record.key, await served_resource(cluster, record)
+    found = None if resource is None else await cluster.get(resource, key.namespace, key.name, metadata=True)
+    if found is None:
+        return
+    live = observe(found)
+    decision = rule(Item(key, None, live, record))
+    if decision.verb == Verb.CONFLICT:
+        raise Blocked(decision.reason, f"{decision.message} with: {release_command(key)}")
+    if decision.writes and (problem := (await execute_one(options, owner, decision)).problem) is not None:
+        raise problem
+    if decision.verb == Verb.REMOVE or decision.reason == Reason.TERMINATING:
+        await empty(cluster, replace(record, uid=live.uid), owner.parent)
+
+
+async def _record_end(cluster: ApiCluster, permit: Parent, keyring: Keyring, now: datetime, warn: Tell) -> None:
+    """Store the permit as Expired and without targets, so that a new installation does not grant the access again."""
+    status: Manifest = without_inventory(permit.status)
+    if status.get("phase") != Phase.EXPIRED:
+        if signed := await keyring.there():
+            await keyring.refresh()
+        else:
+            warn(f"{permit}: the last entry of its audit trail is not signed, because the signing keys were deleted")
+        actor = actor_of(await cluster.user_info())
+        status, step = manager_steps.expire(status, reasons.expired_by(actor), now, MESSAGE, actor=actor)
+        status = append(status, permit.uid, step, now, keyring.sign if signed else None)
+    await (await Inventory.unread(cluster, permit)).write({}, manager_steps.retain(status, now))
