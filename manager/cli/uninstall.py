@@ -258,7 +258,7 @@ def _check_usage(
             "choose what happens to the targets: --keep-parents, --keep or --remove; for Template Operator also --hand-over"
         )
     if deployment is not None and mode == HAND_OVER:
-        raise click.UsageError("--stop does not work with --hand-over: leave it out")
+        raise click.UsageError("--stop works only with --keep, --keep-parents and --remove: leave it out")
     if keep_permits and mode == REMOVE:
         raise click.UsageError("--remove deletes all permits: leave out --keep-permits")
     if mode == KEEP_PARENTS and (crds or families):

@@ -17,7 +17,8 @@ from apis.intent import Family, Identity
 from apis.kind import EVERY, NATIVE, Kind, kinds, parents
 from manager.app.settings import Settings
 from manager.cli import common
-from manager.cli.commands import main, plain
+from manager.cli.commands import main
+from manager.cli.common import plain
 
 PARENT = """
 apiVersion: copyhold.dev/v1alpha1
