@@ -98,7 +98,12 @@ class Peers:
             home for tenant in {world.owner[one] for one in namespaces if one in world.owner} for home in world.members(tenant)
         ]
         for kind, places in ((GLOBAL_RESOURCE, [""]), (TENANT_RESOURCE, sorted(homes) if len(homes) <= FEW_HOMES else [""])):
-            resource = await reader.resource(kind.api_version, kind.kind)
+            try:
+                resource = await reader.resource(kind.api_version, kind.kind)
+            except Blocked as problem:
+                if problem.reason == Reason.KIND_UNKNOWN and self._parent.deleting:
+                    continue  # the CRDs are being deleted, and this one had no objects left
+                raise
             listings = await gathered(reader.list(resource, place, metadata=True) for place in places)
             for listed in (Parent(kind, item) for listing in listings for item in listing.items):
                 known = plan_ctx.parent_of(listed.uid)

@@ -16,7 +16,7 @@ from tests.support.embedded import beside
 from tests.support.permit_requests import SERVING, granted, permit_namespace, phases, request_permit
 from tests.support.process import place as places
 from tests.support.process import uninstalled
-from tests.support.stage import RBAC
+from tests.support.stage import RBAC, config_map, group
 
 
 @pytest.mark.soak
@@ -131,3 +131,22 @@ def test_the_uninstall_stops_at_access_that_it_cannot_revoke(active) -> None:
     eventually(lambda: place.api.delete(probe, dryRun="All").expect(200))
     assert uninstalled(administrator(place), "--keep-parents", "--yes")[0] == 0
     place.api.get(binding).expect(404)
+
+
+@pytest.mark.soak
+def test_a_running_controller_revokes_and_prunes_when_the_crds_are_deleted(active) -> None:
+    """The inventory of the parent is in TargetRecords, whose CRD terminates too. A CRD without objects is deleted first."""
+    place, _, _, binding = active
+    tenant = place.tenant()
+    for _ in range(3):
+        place.namespace(tenant)
+    parent = place.parent(tenant, group(*(config_map(f"settings-{number}") for number in range(70))))
+    eventually(lambda: len(place.targets(parent)) == 210)
+    place.ready(parent)
+    unused = ref("apiextensions.k8s.io/v1", "CustomResourceDefinition", "tenantresources.copyhold.dev")
+    eventually(lambda: place.api.delete(unused).expect(404))
+    for kind in kinds():
+        place.api.delete(ref("apiextensions.k8s.io/v1", "CustomResourceDefinition", kind.crd_name)).expect(200, 404)
+    eventually(lambda: place.api.get(binding).expect(404))
+    eventually(lambda: not place.targets(parent))
+    eventually(lambda: place.api.get(parent).expect(404))
