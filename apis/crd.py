@@ -4,7 +4,7 @@ from collections.abc import Callable, Mapping
 from copy import deepcopy
 from typing import Any, TypeAlias
 
-from apis.kind import Column, Kind
+from apis.kind import UNOBSERVED, Column, Kind
 from apis.meta import Manifest, Model
 
 Schema: TypeAlias = dict[str, Any]
@@ -69,6 +69,10 @@ def structural(model: type[Model]) -> Schema:
 
 def _object(model: type[Model]) -> Schema:
     schema = structural(model)
+    status = schema["properties"].get("status", {})
+    if "observedGeneration" in status.get("properties", ()):
+        # A default on the field itself would stay in the status of Stakater's Template Operator, which never sets it in v1.
+        status["default"] = {"observedGeneration": UNOBSERVED}
     return schema | {"properties": _ROOT | schema["properties"]}
 
 

@@ -19,6 +19,9 @@ from apis.reasons import Reason
 # The fields that are not validated. Only the controller writes `status`, and it must not make a spec invalid.
 _NOT_SPECIFIED = frozenset({"apiVersion", "kind", "metadata", "status"})
 
+UNOBSERVED = -1
+"""The CRDs' default of `status.observedGeneration`. Without that field, kstatus would count a new object as healthy."""
+
 
 @dataclass(frozen=True, slots=True)
 class Column:
@@ -164,8 +167,11 @@ class Parent:
 
     @property
     def status(self) -> Manifest:
-        """The status as stored; empty when there is none."""
-        return self.object.get("status") or {}
+        """The status as it was written, without the CRD's default; empty when there is none."""
+        status: Manifest = self.object.get("status") or {}
+        if status.get("observedGeneration") == UNOBSERVED:
+            return {name: value for name, value in status.items() if name != "observedGeneration"}
+        return status
 
     @property
     def cordoned(self) -> bool:

@@ -25,10 +25,11 @@ def test_the_crds_have_the_defaults_of_the_release(recording: Path) -> None:
     """A new field needs `UNSTORED_DEFAULT`: the release refuses a spec with a field that it does not know.
 
     The defaults inside `spec.rollout` reach only the objects that set this field, which 0.1.0 does not have.
+    The releases accept the default of `status`, which `test_released_code.py` checks.
     """
     loaded = [yaml.load(text, yaml.CSafeLoader) for name, text in files_in(recording).items() if "files/crds/" in name]
     released = dict(defaults({each["metadata"]["name"]: each for each in loaded}))
     today = dict(defaults({kind.crd_name: crd(kind) for kind in kinds(EVERY)}))
     if recording.parent.name == "0.1.0":
         today = {path: value for path, value in today.items() if "rollout" not in path[:-1]}
-    assert today == released
+    assert {path: value for path, value in today.items() if path in released or value != {"observedGeneration": -1}} == released

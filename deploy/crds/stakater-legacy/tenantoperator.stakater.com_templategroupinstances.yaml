@@ -248,5 +248,7 @@ spec:
                 description: The number of namespaces that match the selector.
                 type: integer
                 format: int64
+            default:
+              observedGeneration: -1
     subresources:
       status: {}

@@ -201,5 +201,7 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+            default:
+              observedGeneration: -1
     subresources:
       status: {}

@@ -935,5 +935,7 @@ spec:
                 items:
                   type: string
                 x-kubernetes-list-type: set
+            default:
+              observedGeneration: -1
     subresources:
       status: {}

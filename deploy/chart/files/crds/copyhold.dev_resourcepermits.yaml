@@ -998,5 +998,7 @@ spec:
                   if all are queued.
                 type: integer
                 format: int64
+            default:
+              observedGeneration: -1
     subresources:
       status: {}

@@ -865,5 +865,7 @@ spec:
                 description: The number of targets.
                 type: integer
                 format: int64
+            default:
+              observedGeneration: -1
     subresources:
       status: {}

@@ -1032,5 +1032,7 @@ spec:
                   resumed:
                     description: The value of the annotation `copyhold.dev/resume-rollout` that has been handled.
                     type: string
+            default:
+              observedGeneration: -1
     subresources:
       status: {}

@@ -197,6 +197,8 @@ spec:
                 items:
                   type: string
                 x-kubernetes-list-type: set
+            default:
+              observedGeneration: -1
         x-kubernetes-validations:
         - message: 'metadata.name: must have at most 63 characters, because it is used as a label value'
           reason: FieldValueInvalid

@@ -510,5 +510,7 @@ spec:
                     x-kubernetes-list-map-keys:
                     - name
                     x-kubernetes-list-type: map
+            default:
+              observedGeneration: -1
     subresources:
       status: {}
