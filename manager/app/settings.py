@@ -49,6 +49,7 @@ class Settings:
     admission_service: str = ""
     admission_listen: str = ""
     admission_certificate: str = ""
+    admission_missing_template: str = field(default="refuse", kw_only=True)
     account_grace: float = ACCOUNT_GRACE
     notification_secrets: tuple[str, ...] = ()
     terms: Terms = field(default_factory=Terms)

@@ -142,6 +142,13 @@ def _address() -> str:
     help="A folder with tls.crt, tls.key and ca.crt for the webhooks, reloaded on change. Default: generated certificates.",
 )
 @click.option(
+    "--admission-missing-template",
+    type=click.Choice(["refuse", "warn"]),
+    default="refuse",
+    show_default=True,
+    help="What admission does with a v1 or legacy instance whose Template does not exist. Flux needs warn to apply both together.",
+)
+@click.option(
     "--notification-secret",
     "notification_secrets",
     multiple=True,

@@ -6,7 +6,7 @@ from apis.copyhold.resourcepermit import KIND
 from apis.kind import Parent
 from apis.meta import Manifest
 from policy.kube.timestamps import parse_time
-from policy.plan.restore import is_restored
+from policy.plan.restore import arrives_restored, is_restored
 
 ADMISSION_TIME = timedelta(minutes=2)
 """The longest time between the signature of a request and its creation. The API server ends a request after one minute."""
@@ -20,7 +20,7 @@ MESSAGE = (
 def arrives_as_copy(sent: Manifest) -> bool:
     """Whether the manifest of a create was saved from a stored permit. Its fields are not validated yet."""
     signatures = _field(_field(sent.get("spec"), "requester"), "seal"), _field(sent.get("status"), "transitions")
-    return any(signatures) or is_restored(Parent(KIND, sent | {"metadata": sent["metadata"] | {"managedFields": []}}))
+    return any(signatures) or arrives_restored(KIND, sent)
 
 
 def is_copy(permit: Manifest) -> bool:

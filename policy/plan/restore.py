@@ -8,7 +8,7 @@ from collections.abc import Iterable, Mapping
 from datetime import datetime
 
 from apis.intent import Family
-from apis.kind import Parent
+from apis.kind import Kind, Parent
 from apis.meta import Manifest
 from apis.reasons import Reason
 from policy.kube.timestamps import parse_time
@@ -64,6 +64,11 @@ def is_restored(parent: Parent) -> bool:
         entry for entry in entries_of(parent.object) if entry.get("manager") == "copyhold" and below(entry, path) is not None
     )
     return not any(entry.get("time", "") >= metadata.get("creationTimestamp", "") for entry in added)
+
+
+def arrives_restored(kind: Kind, sent: Manifest) -> bool:
+    """`is_restored` for the manifest of a create, whose managedFields may be those of the backup."""
+    return is_restored(Parent(kind, sent | {"metadata": sent["metadata"] | {"managedFields": []}}))
 
 
 def was_restored(target: Manifest) -> bool:

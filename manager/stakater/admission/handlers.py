@@ -12,11 +12,14 @@ from manager.stakater.admission.templates import TemplateWebhook
 from policy.account import Accounts
 
 
-def handlers(world: ClusterReader, families: frozenset[Family], accounts: Accounts) -> Mapping[str, Handler]:
+def handlers(
+    world: ClusterReader, families: frozenset[Family], accounts: Accounts, missing_template: str = "refuse"
+) -> Mapping[str, Handler]:
     """The paths that `hooks` registers for these families."""
     asked: dict[str, Handler] = {}
     for kind in asked_kinds(families):
-        asked[path_of(kind)] = (TemplateWebhook if kind.lower is None else InstanceWebhook)(world, kind).review
+        webhook = TemplateWebhook(world, kind) if kind.lower is None else InstanceWebhook(world, kind, missing_template)
+        asked[path_of(kind)] = webhook.review
     if Family.V2 in families:
         asked[DRIFT] = Drift(world, accounts.families.get(Family.V2)).review
     return asked

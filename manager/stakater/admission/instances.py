@@ -4,12 +4,14 @@ from apis.kind import Kind, Parent
 from apis.meta import Manifest
 from manager.admission.responses import ALLOWED, deny
 from manager.kube.interfaces import ClusterReader
+from policy.plan.restore import arrives_restored
 
 
 class InstanceWebhook:
     """Answers about one kind of instances. Reads live, as the manager: a Template that was made just now counts."""
 
-    def __init__(self, reader: ClusterReader, kind: Kind) -> None:
+    def __init__(self, reader: ClusterReader, kind: Kind, missing_template: str = "refuse") -> None:
+        self._warns = missing_template == "warn"
         self._reader = reader
         self._kind = kind
 
@@ -30,7 +32,13 @@ class InstanceWebhook:
         resource = await self._reader.resource(named.api_version, named.kind)
         found = await self._reader.get(resource, "", named.name, metadata=True)
         if found is None:
-            return deny(f"{title}: spec.template: there is no Template {named.name} in {named.group}: create it first")
+            missing = f"{title}: spec.template: there is no Template {named.name} in {named.group}"
+            if self._warns or (old is None and arrives_restored(self._kind, new)):
+                return ALLOWED | {"warnings": [f"{missing}: the instance waits until you create it"]}
+            return deny(
+                f"{missing}: create it first; to apply both together, as Flux does, an administrator can set the chart value"
+                " admission.missingTemplate: warn (flag --admission-missing-template)"
+            )
         if old is None and "deletionTimestamp" in found["metadata"]:
             return deny(f"{title}: spec.template: Template {named.name} is being deleted: name another one")
         return ALLOWED
