@@ -157,6 +157,7 @@ class WriteOptions:
     salt: str = ""  # a change of it causes an apply, even if the manifest is unchanged
     secret: bool = False  # the content may come from a Secret, so the API server's messages are redacted
     keep: tuple[str, ...] = field(default=(), compare=False)  # key prefixes and finalizers that `ignore` cannot change
+    once: bool = field(default=False, compare=False)  # the instance freezes after this apply
 
 
 @dataclass(frozen=True, slots=True)

@@ -11,6 +11,7 @@ This order gives the following guarantees for a crash between any two writes:
 This assumes a single writer (the holder of the Lease for the parent). Each write has the resourceVersion of what it replaces.
 """
 
+import re
 from base64 import b64decode, b64encode
 from binascii import Error as Base64Error
 from collections import Counter
@@ -402,13 +403,21 @@ class ShardIndex:
     names: tuple[str, ...] = ()
 
 
+def is_of_predecessor(uid: str, status: Manifest) -> bool:
+    """Whether a status was restored from a backup: it lists the TargetRecords of a parent with another UID."""
+    match status.get("records"):
+        case {"shards": [{"name": str(name)}, *_]}:
+            return not name.startswith(uid) and re.match(r"[0-9a-f-]{36}-", name) is not None
+    return False
+
+
 def index_of(uid: str, status: Manifest) -> ShardIndex:
     """The index that the status of parent `uid` holds; without one the records are inline.
 
     Raises Blocked (Unresolved) for an index that `plan_write` cannot have written.
     """
     index = status.get("records")
-    if index is None:
+    if index is None or is_of_predecessor(uid, status):
         return ShardIndex(Layout())
     try:
         names = tuple(shard["name"] for shard in index["shards"])

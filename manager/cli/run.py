@@ -146,7 +146,7 @@ def _address() -> str:
     type=click.Choice(["refuse", "warn"]),
     default="refuse",
     show_default=True,
-    help="What admission does with a v1 or legacy instance whose Template does not exist. Flux needs warn to apply both together.",
+    help="What admission does with a v1 or legacy instance whose Template does not exist. Flux needs warn to apply both at once.",
 )
 @click.option(
     "--notification-secret",

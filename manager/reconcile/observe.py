@@ -1,6 +1,8 @@
 """The stage "observe": finds the live object of each rendered or recorded target, and evaluates its condition."""
 
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from datetime import datetime
 from functools import partial
 
 from apis.intent import Intent, ScopeKind
@@ -12,12 +14,13 @@ from apis.record import SHARED, Record
 from manager.kube.interfaces import Actor
 from manager.pacing import gathered, paced
 from manager.reconcile.desired import Rendering
-from manager.reconcile.live import LiveReader, resource_of
+from manager.reconcile.live import LiveReader, read_metadata, resource_of
 from manager.reconcile.plan_context import PlanContext, PlanRequest
 from manager.reconcile.sources import Inputs
 from manager.reconcile.succession import with_succession
 from policy.plan.decide import Item
 from policy.plan.former_hooks import sparing_hooks
+from policy.plan.restored_instances import earlier_instance, may_be_restored
 from policy.record_index import RecordIndex
 from policy.ssa.ownership import Live, observe
 from policy.ssa.payload import Desired
@@ -31,6 +34,10 @@ async def observe_targets(
     parent, live_reader = inputs.parent, _live_reader(plan_ctx, inputs.parent, inputs.actor)
     desired = [target for key, target in rendering.desired.items() if request.only is None or key in request.only]
     staying = await _staying(plan_ctx, live_reader, parent, desired, records, request)
+    if inputs.intent.instance is not None:
+        unknown = (item for item in staying if may_be_restored(item, parent))
+        read = {item.key: item for item in await gathered(_with_past(live_reader, parent, item, request.now) for item in unknown)}
+        staying = [read.get(item.key, item) for item in staying]
     hooks = [hook for instance in rendering.instances.values() for hook in instance.hooks]
     keys = records.of(None if request.frozen else request.units)
     unrendered = [records[key] for key in keys if key not in rendering.desired and key not in rendering.noted]
@@ -47,6 +54,16 @@ async def observe_records(
     wanted = [record for key, record in records.items() if request.only is None or key in request.only]
     items = await gathered(_leaving(live_reader, parent, record, known=True, request=request) for record in wanted)
     return [await with_succession(plan_ctx, parent, item, request.now) for item in items]
+
+
+async def _with_past(live_reader: LiveReader, parent: Parent, item: Item, now: datetime) -> Item:
+    """The item with the instance that had applied it before a restore. That needs more metadata than `Live` has."""
+    assert item.desired is not None  # noqa: S101 - only desired targets are taken over
+    try:
+        found = await read_metadata(live_reader.reader, resource_of(item.desired), item.key, live_reader.actor)
+    except Problem as problem:
+        return replace(item, condition=await live_reader.explain(problem))
+    return replace(item, restored=earlier_instance(found, item.record, parent, live_reader.exists, now) if found else None)
 
 
 def _is_known(rendering: Rendering, intent: Intent, plan_ctx: PlanContext, record: Record) -> bool:

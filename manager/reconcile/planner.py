@@ -31,7 +31,7 @@ from policy.plan.gate import Open, gate
 from policy.plan.hints import Finding, ScopeHints, scope_hints
 from policy.plan.order import Plan, in_apply_order
 from policy.plan.prune_budget import within_budget
-from policy.plan.restore import await_restore, origin_title
+from policy.plan.restore import await_restore, is_restored, origin_title
 from policy.record_index import RecordIndex, indexed
 from policy.tenancy import Selection, Tenancy, Unit, select
 
@@ -99,7 +99,8 @@ async def plan_units(
     rendering = await render(plan_ctx, inputs, intent, owner, units, records, request.now)
     rendering.desired = desired = as_shared(rendering.desired, records, frozen, whole=request.units is None)
     # The index does not show Capsule's field managers, and a target that is about to be frozen gets no second chance.
-    fresh = request.fresh.union(desired if owner.predecessor else desired.keys() & records.keys() if owner.final else ())
+    unindexed = owner.predecessor or (owner.final and is_restored(parent))
+    fresh = request.fresh.union(desired if unindexed else desired.keys() & records.keys() if owner.final else ())
     items = await observe_targets(plan_ctx, inputs, rendering, records, replace(request, frozen=frozen, fresh=fresh))
     items = await Peers(plan_ctx, parent, request.now).compare(items)
     plan, wait = await _decide(plan_ctx, parent, owner, items, request.now)

@@ -22,6 +22,7 @@ from policy.plan.write_options import (
     prepare_apply,
     prepare_create,
     reclaimed_entries,
+    without_former_controller,
 )
 from policy.ssa.agreement import disputed
 from policy.ssa.entries import entries_of, pinned, replacing
@@ -91,7 +92,7 @@ async def reclaim(cluster: Cluster, owner: Owner, decision: Decision) -> Decisio
     others = (key for key in unguarded(found["metadata"]) if not key.endswith(owner.parent))  # the apply sets this parent's
     operations = [{"op": "remove", "path": pointer(("metadata", "annotations", key))} for key in others]
     if decision.former:
-        operations += replacing(found, reclaimed_entries(decision, owner, found))
+        operations += without_former_controller(decision, found) + replacing(found, reclaimed_entries(decision, owner, found))
     return await patch(cluster, owner, decision, pinned(found, operations))
 
 

@@ -4,8 +4,9 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any
 
 from apis.intent import Family
-from apis.kind import Kind, Parent, kinds
+from apis.kind import UNOBSERVED, Kind, Parent, kinds
 from apis.meta import Key
+from apis.problems import Stale
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.hooks import NATIVE
 from manager.reconcile.reconciler import ResourceReconciler, reconcile
@@ -15,6 +16,8 @@ from manager.stakater.v1.hooks import HOOKS
 from manager.stakater.v1.templates import V1TemplateLoop
 from manager.stakater.v2 import reconciler as v2
 from manager.stakater.v2.templates import V2TemplateLoop
+from policy.inventory import is_of_predecessor
+from policy.ssa.entries import pinned
 
 DROP_IN = frozenset(Family) - {Family.NATIVE}
 """The API groups that `--family` can enable."""
@@ -29,9 +32,19 @@ LOOPS: Mapping[Family, Callable[..., TemplateLoop[Any]]] = {
 async def reconcile_any(ctx: ReconcileContext, state: ParentState, units: frozenset[str] | None) -> Result:
     """Reconcile a parent with the reconciler of its API group."""
     family = state.parent.kind.family
+    if family in DROP_IN and is_of_predecessor(state.parent.uid, state.parent.status):
+        await _reset_status(ctx, state.parent)
+        raise Stale(f"the status of {state.parent} came from a backup, and is built again")
     if family is Family.V2:
         return await v2.reconcile(ctx, state)
     return await reconcile(ctx, state, units, HOOKS if family in DROP_IN else NATIVE)
+
+
+async def _reset_status(ctx: ReconcileContext, parent: Parent) -> None:
+    """A restored status would freeze the instance before it has taken over its targets."""
+    resource = await ctx.cluster.resource(parent.kind.api_version, parent.kind.kind)
+    reset = pinned(parent.object, [{"op": "add", "path": "/status", "value": {"observedGeneration": UNOBSERVED}}])
+    await ctx.cluster.json_patch(resource, parent.namespace, parent.name, reset, subresource="status")
 
 
 class InstanceReconciler(ResourceReconciler):

@@ -9,7 +9,7 @@
 | yes, condition false | yes | restored | Adopt ConditionNotMet (marks only) |
 | yes | no | - | Create Missing; Skip Terminating for the Namespace that it was rendered for |
 | yes | yes | applied by the Capsule replication that it succeeds | Adopt Foreign; only marks if the condition is false |
-| yes | yes | restored | Apply Restored |
+| yes | yes | restored | Apply Restored; Adopt Restored (marks only) if its instance applies it only once |
 | yes | yes | no | Adopt Foreign under Merge (Conflict FieldTaken); Conflict Foreign under Owner; as ours if kin created it |
 | yes | yes | yes | Apply Drifted or Changed; Conflict FieldTaken; Skip Unchanged, Terminating |
 | yes | yes | by the shared manager, for another living parent | Conflict TakenOver |
@@ -136,6 +136,7 @@ class Item:
     namespace_terminating: bool = False
     successor: bool = False  # one of `held` is a permit that continues the access, and deletes the target at its own end
     offered_by: str = ""  # the field manager of a kin parent that waits for this parent to take the object over
+    restored: Origin | None = None  # the Template instance that had applied it before a restore
 
 
 @dataclass(frozen=True, slots=True)
@@ -166,6 +167,11 @@ class Decision:
     def joins(self) -> bool:
         """Whether the parent joins a target that kin created. Its labels are applied even if the content has to wait."""
         return self.verb == Verb.APPLY and self.item.kin
+
+    @property
+    def keeps_content(self) -> bool:
+        """Whether an instance takes over a restored target without applying its manifest."""
+        return self.remark and self.reason == Reason.RESTORED
 
     @property
     def writes(self) -> bool:
@@ -202,6 +208,9 @@ def _keep(item: Item, desired: Desired, owner: Owner) -> Decision:
         return Decision(item, Verb.SKIP, Reason.TERMINATING, "the object is being deleted")
     if _taken_over(item, owner):
         return Decision(item, Verb.CONFLICT, Reason.TAKEN_OVER, TAKEN_OVER)
+    if item.restored is not None and desired.keeps_content:
+        done = record is not None and (record.reason, record.uid) == (Reason.RESTORED, live.uid) and live.held_by(owner.manager)
+        return Decision(item, Verb.SKIP if done else Verb.ADOPT, Reason.RESTORED, created=item.restored.created, remark=not done)
     ours = _ours(item, owner)
     if not ours and not item.kin:
         return _claim(item, desired, live)
@@ -351,6 +360,8 @@ def _restored(item: Item, owner: Owner) -> Origin | None:
     Two parents cannot have one title at the same time, so an origin with another UID is that of a deleted predecessor.
     """
     live, record = item.live, item.record
+    if item.restored is not None:
+        return item.restored
     if live is None or not live.origins or not owner.restores or live.held_by(owner.manager) is not None:
         return None
     # The controller's sweep removes the metadata of a predecessor whose status was restored, but not that of a library's owner.

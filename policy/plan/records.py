@@ -39,6 +39,10 @@ def announce(decision: Decision, owner: Owner) -> Record | None:
     desired, record = decision.item.desired, decision.item.record
     if desired is None or decision.verb not in (Verb.CREATE, Verb.ADOPT, Verb.APPLY):
         return None
+    if decision.keeps_content and (live := decision.item.live):  # a pending record would stand for an interrupted apply
+        return replace(
+            first_record(desired), account=owner.account, uid=live.uid, created=decision.created, reason=Reason.PROGRESSING
+        )
     if record is not None and (record.uid or record.pending):
         return None
     if record is not None and not record.ok and not record.seen:
@@ -109,6 +113,10 @@ def _kept(decision: Decision, desired: Desired, owner: Owner) -> Record | None:
     match decision.reason:
         case Reason.UNCHANGED:
             return replace(placed, policy=policy, ok=True, reason=Reason.SUCCEEDED, message="", seen="", pending=False)
+        case Reason.RESTORED if live is not None:
+            # Without a payload, the manifest is applied as soon as the instance starts to sync.
+            payload = "" if desired.write_options.once else desired.digest
+            return replace(placed, uid=live.uid, payload=payload, pending=False, ok=True, reason=decision.reason, message="")
         case Reason.CONDITION_NOT_MET if owner.library and _has_applied(record, desired, live):
             return replace(placed, policy=policy)  # after `object == null` has created it, the next call writes no status
         case Reason.CONDITION_NOT_MET:
@@ -177,7 +185,7 @@ def _unfinished(decision: Decision, desired: Desired, owner: Owner, problem: Pro
 
 def _makes(decision: Decision, owner: Owner) -> bool:
     """Whether this write would create or claim an object that is not in the inventory. A Create always makes a new UID."""
-    return decision.verb == Verb.CREATE or announce(decision, owner) is not None
+    return decision.verb == Verb.CREATE or (not decision.keeps_content and announce(decision, owner) is not None)
 
 
 def _may_have_landed(problem: Problem) -> bool:

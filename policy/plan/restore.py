@@ -14,11 +14,10 @@ from apis.reasons import Reason
 from policy.kube.timestamps import parse_time
 from policy.plan.decide import Decision, Verb
 from policy.ssa.entries import below, entries_of
-from policy.ssa.origin import origins
-from policy.ssa.ownership import MANAGER_PREFIX
+from policy.ssa.ownership import applied_by, field_manager
 
 CONDITIONAL_WAIT = 60.0
-"""Seconds that a target with a condition waits. Its content may have been generated once, and cannot be rendered again."""
+"""Seconds that a target waits whose content may have been generated once: it has a condition, or its instance freezes."""
 
 PLAIN_WAIT = 10.0
 """Seconds that any other target of a restored parent waits."""
@@ -27,7 +26,7 @@ VELERO_LABEL = "velero.io/restore-name"
 
 
 def origin_title(parent: Parent) -> str:
-    """How the origin annotation names a parent. Template instances adopt any object, so they need no title."""
+    """How the origin annotation names a parent. Template instances write none: see `restored_instances.py`."""
     kind = parent.kind
     if kind.family is not Family.NATIVE or not kind.origins:
         return ""
@@ -38,13 +37,14 @@ def await_restore(
     decisions: Iterable[Decision], parent: Parent, namespaces: Mapping[str, Manifest], now: datetime
 ) -> tuple[list[Decision], float | None]:
     """Turn the creates that must wait into Skip AwaitingRestore. Also returns the seconds until the first wait ends."""
-    if parent.kind.gated or not origin_title(parent):
+    if parent.kind.gated or not parent.kind.origins:
         return list(decisions), None
-    parent_age = _age(parent.object, now) if is_restored(parent) else None
+    plain = PLAIN_WAIT if origin_title(parent) else 0.0  # an instance would overwrite such a target anyway
+    parent_age = age(parent.object, now) if is_restored(parent) else None
     result: list[Decision] = []
     waits: list[float] = []
     for decision in decisions:
-        if decision.verb == Verb.CREATE and (left := _left(decision, parent_age, namespaces, now)) > 0:
+        if decision.verb == Verb.CREATE and (left := _left(decision, parent_age, plain, namespaces, now)) > 0:
             message = "a restore from a backup may still create it; if not, Copyhold creates it within a minute"
             decision = Decision(decision.item, Verb.SKIP, Reason.AWAITING_RESTORE, message)
             waits.append(left)
@@ -72,24 +72,29 @@ def arrives_restored(kind: Kind, sent: Manifest) -> bool:
 
 
 def was_restored(target: Manifest) -> bool:
-    """Whether a target with an origin is younger than a parent's managedFields entry. Its parent may be restored much later."""
+    """Whether a target is younger than a parent's managedFields entry. Its parent may be restored much later."""
     metadata = target["metadata"]
-    applied = (entry.get("time", "") for entry in entries_of(target) if entry.get("manager", "").startswith(MANAGER_PREFIX))
-    return any(origins(metadata)) and any(time < metadata.get("creationTimestamp", "") for time in applied if time)
+    managers = set(map(field_manager, applied_by(target)))
+    applied = (entry.get("time", "") for entry in entries_of(target) if entry.get("manager") in managers)
+    # The finalizer of a v2 target must not wait for an instance that may never be restored.
+    return "deletionTimestamp" not in metadata and any(time < metadata.get("creationTimestamp", "") for time in applied if time)
 
 
-def _left(decision: Decision, parent_age: float | None, namespaces: Mapping[str, Manifest], now: datetime) -> float:
+def _left(decision: Decision, parent_age: float | None, plain: float, namespaces: Mapping[str, Manifest], now: datetime) -> float:
     desired, record = decision.item.desired, decision.item.record
-    conditional = desired is not None and bool(desired.policy.condition)
+    conditional = desired is not None and bool(
+        desired.policy.condition or desired.keeps_content or (desired.write_options.take and desired.write_options.ignore)
+    )
     left = 0.0
-    if parent_age is not None and (record is None or not record.uid):
-        left = (CONDITIONAL_WAIT if conditional else PLAIN_WAIT) - parent_age
+    if parent_age is not None and (conditional or plain) and (record is None or not record.uid):
+        left = (CONDITIONAL_WAIT if conditional else plain) - parent_age
     namespace = namespaces.get(decision.key.namespace) if conditional else None
     if namespace is not None and VELERO_LABEL in (namespace["metadata"].get("labels") or {}):
-        left = max(left, CONDITIONAL_WAIT - _age(namespace, now))
+        left = max(left, CONDITIONAL_WAIT - age(namespace, now))
     return left
 
 
-def _age(manifest: Manifest, now: datetime) -> float:
+def age(manifest: Manifest, now: datetime) -> float:
+    """The seconds since an object was created."""
     created = manifest["metadata"].get("creationTimestamp")
     return (now - parse_time(created)).total_seconds() if created else float("inf")

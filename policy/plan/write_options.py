@@ -22,7 +22,7 @@ from policy.ssa.dropped import data_fields, unshared
 from policy.ssa.entries import UNKNOWN, WIPED, Entries, pinned, reclaimed, replacing
 from policy.ssa.ignore_fields import ignoring
 from policy.ssa.merge_lists import Lists, Member, atomic, leave, lists_in, merged
-from policy.ssa.ownership import controller_of, entry_of, extract, field_manager, pointer
+from policy.ssa.ownership import controller_of, entry_of, extract, field_manager, pointer, without_owner
 from policy.ssa.paths import parse
 from policy.ssa.payload import SERVER_SET, Desired, is_mark, payload
 from policy.ssa.retention import Retention
@@ -67,8 +67,17 @@ def _has_unowned_keys(decision: Decision) -> bool:
 def reclaimed_entries(decision: Decision, owner: Owner, found: Manifest) -> Entries:
     """The managedFields of a restored or wiped target, with the parent's entry rebuilt."""
     desired = decision.item.desired
-    manifest = {"apiVersion": decision.source.ref.api_version} if desired is None else desired.manifest
+    manifest = {"apiVersion": decision.source.ref.api_version} if desired is None or decision.keeps_content else desired.manifest
     return reclaimed(found, owner.manager, decision.former or owner.parent, manifest, created=decision.created)
+
+
+def without_former_controller(decision: Decision, found: Manifest) -> list[Manifest]:
+    """The patch that removes a restored reference to the instance or Template, which has another UID now."""
+    desired, stored = decision.item.desired, controller_of(found)
+    owner = desired.write_options.owner if desired is not None else None
+    if owner is None or stored is None or stored["uid"] == owner["uid"]:
+        return []
+    return without_owner(found, stored["uid"]) if all(stored[key] == owner[key] for key in ("apiVersion", "kind", "name")) else []
 
 
 def lacks_owner(decision: Decision, problem: Conflict) -> bool:
@@ -144,7 +153,11 @@ def marks_update(decision: Decision, owner: Owner, found: Manifest) -> Manifest:
     assert desired is not None  # noqa: S101 - only a desired target has a condition
     # The fields of an offered object would be removed when the other parent releases them.
     manifest = extract(found, entry_of(found, decision.item.offered_by or owner.manager) or {})
-    if decision.former:  # the entry may be lost: own the rendered fields again, with their live values
+    if decision.keeps_content:
+        manifest = restore_identity(manifest, desired.manifest, desired.write_options.keep)
+        if (controller := controller_of(found)) and controller["uid"] != (desired.write_options.owner or {}).get("uid"):
+            desired = replace(desired, write_options=replace(desired.write_options, owner=None))  # an object has only one
+    elif decision.former:  # the entry may be lost: own the rendered fields again, with their live values
         manifest = _merged(_scalars_at(found, desired.manifest), manifest)
     manifest = _ours(manifest, desired)
     metadata = manifest["metadata"] | {

@@ -79,6 +79,11 @@ class Desired:
         """The identity of the target."""
         return self.ref.key
 
+    @property
+    def keeps_content(self) -> bool:
+        """Whether its instance leaves the applied object alone, so that a restored one must not be overwritten."""
+        return self.write_options.once or bool(self.write_options.salt)
+
 
 def digest_of(value: Any) -> str:
     """A short digest of a JSON value, independent of the order of its keys."""

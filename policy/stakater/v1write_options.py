@@ -35,6 +35,7 @@ def write_options(
         yields=_yields(parent, owner),
         repair=not (ignored or account),
         salt=f"{template['metadata'].get('generation', 0)}/{parent.generation}" if ignored else "",
+        once=not (parent.object.get("spec") or {}).get("sync"),
     )
 
 

@@ -88,4 +88,6 @@ def write_options(sync: Sync | None, *, secret: bool = False, manifest: Manifest
         for key in (DELETION_POLICY, HELM_RESOURCE_POLICY)
         if retention_of({"annotations": {key: annotations.get(key)}}) is Retention.KEEP
     )
-    return WriteOptions(take=True, ignore=ignored, secret=secret, keep=(*KEEP, *keeping))
+    return WriteOptions(
+        take=True, ignore=ignored, secret=secret, keep=(*KEEP, *keeping), once=sync is None or sync.mode is Mode.OFF
+    )

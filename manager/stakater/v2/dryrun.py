@@ -109,7 +109,7 @@ async def _dry_run(ctx: ReconcileContext, plan: Plan) -> list[tuple[Key, Problem
     """What the server refuses, by target."""
     spaces = _spaces_to_come(plan)
     writes = [each for each in plan.writes if each.item.desired is not None and each.verb is not Verb.REMOVE]
-    asked = [each for each in writes if each.key.namespace not in spaces]
+    asked = [each for each in writes if each.key.namespace not in spaces and not each.keeps_content]
     lanes, denials = asyncio.Semaphore(ctx.width), Denials()
 
     async def answer(decision: Decision) -> Problem | None:

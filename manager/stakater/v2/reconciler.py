@@ -127,6 +127,7 @@ class _Reconcile:
     async def _apply(self, proposal: Proposal, made: RenderedInstance) -> None:
         plan, throttled = throttle_repairs(self.ctx, self.state, await self._let_go(proposal.plan))
         self.result.merge(throttled)
+        self.result.requeue_after(WHOLE, proposal.requeue_after)
         refs = (decision.item.desired.ref for decision in plan.decisions if decision.item.desired is not None)
         self.tracked = track_kinds(self.tracked, refs)
         plan, verdict = await self._rehearse(plan, proposal)

@@ -1,0 +1,55 @@
+"""Recognises the objects that a Template instance had applied before it lost its inventory, as in a restore from a backup.
+
+An instance adopts any object, and its targets have no origin annotation. The parent label, which every release writes, is enough:
+a user who can forge it can also edit or delete the object.
+"""
+
+from collections.abc import Callable
+from datetime import datetime
+
+from apis.kind import Parent
+from apis.meta import ORIGIN_PREFIX, PARENT_PREFIX, Manifest
+from apis.record import Record
+from apis.stakater.marks import INSTANCE_REF
+from policy.plan.decide import Item
+from policy.plan.restore import VELERO_LABEL, age, is_restored, was_restored
+from policy.ssa.origin import Origin
+from policy.ssa.ownership import observe
+
+RESTORE_TIME = 3600.0
+"""Seconds after its restore in which a cluster-scoped instance is assumed to select only the namespaces that it had before."""
+
+
+def may_be_restored(item: Item, parent: Parent) -> bool:
+    """Whether the object exists, and the inventory shows no apply to it."""
+    desired, live, record = item.desired, item.live, item.record
+    if desired is None or live is None or live.terminating or (record and record.uid == live.uid and record.payload):
+        return False
+    return desired.keeps_content or live.held_by(parent.manager) is None
+
+
+def earlier_instance(
+    found: Manifest, record: Record | None, parent: Parent, exists: Callable[[str], bool], now: datetime
+) -> Origin | None:
+    """What the object's metadata says about this instance or its predecessor. None if the object is new to the instance."""
+    live, labels = observe(found), found["metadata"].get("labels") or {}
+    annotations = found["metadata"].get("annotations") or {}
+    marks = {key.removeprefix(PARENT_PREFIX): mark for key, mark in labels.items() if key.startswith(PARENT_PREFIX)}
+    proven, v2 = {hold.parent for hold in live.holdings}, bool(parent.kind.target_finalizer)
+
+    def is_from_backup(uid: str) -> bool:
+        # With its owner reference, it is the object of a deleted instance and waits for the garbage collector.
+        return uid not in proven or was_restored(found) or (VELERO_LABEL in labels and live.controller != uid)
+
+    if parent.uid in marks:
+        # An interrupted first apply is repeated, so that all objects get the same generated values.
+        interrupted = record is not None and record.pending and not is_from_backup(parent.uid)
+        return None if interrupted else Origin(parent.uid, "", marks[parent.uid] == "created")
+    if v2 and annotations.get(INSTANCE_REF, "").partition("/")[2] != parent.name:
+        return None
+    for uid, mark in sorted(marks.items()):
+        if not exists(uid) and f"{ORIGIN_PREFIX}{uid}" not in annotations and (is_restored(parent) or is_from_backup(uid)):
+            return Origin(uid, "", mark == "created")
+    # Copyhold has never labelled the objects of an instance that was already frozen under Stakater's Template Operator.
+    together = not marks and VELERO_LABEL in labels and VELERO_LABEL in parent.labels
+    return Origin(parent.uid, "", v2) if together and (parent.kind.namespaced or age(parent.object, now) < RESTORE_TIME) else None
