@@ -158,6 +158,8 @@ class WriteOptions:
     secret: bool = False  # the content may come from a Secret, so the API server's messages are redacted
     keep: tuple[str, ...] = field(default=(), compare=False)  # key prefixes and finalizers that `ignore` cannot change
     once: bool = field(default=False, compare=False)  # the instance freezes after this apply
+    # Set while a v1 instance is unedited since an upgrade. Its dropped keys stay, and a null removes none of these strings.
+    spared: frozenset[str] | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True, slots=True)

@@ -30,6 +30,7 @@ class Reason(StrEnum):
     UNHEALTHY = "Unhealthy"  # the target is applied, and its status reports a failure
     ROLLOUT_PENDING = "RolloutPending"  # the change of the target waits for a later wave
     REPLACEMENT_PENDING = "ReplacementPending"  # the removal waits for a new or changed target
+    KEPT_SINCE_UPGRADE = "KeptSinceUpgrade"  # an earlier release kept it, so only an edit removes it
     HANDOVER_PENDING = "HandoverPending"  # the deletion waits, because another parent renders the target
     ORPHAN_UNMATCHED = "OrphanUnmatched"  # the removal waits, because the target's group may have changed to Orphan
     RECREATE_BLOCKED = "RecreateBlocked"  # `policy.recreate` could lose data, and needs a confirmation
@@ -120,12 +121,13 @@ class Reason(StrEnum):
     CORDONED = "Cordoned"
     ACTIVE = "Active"
     DELETING = "Deleting"
+    CLOSED_SINCE_UPGRADE = "ClosedSinceUpgrade"  # an earlier release excluded these namespaces, so only an edit includes them
     NAMESPACES_LEFT_OUT = "NamespacesLeftOut"  # the scope selects reserved namespaces, which the parent does not serve
     STATUS_NOT_WRITTEN = "StatusNotWritten"  # the API server refused the status or the inventory
     TARGETS_LEFT_BEHIND = "TargetsLeftBehind"  # the ServiceAccount was deleted before it could prune the targets
 
 
-KEPT = frozenset({Reason.REPLACEMENT_PENDING, Reason.HANDOVER_PENDING})
+KEPT = frozenset({Reason.REPLACEMENT_PENDING, Reason.HANDOVER_PENDING, Reason.KEPT_SINCE_UPGRADE})
 """Reasons for which a withdrawn target stays in place. They are no failure of that target."""
 
 AUTHOR = frozenset(

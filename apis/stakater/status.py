@@ -22,6 +22,8 @@ class Remembered(Published):
 
     observed_generation: int | None = None
     """The `metadata.generation` that this status is based on."""
+    kept_for: str | None = None
+    """The generations of the Template and the instance for which Copyhold keeps what an earlier release applied."""
     size: int | None = None
     """The number of targets."""
     records: Records | None = None

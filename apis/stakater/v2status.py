@@ -72,6 +72,8 @@ class InstanceStatus(Published):
 
     observed_generation: int | None = None
     """The `metadata.generation` that was last reconciled."""
+    kept_for: str | None = None
+    """The generations of the Template and the instance for which Copyhold keeps what an earlier release applied."""
     phase: str | None = None
     """`Ready` or `Failed`."""
     resolved_parameters: tuple[ResolvedParameter, ...] = ()

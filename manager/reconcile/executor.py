@@ -29,7 +29,7 @@ from manager.reconcile.ssa import (
     write,
 )
 from policy.kube.timestamps import format_time
-from policy.plan.decide import Decision, Owner, Verb, after_delete
+from policy.plan.decide import OLD_KEYS, Decision, Owner, Verb, after_delete, spares_keys
 from policy.plan.order import Plan, steps
 from policy.plan.records import joined_record, settle
 from policy.plan.write_options import has_merged, marks_update, member
@@ -283,6 +283,8 @@ def _written(options: ExecuteOptions, owner: Owner, decision: Decision, live: Li
         ok=True,
         reason=Reason.SUCCEEDED,
     )
+    if mine is not None and spares_keys(mine, desired):
+        record = replace(record, reason=Reason.KEPT_SINCE_UPGRADE, message=OLD_KEYS)
     return Outcome(decision, record, live=live, wrote=True)
 
 

@@ -12,6 +12,7 @@ from manager.reconcile.state import ParentState
 from manager.reconcile.status import summary_field
 from policy.kube.conditions import not_ready, unsaved
 from policy.kube.timestamps import format_time
+from policy.plan.upgrade import is_of_first_release
 
 log = structlog.get_logger("copyhold")
 
@@ -32,7 +33,7 @@ async def report_halt(ctx: ReconcileContext, parent: Parent, state: ParentState 
     try:
         inventory = state.inventory if state is not None else await Inventory.unread(ctx.cluster, parent)
         conditions = not_ready(inventory.status, reason, message, generation=parent.generation, now=format_time(ctx.clock.now()))
-        conditions |= summary_field(parent, message)
+        conditions |= {} if is_of_first_release(parent) else summary_field(parent, message)
         await inventory.amend(conditions | ({"observedGeneration": parent.generation} if observes else {}))
     except Problem as failure:
         log.warning("Ready condition not written", parent=str(parent), reason=str(failure.reason), message=str(failure))

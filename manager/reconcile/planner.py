@@ -32,6 +32,7 @@ from policy.plan.hints import Finding, ScopeHints, scope_hints
 from policy.plan.order import Plan, in_apply_order
 from policy.plan.prune_budget import within_budget
 from policy.plan.restore import await_restore, is_restored, origin_title
+from policy.plan.upgrade import closed_namespaces, kept_departures, stays_closed
 from policy.record_index import RecordIndex, indexed
 from policy.tenancy import Selection, Tenancy, Unit, select
 
@@ -47,7 +48,7 @@ class Proposal:
     identity: Identity | None = None
     selection: Selection = field(default_factory=lambda: Selection({}))
     problems: tuple[UnitProblem, ...] = ()
-    noted: Mapping[Key, Record] = field(default_factory=dict)  # targets with a faulty manifest; they are kept
+    noted: Mapping[Key, Record] = field(default_factory=dict)  # kept without a decision, as for a faulty manifest
     sources: Mapping[Source, frozenset[str]] = field(default_factory=dict)
     kinds: frozenset[Resource] = frozenset()  # the resources to watch
     requeue_after: float | None = None  # seconds
@@ -95,6 +96,9 @@ async def plan_units(
     actor = Actor(account(intent, parent.namespace, plan_ctx.accounts), parent.uid)
     owner = await _owner(plan_ctx, parent, intent, actor.identity)
     selection, units, frozen = await _select(plan_ctx, parent, intent, request.units)
+    if stays_closed(parent):
+        closed = closed_namespaces(intent, records.units)
+        units = [unit for unit in units if unit.namespace not in closed]
     inputs = Inputs(plan_ctx.reader, plan_ctx.renderer, parent, intent, plan_ctx.tenancy, actor, plan_ctx.note, common=reads)
     rendering = await render(plan_ctx, inputs, intent, owner, units, records, request.now)
     rendering.desired = desired = as_shared(rendering.desired, records, frozen, whole=request.units is None)
@@ -191,8 +195,10 @@ async def propose_outside(plan_ctx: PlanContext, parent: Parent, records: Mappin
     except Invalid:  # the caller reports it; without a scope, no target is known to be outside
         return Proposal(Plan(owner_of(parent, None), ()))
     has_left = departures(intent, plan_ctx.tenancy, plan_ctx.reserved)
-    outside = frozenset(key for key, record in records.items() if intent.instance is None and has_left(record))
-    return budgeted(await propose_nothing(plan_ctx, parent, records, replace(request, only=outside)), parent, records, request)
+    kept = kept_departures(parent, intent, records, plan_ctx.tenancy, has_left)
+    outside = frozenset(key for key, record in records.items() if intent.instance is None and has_left(record)).difference(kept)
+    proposal = await propose_nothing(plan_ctx, parent, records, replace(request, only=outside))
+    return budgeted(replace(proposal, noted=kept), parent, records, request)
 
 
 def _last_account(parent: Parent, records: Mapping[Key, Record], accounts: Accounts) -> Identity | None:

@@ -8,7 +8,7 @@ from itertools import chain
 from apis.intent import Intent
 from apis.kind import Parent
 from apis.meta import Key
-from apis.problems import Problem
+from apis.problems import Invalid, Problem
 from apis.reasons import Reason
 from manager.reconcile.apply import Save, announce_ready, retry
 from manager.reconcile.context import ReconcileContext, Result
@@ -26,6 +26,7 @@ from policy.account import account
 from policy.kube.timestamps import format_time
 from policy.plan.dependencies import check_dependencies
 from policy.plan.hints import ScopeHints, source_hints
+from policy.plan.upgrade import closed_namespaces, stays_closed
 
 
 class ResourceReconciler:
@@ -118,6 +119,7 @@ async def _blocked(ctx: ReconcileContext, state: ParentState, hooks: Hooks, prob
     proposal = await propose_outside(ctx.scheduler.plan_context(state.parent), state.parent, state.records, request)
     state.rollout = None
     state.note(problems={}, covered=0, blocked=proposal.prune_message, hints=ScopeHints())
+    state.put_all(proposal.noted)
     state.put_removals(proposal.plan)
     save = partial(_save, ctx, state, hooks, hold=problem, outside=frozenset(each.key for each in proposal.plan.decisions))
     result = retry(state, WHOLE, [problem])
@@ -173,6 +175,10 @@ def _warnings(ctx: ReconcileContext, state: ParentState) -> tuple[tuple[Reason, 
     found = [(Reason.PRUNE_BLOCKED, state.last_plan.blocked or blocked.message)] if blocked else []
     if left_out := state.last_plan.hints.left_out:
         found.append((Reason.NAMESPACES_LEFT_OUT, listing(left_out)))
+    with suppress(Invalid):  # Ready reports it, and only an edit corrects it
+        if stays_closed(state.parent) and (closed := closed_namespaces(state.parent.intent(), state.records.units)):
+            message = f"as in release 0.1.0, nothing is applied to {', '.join(sorted(closed))}: the next edit of spec applies it"
+            found.append((Reason.CLOSED_SINCE_UPGRADE, f"{message}, unless you remove these names from namespaceSelector"))
     if unwatched := ctx.scheduler.unwatched(state):
         message = (
             f"the controller may not watch {', '.join(unwatched)}, so it detects changes only at the resync: grant it "

@@ -87,9 +87,10 @@ def report(status_input: StatusInput) -> Manifest:
         status["pruned"] = [{"at": int(entry.at), "count": entry.count} for entry in status_input.pruned]
     kept = indexed(status_input.records).with_reason(Reason.HANDOVER_PENDING)
     applied = status["conditions"][0]["status"] == "True" or _is_applied(status_input.parent)
+    earlier = before.get("appliedSpec", "") if status_input.cordoned else ""
+    status["appliedSpec"] = _spec_digest(status_input.parent) if applied else earlier  # its absence marks an earlier release
     optional = {
         "expiredConfirmation": _expired_confirmation(status_input),
-        "appliedSpec": _spec_digest(status_input.parent) if applied else status_input.cordoned and before.get("appliedSpec"),
         "orphanGroups": status_input.orphan_groups,
         "heirs": sorted({uid for record in kept if record.change for uid in record.change.heirs}),
     }
@@ -124,6 +125,8 @@ def conditions(status_input: StatusInput, before: Iterable[Mapping[str, Any]]) -
     for word, text in delays(status_input.parent, indexed(status_input.records)):
         warnings[word] = f"{text}; {warnings[word]}" if word in warnings else text
         message += "" if status_input.cordoned else f"; {text}"
+    if closed := warnings.get(Reason.CLOSED_SINCE_UPGRADE):
+        message += "" if status_input.cordoned else f"; {closed}"
     told: list[tuple[str, str, Reason, str]] = [
         ("Ready", ready, reason, message),
         ("Reconciling", _word(busy), Reason.PROGRESSING if busy else Reason.SUCCEEDED, ""),

@@ -23,6 +23,12 @@ READY_BY_PHASE: dict[Phase, tuple[str, str, str]] = {
 }
 """Status, reason and message of each phase, when it begins."""
 
+OLD_DENIAL = (
+    "False",
+    Phase.DENIED,
+    "request was denied under release 0.1.0, so it is kept until you end it with `copyhold permit expire`",
+)
+
 PRUNED = ("True", Phase.EXPIRED, "managed resources were pruned")
 """What an expired permit says when all is gone."""
 

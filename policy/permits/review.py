@@ -10,11 +10,11 @@ from policy.kube.timestamps import format_time
 from policy.permits import reasons
 from policy.permits.actors import requester_of, same
 from policy.permits.approvals import benefits, check_reviewer, demand, required_approvals
-from policy.permits.conditions import enter_phase
+from policy.permits.conditions import enter_phase, with_ready
 from policy.permits.errors import Refused
 from policy.permits.reasons import TransitionReason
 from policy.permits.request import UserRequest, illegal, unsupported
-from policy.permits.schedule import UNDECIDED, deadline, good_until, rules_of
+from policy.permits.schedule import UNDECIDED, deadline, good_until, is_old_denial, rules_of
 from policy.permits.snapshot import Snapshot
 from policy.permits.status_patch import adjust
 from policy.permits.transition import Change, Transition
@@ -106,4 +106,7 @@ def deny(ask: UserRequest) -> Change:
     if ask.wish.message:
         review["message"] = ask.wish.message
     step = Transition(Phase.DENIED, ask.actor, TransitionReason.DENIED, ask.wish.message)
-    return Change(enter_phase(ask.status | {"review": review}, Phase.DENIED, ask.now), step)
+    status = enter_phase(ask.status | {"review": review}, Phase.DENIED, ask.now)
+    if is_old_denial(ask.permit | {"status": status}):  # only the request is old, so the usual retention applies
+        status = with_ready(status, ask.now, "False", Phase.DENIED, "the request was denied")
+    return Change(status, step)

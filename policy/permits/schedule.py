@@ -25,6 +25,7 @@ from apis.copyhold.duration import extended_seconds
 from apis.copyhold.permitstatus import Phase
 from apis.copyhold.permittemplate import Approvals
 from apis.meta import Manifest
+from policy.kube.conditions import ready_of
 from policy.kube.timestamps import EARLIEST, later, parse_time
 from policy.permits.extension import OVERLAP
 from policy.permits.reasons import NOT_APPROVABLE, TransitionReason
@@ -71,6 +72,8 @@ def due(permit: Manifest, now: datetime, *, namespace_terminating: bool = False)
     status = permit.get("status") or {}
     phase = phase_of(status)
     deleting = bool(permit["metadata"].get("deletionTimestamp"))
+    if is_old_denial(permit) and not holds(status):
+        return Due(Action.DELETE if deleting else Action.RETAIN)
     if phase in ENDED or (deleting and phase is None):
         return _end(status, now, namespace_terminating=namespace_terminating)
     if deleting:
@@ -96,6 +99,16 @@ def due(permit: Manifest, now: datetime, *, namespace_terminating: bool = False)
         case _:
             undecided = (status.get("failure") or {}).get("reason") == NOT_APPROVABLE
             return _before(deadline(permit) if undecided else None, now, TransitionReason.DEADLINE_EXCEEDED, Action.TAKE_BACK)
+
+
+def is_old_denial(permit: Manifest) -> bool:
+    """Whether release 0.1.0 denied the permit. It kept such a permit until a user ended it.
+
+    Its seals have no time. Only the wording of Ready shows that the denial is as old as the request.
+    """
+    status, seal = permit.get("status") or {}, ((permit.get("spec") or {}).get("requester") or {}).get("seal")
+    denied = status.get("phase") == Phase.DENIED and ready_of(status).get("message", "").startswith("request was denied")
+    return denied and not status.get("keepUntil") and seal is not None and "time" not in seal
 
 
 def phase_of(status: Manifest) -> Phase | None:

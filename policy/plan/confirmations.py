@@ -31,6 +31,8 @@ def delays(parent: Parent, records: RecordIndex) -> Iterator[tuple[Reason, str]]
     if kept := list(records.with_reason(Reason.REPLACEMENT_PENDING)):
         remedy = f"if the old objects are in the way, {annotate}{_digest(parent, kept)}"
         yield Reason.REPLACEMENT_PENDING, f"{_keeping(kept)}; {remedy}"
+    if kept := list(records.with_reason(Reason.KEPT_SINCE_UPGRADE)):
+        yield Reason.KEPT_SINCE_UPGRADE, f"kept until the next edit of spec: {some(target_causes(kept))}"
     if blocked := list(records.with_reason(Reason.RECREATE_BLOCKED)):
         what = f"{counted(len(blocked), 'target')} that may contain data ({some(sorted(str(one.key) for one in blocked))})"
         remedy = f"revert the change, or to confirm exactly these deletions, {annotate}{_digest(parent, blocked)}"

@@ -9,7 +9,7 @@
 | yes, condition false | yes | restored | Adopt ConditionNotMet (marks only) |
 | yes | no | - | Create Missing; Skip Terminating for the Namespace that it was rendered for |
 | yes | yes | applied by the Capsule replication that it succeeds | Adopt Foreign; only marks if the condition is false |
-| yes | yes | restored | Apply Restored; Adopt Restored (marks only) if its instance applies it only once |
+| yes | yes | restored | Apply Restored |
 | yes | yes | no | Adopt Foreign under Merge (Conflict FieldTaken); Conflict Foreign under Owner; as ours if kin created it |
 | yes | yes | yes | Apply Drifted or Changed; Conflict FieldTaken; Skip Unchanged, Terminating |
 | yes | yes | by the shared manager, for another living parent | Conflict TakenOver |
@@ -25,8 +25,9 @@
 
 An object that a kin parent offers is adopted like a restored one if the condition is false. `removal.py` may delay any pruning.
 
-A target's `apis.intent.WriteOptions` change three rows. With `take`, Adopt counts as created. Without `repair`, drift alone is
+A target's `apis.intent.WriteOptions` change some rows. With `take`, Adopt counts as created. Without `repair`, drift alone is
 Skip Unchanged. With `owner`, an object is Conflict ControllerTaken once an attempt shows that another controller owns it.
+With `once` or `salt`, a restored object is Adopt Restored (marks only). With `spared`, dropped keys are Skip KeptSinceUpgrade.
 """
 
 from dataclasses import dataclass, replace
@@ -69,6 +70,8 @@ REPLICATED = "a Capsule replication has applied the object: take it over with `c
 
 TAKEN_OVER = "another instance manages the object: use another name, or delete that instance"
 """The message for an object that another parent manages through a field manager that both parents share."""
+
+OLD_KEYS = "it has keys that are no longer rendered, and an edit of the Template removes them too"
 
 _WAITING = "waiting until the object is deleted"
 _SKIPPED = "ConditionNotMet: apply skipped"
@@ -222,6 +225,8 @@ def _keep(item: Item, desired: Desired, owner: Owner) -> Decision:
         changed = Decision(item, Verb.APPLY, Reason.CHANGED, created=created)
     elif desired.write_options.repair and (mine is None or mine.fields != record.fields or (mine.mark == "created") != created):
         changed = Decision(item, Verb.APPLY, Reason.DRIFTED, created=created)
+    elif mine is not None and spares_keys(mine, desired):
+        return Decision(item, Verb.SKIP, Reason.KEPT_SINCE_UPGRADE, OLD_KEYS, created=created)
     elif mine is not None and (_origin_differs(mine, desired, owner) or _retains_keys(mine, desired)):
         changed = Decision(item, Verb.APPLY, Reason.CHANGED, created=created)
     else:
@@ -275,6 +280,11 @@ def _retains_keys(mine: Holding, desired: Desired) -> bool:
     """Whether a ConfigMap or Secret still has keys that are no longer rendered. Release 0.1.0 kept them for v1 instances."""
     options = desired.write_options
     return options.retain and options.repair and has_dropped_keys(desired.manifest, mine.data_keys)
+
+
+def spares_keys(mine: Holding, desired: Desired) -> bool:
+    """Whether such keys stay, because nothing was edited since the upgrade."""
+    return desired.write_options.spared is not None and _retains_keys(mine, desired)
 
 
 def _claim(item: Item, desired: Desired, live: Live) -> Decision:

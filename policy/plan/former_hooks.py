@@ -5,9 +5,6 @@ from collections.abc import Iterable
 from apis.meta import Ref
 from apis.record import Record
 
-DISPOSABLE = frozenset({("batch", "Job"), ("", "Pod")})
-"""The kinds of hooks that are deleted. Any other hook may contain data, or be in use: a Secret, a volume claim, a CRD."""
-
 
 def sparing_hooks(record: Record, hooks: Iterable[Ref]) -> Record:
     """The record of a target that is no longer applied, with the deletion policy Orphan if the chart has it as a hook."""
@@ -17,5 +14,4 @@ def sparing_hooks(record: Record, hooks: Iterable[Ref]) -> Record:
         and (record.cluster_scoped or (hook.namespace or record.unit) == key.namespace)
         for hook in hooks
     )
-    spared = named and (key.group, key.kind) not in DISPOSABLE
-    return record.orphaning() if spared else record
+    return record.orphaning() if named else record

@@ -10,6 +10,7 @@
 | `policy.mergeLists` | the live lists with the parent's entries; first a patch for the lists that it no longer merges |
 """
 
+from base64 import b64encode
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -114,8 +115,9 @@ def prepare_apply(decision: Decision, owner: Owner, found: Manifest, stored: Lis
     assert desired is not None  # noqa: S101 - only desired targets are applied
     created, before = _owned(decision, desired, found)
     fields = entry_of(found, owner.manager) or {}
+    desired = _with_spared(decision, desired, found, fields)
     manifest = desired.manifest
-    if (alone := as_sole_owner(decision, owner, found)) != found:
+    if (alone := as_sole_owner(replace(decision, item=replace(decision.item, desired=desired)), owner, found)) != found:
         before += replacing(found, alone["metadata"]["managedFields"])
         found = alone
     if desired.write_options.retain:
@@ -136,6 +138,19 @@ def prepare_apply(decision: Decision, owner: Owner, found: Manifest, stored: Lis
     # A change of other entries in a merged list is no repair, and must not count towards Contested.
     reason = Reason.CHANGED if wanted and decision.reason == Reason.DRIFTED and same(body, found) else decision.reason
     return PreparedApply(replace(decision, created=created, reason=reason), body, tuple(pinned(found, before)), frozenset(wanted))
+
+
+def _with_spared(decision: Decision, desired: Desired, found: Manifest, fields: Manifest) -> Desired:
+    """The target with the values that release 0.1.0 had left in it, if only the upgrade or a repair would remove them."""
+    spared, record = desired.write_options.spared, decision.item.record
+    if spared is None or record is None or not desired.write_options.retain:
+        return desired
+    owned, texts = extract(found, fields), [*spared, *(b64encode(text.encode()).decode() for text in spared)]
+    nulls = tuple(path for path in desired.nulls if _at(owned, path) not in texts)
+    if record.payload != desired.digest and nulls == desired.nulls:
+        return desired
+    keys = {name: owned[name] for name in data_fields(desired.manifest) if name in owned}
+    return replace(desired, manifest=retain_fields(keys, desired.manifest, nulls), nulls=nulls)
 
 
 def as_sole_owner(decision: Decision, owner: Owner, found: Manifest) -> Manifest:

@@ -57,20 +57,24 @@ def value_of_object(source: ObjectRef, manifest: Manifest) -> Any:
     return found[0] if len(found) == 1 else found
 
 
-def value_of_list(source: ObjectRef, items: list[Manifest]) -> list[Any]:
-    """The matches of the path in a list of objects, or the list that a path such as `.items` names. Raises Blocked, BadSource."""
+def value_of_list(source: ObjectRef, items: list[Manifest], *, nested: bool = False) -> list[Any]:
+    """The matches of the path in a list of objects, or the list that a path such as `.items` names. Raises Blocked, BadSource.
+
+    With `nested`, it is always the matches, as in release 0.1.0. A filter or an empty list may then have none.
+    """
     root = {"apiVersion": source.api_version, "kind": f"{source.kind}List", "items": items}
-    path, found = _matches(source, root, "correct it, use .items for a list that may be empty")
-    return found[0] if not path.many and isinstance(found[0], list) else found
+    optional = nested and (not items or jsonpath.parse(source.json_path).filters)
+    path, found = _matches(source, root, "correct it, use .items for a list that may be empty", optional=optional)
+    return found[0] if not (nested or path.many) and isinstance(found[0], list) else found
 
 
-def _matches(source: ObjectRef, root: Manifest, remedy: str) -> tuple[jsonpath.JsonPath, list[Any]]:
+def _matches(source: ObjectRef, root: Manifest, remedy: str, *, optional: bool = False) -> tuple[jsonpath.JsonPath, list[Any]]:
     path = jsonpath.parse(source.json_path)
     try:
         found = [value for value in path.find(root) if value is not None]
     except jsonpath.TooMuch as error:
         raise _bad(f"jsonPath: {error}") from None
-    if not found:
+    if not found and not optional:
         raise Blocked(Reason.PARAMETER_RESOLUTION_FAILED, f"the path finds nothing: {remedy}, or set a defaultValue")
     return path, found
 

@@ -9,6 +9,7 @@ from apis.meta import Manifest
 from apis.reasons import Reason
 from policy.kube.conditions import condition
 from policy.stakater.frozen import mode
+from policy.stakater.upgrade import has_empty_explicit, stays_closed
 from policy.stakater.v2status import UNENFORCED, V2Reason
 
 
@@ -48,6 +49,8 @@ def template_status(template: Manifest, verdict: TemplateVerdict, users: int, no
         each["type"]: each for each in (template.get("status") or {}).get("conditions") or ()
     }
     rows = [*_rows(verdict), *([_blocked(users)] if users and template["metadata"].get("deletionTimestamp") else [])]
+    if has_empty_explicit(template):
+        rows.append(_empty_explicit(template))
     if unenforced:
         rows.append(("EnforcementActive", "False", "WebhookInactive", UNENFORCED))
     elif mode(template) == "strict":
@@ -65,6 +68,21 @@ def blocked_message(users: int) -> str:
 
 
 _Row = tuple[str, str, str, str]
+
+
+def _empty_explicit(template: Manifest) -> _Row:
+    type_, effect = "OpenToAllNamespaces", "allows all namespaces, although it allowed none in release 0.1.0"
+    if stays_closed(template):
+        type_, effect = (
+            Reason.CLOSED_SINCE_UPGRADE,
+            "allows no namespace as in release 0.1.0, and all after the next edit of spec",
+        )
+    return (
+        type_,
+        "True",
+        "EmptyExplicit",
+        f"the empty spec.targetNamespaces.explicit {effect}: remove it, or set its allow or deny",
+    )
 
 
 def _blocked(users: int) -> _Row:

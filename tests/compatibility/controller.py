@@ -5,18 +5,16 @@ import os
 import subprocess
 import sys
 from base64 import b64decode
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
 import yaml
 
-from apis.crd import crd
-from apis.intent import Family
-from apis.kind import NATIVE, kinds
 from tests.compatibility.recordings import ROOT
 from tests.support.api import Api, Manifest, eventually
+from tests.support.crds import established
 from tests.support.tether import tethered
 
 RECEIVER = "audit"
@@ -39,19 +37,27 @@ def load(api: Api, *paths: Path) -> None:
 
 
 @contextmanager
-def controller(api: Api, kubeconfig: Path, *families: str) -> Iterator[Callable[[], list[Manifest]]]:
-    """Apply the CRDs, and run the controller until the end of the block. Yields a function that returns its log."""
-    for kind in kinds(NATIVE | set(map(Family, families))):
-        api.apply(crd(kind), manager="administrator", force=True).expect(200, 201)
+def controller(
+    api: Api, kubeconfig: Path, *families: str, source: Path = ROOT, crds: Path = ROOT, more: Sequence[str] = ()
+) -> Iterator[Callable[[], list[Manifest]]]:
+    """Apply the CRDs, and run the controller until the end of the block. Yields a function that returns its log.
+
+    `source` and `crds` are the checkouts that the code and the CRDs come from, and `more` replaces the flag for notifications.
+    """
+    for path in (path for folder in ("", *families) for path in sorted((crds / "deploy/crds" / folder).glob("*.yaml"))):
+        stored = (
+            api.apply(yaml.load(path.read_text(), yaml.CSafeLoader), manager="administrator", force=True).expect(200, 201).body
+        )
+        eventually(lambda stored=stored: established(api.get(stored).body))
     flags = [f"--kubeconfig={kubeconfig}", "--single-replica", "--listen=", "--admission-url=https://127.0.0.1:0", "--log-json"]
-    flags += [f"--notification-secret={RECEIVER}", "--template-service-account=platform/runner"]
+    flags += ["--template-service-account=platform/runner", *(more or [f"--notification-secret={RECEIVER}"])]
     command = tethered(sys.executable, "-m", "manager.cli", "run", *flags, *(f"--family={each}" for each in families))
     with TemporaryDirectory() as scratch, Path(scratch, "log").open("w") as output:
 
         def log() -> list[Manifest]:
             return [json.loads(line) for line in Path(output.name).read_text().split("\n")[:-1] if line.startswith("{")]
 
-        with subprocess.Popen(command, cwd=ROOT, env=os.environ | {"PYTHONPATH": str(ROOT)}, stderr=output) as process:
+        with subprocess.Popen(command, cwd=source, env=os.environ | {"PYTHONPATH": str(source)}, stderr=output) as process:
             try:
                 eventually(lambda: process.poll() is not None or "running" in [line["event"] for line in log()], timeout=60)
                 assert process.poll() is None, Path(output.name).read_text()

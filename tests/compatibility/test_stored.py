@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 from apis.meta import ORIGIN_PREFIX
+from manager.app.inprocess import rest
 from tests.compatibility.folder import Opened, name, open_archive, unpack
 from tests.compatibility.record_data import NAMESPACE, PERMITS, binding, is_ready, parents, permit, reaches
 from tests.compatibility.recordings import each_release
@@ -71,6 +72,17 @@ async def test_stored_permits_verify_and_continue(opened: Opened) -> None:
     await asyncio.to_thread(expect, Requested="Active")
     controller.advance(24 * HOUR)
     await asyncio.to_thread(expect, Requested="Expired", Active="Expired", Approved="Active")
+
+
+@pytest.mark.e2e
+async def test_a_denied_permit_is_kept_as_long_as_its_release_promised(opened: Opened, recording: Path) -> None:
+    """Release 0.1.0 kept it beyond its `keepFor`, until a user deleted it."""
+    controller, denied = await opened.upgrade(), permit("Denied")
+    controller.advance(31 * 24 * HOUR)
+    await rest(controller)
+    if recording.parent.name == "0.1.0":
+        await asyncio.to_thread(lambda: opened.api.delete(denied).expect(200))
+    await asyncio.to_thread(eventually, partial(_exists, opened.api, denied, False))
 
 
 def _exists(api: Api, manifest: Manifest, wanted: bool) -> bool:

@@ -69,6 +69,10 @@ spec:
                 description: The `metadata.generation` that this status is based on.
                 type: integer
                 format: int64
+              keptFor:
+                description: The generations of the Template and the instance for which Copyhold keeps what an earlier release
+                  applied.
+                type: string
               size:
                 description: The number of targets.
                 type: integer

@@ -213,6 +213,10 @@ spec:
                 description: The `metadata.generation` that was last reconciled.
                 type: integer
                 format: int64
+              keptFor:
+                description: The generations of the Template and the instance for which Copyhold keeps what an earlier release
+                  applied.
+                type: string
               phase:
                 description: '`Ready` or `Failed`.'
                 type: string

@@ -31,10 +31,10 @@ from manager.reconcile.inventory import without_inventory
 from manager.reconcile.state import ALL_UNITS, WHOLE, ParentState
 from policy.kube.timestamps import format_time, parse_time
 from policy.permits import annotation, manager_steps
-from policy.permits.conditions import PRUNED, with_ready
+from policy.permits.conditions import OLD_DENIAL, PRUNED, with_ready
 from policy.permits.reasons import TransitionReason
 from policy.permits.restore import is_copy
-from policy.permits.schedule import Action, Due, due, ending, phase_of
+from policy.permits.schedule import Action, Due, due, ending, is_old_denial, phase_of
 from policy.permits.trail import append, head
 from policy.permits.transition import Change, Transition
 from policy.tenancy import terminating
@@ -269,7 +269,9 @@ class _Reconcile:
         return with_ready(status, now, *PRUNED) if phase_of(status) is Phase.EXPIRED else status
 
     async def _retain(self, found: Due, now: datetime) -> bool:
-        await self._write(manager_steps.retain(self.status, now))
+        await self._write(
+            with_ready(self.status, now, *OLD_DENIAL) if is_old_denial(self.permit) else manager_steps.retain(self.status, now)
+        )
         self._look_at(found.at)
         return False
 

@@ -19,6 +19,7 @@ from manager.stakater.v1.releases import render_releases
 from manager.stakater.v1.request import Chosen, RenderRequest, ask, choose
 from manager.stakater.v1.sources import SourceObjects
 from manager.stakater.v1.texts import gotemplates, manifests
+from policy.stakater.upgrade import former_texts, v1_kept_for
 from policy.stakater.v1write_options import write_options
 from policy.tenancy import Unit
 
@@ -88,12 +89,13 @@ def _made(
 ) -> RenderedInstance | Problem:
     if isinstance(rendered, Problem):
         return rendered
+    spared = former_texts(one.chosen.manifest, one.chosen.given) if v1_kept_for(inputs.parent, one.chosen.manifest) else None
 
     def written(document: Document, *, retain: bool) -> Document:
         manifest = document.manifest
         scoped = (manifest["apiVersion"], manifest["kind"]) in wide
         how = write_options(manifest, inputs.parent, one.chosen.manifest, cluster_scoped=scoped, retain=retain)
-        return replace(document, write_options=how)
+        return replace(document, write_options=replace(how, spared=spared))
 
     # A copy follows its original: a key that was taken out there, a revoked password say, does not live on.
     documents = [written(document, retain=True) for document in rendered]

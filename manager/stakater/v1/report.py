@@ -16,6 +16,7 @@ from manager.reconcile.rendered import MappedObject, RenderedInstance
 from manager.reconcile.status import StatusInput, condition, conditions, failed_to, line
 from policy.stakater.frozen import frozen_namespaces
 from policy.stakater.hashes import manifests_hash, mapping_hash
+from policy.stakater.upgrade import KEPT_FOR, v1_kept_for
 from policy.stakater.v1status import (
     Entries,
     UnitStatus,
@@ -33,7 +34,9 @@ from policy.stakater.v1status import (
 def report(standing: StatusInput) -> Manifest:
     """The status, without the fields that memory writes."""
     seen = _sorted(standing)
-    return _single(seen) if standing.parent.kind.namespaced else _distributed(seen)
+    status = _single(seen) if standing.parent.kind.namespaced else _distributed(seen)
+    kept = v1_kept_for(standing.parent, next((made.template for made in standing.instances.values()), None))
+    return status if kept is None else status | {KEPT_FOR: kept}
 
 
 @dataclass(frozen=True, slots=True)

@@ -19,6 +19,7 @@ from manager.render.documents import Document
 from manager.stakater.library import library
 from manager.stakater.v2.documents import Engines, TemplateData, executing
 from manager.stakater.v2.values import SECRETS, ValueReader
+from policy.stakater.upgrade import stays_closed, v2_kept_for
 from policy.stakater.v2labels import add_labels, check_deletion_policy, write_options
 from policy.stakater.v2parameters import check, fallback, resolve
 from policy.stakater.v2targets import check_output, check_target
@@ -46,8 +47,11 @@ async def _made(
     try:
         template, spec = _template(plan_ctx, instance.template)
         labels = labels_of(plan_ctx.tenancy.namespaces.get(unit.namespace) or {"metadata": {}})
-        check_target(spec.target_namespaces, instance.template, unit.namespace, labels)
-        reader = ValueReader(inputs, unit.namespace, plan_ctx.reserved)
+        targets = spec.target_namespaces
+        if targets is not None and stays_closed(template):
+            targets = targets.model_copy(update={"explicit": None})
+        check_target(targets, instance.template, unit.namespace, labels)
+        reader = ValueReader(inputs, unit.namespace, plan_ctx.reserved, nested=bool(v2_kept_for(inputs.parent, template)))
         check(spec.parameters, instance.parameters, f"{instance.template.namespace}/{instance.template.name}")
         own = await reader.as_account(instance.reader, plan_ctx.accounts) if instance.reader else reader
         read = await own.values(instance.parameters)

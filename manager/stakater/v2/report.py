@@ -10,6 +10,7 @@ from manager.reconcile.rendered import RenderedInstance, ResolvedParameter
 from manager.reconcile.state import ParentState
 from manager.stakater.v2.outputs import OutputValues
 from policy.stakater.outputs import text
+from policy.stakater.upgrade import KEPT_FOR, OLD_LISTS, v2_kept_for
 from policy.stakater.v2status import Stage, Summary, build_conditions, phase_of, rendered_resources, skipped_hooks
 
 
@@ -29,11 +30,14 @@ def build_status(
         "firstAppliedAt": before.get("firstAppliedAt") or (summary.now if summary.clean else None),
         "outputs": before.get("outputs"),
         "outputsObservedAt": before.get("outputsObservedAt"),
+        KEPT_FOR: v2_kept_for(state.parent, made.template if made is not None else None),
     }
     if made is not None:
         status["resolvedParameters"] = resolved_parameters(made)
         status["resolvedTemplateRef"] = _reference(made.template)
     notes = _fallbacks(status["resolvedParameters"] or ()) if made is not None or summary.failure is None else []
+    if made is not None and status[KEPT_FOR]:
+        notes.append(OLD_LISTS)
     if made is not None or summary.failure is not None:
         matched = _matched(state)
         status["matchedNamespaces"] = matched[:MATCHED_MAX] or None

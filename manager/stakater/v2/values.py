@@ -38,6 +38,7 @@ class ValueReader:
     home: str
     reserved: frozenset[str]
     named: bool = False  # it reads as the ServiceAccount that the instance names
+    nested: bool = False  # see `value_of_list`
 
     async def as_account(self, name: str, accounts: Accounts) -> Self:
         """A reader that impersonates this ServiceAccount of the instance's namespace. Raises Problem."""
@@ -83,7 +84,7 @@ class ValueReader:
         if source.namespaces is not None:
             return value_of_list(source, await self._across(resource, await self._namespaces(source)))
         if not source.name:
-            return value_of_list(source, await self._read(resource, namespace, ""))
+            return value_of_list(source, await self._read(resource, namespace, ""), nested=self.nested)
         return value_of_object(source, await self._one(resource, namespace, source.name))
 
     async def _namespaces(self, source: ObjectRef) -> list[str]:

@@ -22,7 +22,7 @@ TEMPLATES = {
 def test_hooks_are_reported_and_those_of_an_earlier_release_lose_no_data(
     stage: TemplateStage, serve: Serve, helm: Start, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Release 0.1.0 applied install hooks. The Job is deleted, and the ConfigMap is released."""
+    """Release 0.1.0 applied install hooks. The Job and the ConfigMap are released."""
     repository = Repository()
     repository.add(chart("app", templates=TEMPLATES), "app", "1.0.0")
     url = f"https://127.0.0.1:{serve(repository).port}"
@@ -35,7 +35,7 @@ def test_hooks_are_reported_and_those_of_an_earlier_release_lose_no_data(
         assert entries(stage.phase(instance, timeout=60)).keys() == {"app", "seed", "migrate"}
     edit(stage, template, sync={"mode": "revert", "ignoreFields": ["data.b"]})
     stage.becomes(instance, lambda live: entries(live) == {"app": ""})
-    stage.gone(ref("batch/v1", "Job", "migrate", stage.home))
+    assert "finalizers" not in stage.read(ref("batch/v1", "Job", "migrate", stage.home))["metadata"]
     seed = stage.read(config("seed", stage.home))
     assert (seed["data"], seed["metadata"].get("finalizers")) == ({"a": "1"}, None)
     edit(stage, template, sync={"mode": "off"})

@@ -1,0 +1,68 @@
+"""Keeps an upgrade alone from pruning the targets of a resource, or from applying them to more namespaces.
+
+The status shows which release has reconciled the spec: 0.1.0 wrote no `summary`, and 0.2.0 no `appliedSpec`.
+"""
+
+from collections.abc import Callable, Container, Mapping
+from dataclasses import replace
+
+from apis.intent import Family, Intent
+from apis.kind import Parent
+from apis.meta import Key
+from apis.reasons import Reason
+from apis.record import Record
+from policy.plan.prune_budget import is_blocked
+from policy.tenancy import SYSTEM_PREFIX, Tenancy, exact_names, is_outside
+
+LEFT = "its namespace or Tenant had left before the upgrade"
+
+
+def is_unedited(parent: Parent) -> bool:
+    """Whether the status describes the current spec."""
+    return parent.status.get("observedGeneration") == parent.generation
+
+
+def has_condition(parent: Parent, type_: str) -> bool:
+    """Whether the status has this condition for the current spec."""
+    conditions = parent.status.get("conditions") or ()
+    return any((each["type"], each.get("observedGeneration")) == (type_, parent.generation) for each in conditions)
+
+
+def is_of_first_release(parent: Parent) -> bool:
+    """Whether release 0.1.0 was the last to reconcile this spec of a TenantResource or GlobalTenantResource."""
+    return _is_of_a_release(parent) and "summary" not in parent.status
+
+
+def _is_of_a_release(parent: Parent) -> bool:
+    resource = parent.kind.family is Family.NATIVE and not (parent.kind.gated or parent.kind.library)
+    return resource and is_unedited(parent) and "appliedSpec" not in parent.status
+
+
+def kept_departures(
+    parent: Parent, intent: Intent, records: Mapping[Key, Record], world: Tenancy, has_left: Callable[[Record], bool]
+) -> dict[Key, Record]:
+    """The new records of the targets that a blocked parent keeps although they have left, and of those that have returned.
+
+    While a parent was blocked, 0.1.0 pruned nothing, and 0.2.0 only the targets of a TenantResource outside its Tenant.
+    """
+    upgraded, first, spec = _is_of_a_release(parent), is_of_first_release(parent), f"generation {parent.generation}"
+    found: dict[Key, Record] = {}
+    for key, record in records.items():
+        new = upgraded and not is_blocked(record) and (first or not is_outside(intent, world, key.namespace))
+        if (new or record.seen == spec) and has_left(record):
+            found[key] = replace(record, ok=True, reason=Reason.KEPT_SINCE_UPGRADE, message=LEFT, seen=spec)
+        elif record.seen == spec and not (world.unknown or world.unclear):
+            found[key] = replace(record, reason=Reason.SUCCEEDED, message="", seen="")
+    return found
+
+
+def stays_closed(parent: Parent) -> bool:
+    """Whether a GlobalTenantResource still skips the `kube-*` namespaces that it names, as release 0.1.0 did."""
+    return not parent.kind.namespaced and (is_of_first_release(parent) or has_condition(parent, Reason.CLOSED_SINCE_UPGRADE))
+
+
+def closed_namespaces(intent: Intent, served: Container[str]) -> set[str]:
+    """The namespaces that such a parent skips. It never skips one that has targets, which would prune them."""
+    return {
+        name for group in intent.groups for name in exact_names(group) if name.startswith(SYSTEM_PREFIX) and name not in served
+    }

@@ -1,0 +1,66 @@
+"""Keeps the meaning that release 0.1.0 gave to a stored Template or instance, until a user edits it.
+
+The first reconcile after the upgrade recognises the old status, and stores its finding for the current generations.
+"""
+
+from collections.abc import Mapping
+
+import orjson
+
+from apis.kind import Parent
+from apis.meta import Manifest
+from apis.reasons import Reason
+from apis.stakater.v2template import KIND as TEMPLATE
+from policy.plan.upgrade import has_condition, is_unedited
+from policy.substitution import EXPRESSION, is_null
+
+KEPT_FOR = "keptFor"
+"""The status field with the generations of the Template and the instance at the upgrade."""
+
+OLD_LISTS = (
+    "parameters that list objects have the values of release 0.1.0, in which jsonPath .items is a list inside a list:"
+    " the next edit of the Template or the instance ends that, so remove workarounds such as `index .parameters.x 0` with it"
+)
+
+
+def has_empty_explicit(template: Manifest) -> bool:
+    """Whether `targetNamespaces.explicit` of a v2 Template is empty. Release 0.1.0 stored that in place of a `deny` list."""
+    return ((template.get("spec") or {}).get("targetNamespaces") or {}).get("explicit") == {}
+
+
+def stays_closed(template: Manifest) -> bool:
+    """Whether an empty `explicit` still allows no namespace. Release 0.1.0 wrote no condition ParametersValid."""
+    stored = Parent(TEMPLATE, template)
+    first = has_condition(stored, "Valid") and not has_condition(stored, "ParametersValid")
+    return has_empty_explicit(template) and (first or has_condition(stored, Reason.CLOSED_SINCE_UPGRADE))
+
+
+def v1_kept_for(parent: Parent, template: Manifest | None) -> str | None:
+    """The value of `KEPT_FOR` for a v1 or legacy instance: "" if it is new or edited, and None until its Template is rendered."""
+    if "records" not in parent.status or not is_unedited(parent):
+        return ""
+    if template is None:
+        return parent.status.get(KEPT_FOR)
+    current = _generations(parent, template["metadata"])
+    return current if parent.status.get(KEPT_FOR, current) == current else ""
+
+
+def v2_kept_for(parent: Parent, template: Manifest | None) -> str | None:
+    """The value of `KEPT_FOR` while a v2 instance reads lists as 0.1.0 did, which wrote no condition ParameterWatchesActive."""
+    status, kept = parent.status, parent.status.get(KEPT_FOR)
+    sources = ((each.get("valueFrom") or {}).get("objectFieldRef") for each in status.get("resolvedParameters") or ())
+    synced = any((each["type"], each["status"]) == ("Synced", "True") for each in status.get("conditions") or ())
+    first = synced and "records" in status and is_unedited(parent) and not has_condition(parent, "ParameterWatchesActive")
+    if first and any(source and not source.get("name") for source in sources):
+        kept = _generations(parent, status.get("resolvedTemplateRef") or {})
+    return kept if template is None or kept == _generations(parent, template["metadata"]) else None
+
+
+def _generations(parent: Parent, template: Manifest) -> str:
+    return f"{template.get('generation', 0)}/{parent.generation}"
+
+
+def former_texts(template: Manifest, values: Mapping[str, str]) -> frozenset[str]:
+    """The strings that release 0.1.0 applied for the expressions `${{NAME}}` of a v1 Template that are null now."""
+    found = EXPRESSION.finditer(orjson.dumps(template.get("resources")).decode())
+    return frozenset(values.get(one[1].strip(), one[0]) for one in found if is_null(values.get(one[1].strip(), "")))

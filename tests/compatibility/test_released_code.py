@@ -1,0 +1,209 @@
+"""Runs the controller and the webhooks of each release from git's history, before and after today's."""
+
+import subprocess
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+
+from manager.cli.family_options import FAMILIES
+from tests.compatibility.controller import controller, load
+from tests.compatibility.folder import run_permit
+from tests.compatibility.record_data import NAMESPACE, binding, is_ready, parents, permit, reaches
+from tests.compatibility.recordings import HERE, ROOT
+from tests.realserver.access import Access
+from tests.scenario.stakater.test_restore import PASSWORD
+from tests.scenario.test_restore import restore
+from tests.support.api import Api, Manifest, eventually, ref
+from tests.support.embedded import beside
+from tests.support.stage import VERSION
+from tests.support.templates import TemplateStage, labelled
+from tests.support.v2 import conditions, config, message
+
+pytestmark = pytest.mark.soak
+
+FIRST, SECOND = "9dc2ae4", "7e1067e"
+VIEWER = ref(VERSION, "ResourcePermitTemplate", "viewer", NAMESPACE)
+OBJECTS = {each["metadata"]["name"]: each for each in yaml.safe_load_all((HERE / "upgrade.yaml").read_text())}
+
+
+@dataclass
+class Site:
+    """A server of the test's own, and the checkout of a release."""
+
+    stage: TemplateStage
+    kubeconfig: Path
+    release: Path
+
+    @contextmanager
+    def running(self, source: Path = ROOT, crds: Path | None = None) -> Iterator[None]:
+        """Run a checkout, by default with its own CRDs. The first run creates the common objects."""
+        api, more = self.stage.api, ["--template-v2-service-account=platform/runner"]
+        with controller(api, self.kubeconfig, *FAMILIES, source=source, crds=crds or source, more=more):
+            if api.get(VIEWER).status == 404:
+                load(api, *sorted((HERE / "manifests/cluster").iterdir()))
+                self.stage.ready(VIEWER)
+            yield
+
+    def decide(self, name: str, *verdict: str) -> None:
+        """Request a permit, and review it if there is a verdict."""
+        run_permit(self.kubeconfig, "request", "viewer", "--name", name, user="alice")
+        reaches(self.stage.api, permit(name), "Requested")
+        if verdict:
+            run_permit(self.kubeconfig, *verdict, name)
+
+    def reports(self, name: str, text: str) -> None:
+        """Wait until the conditions of an object from `upgrade.yaml` contain a text."""
+        self.stage.becomes(OBJECTS[name], lambda live: text in str(live["status"]["conditions"]))
+
+    def targets(self) -> dict[str, Any]:
+        """The data of each managed ConfigMap, by UID."""
+        items = self.stage.api.list("v1", "ConfigMap", labelSelector="copyhold.dev/managed").expect(200).body["items"]
+        return {each["metadata"]["uid"]: (each["metadata"]["name"], each.get("data")) for each in items}
+
+    def leave(self, namespace: str) -> None:
+        """Remove a namespace from its Tenant."""
+        self.stage.api.merge_patch(ref("v1", "Namespace", namespace), {"metadata": {"labels": None}}).expect(200)
+
+
+@pytest.fixture(params=[FIRST, SECOND])
+def site(request: pytest.FixtureRequest, server: Access, tmp_path: Path) -> Iterator[Site]:
+    """A site for each release."""
+    words = ["git", "archive", f"--prefix={request.param}/", request.param, "apis", "policy", "manager", "deploy"]
+    packed = subprocess.run(words, cwd=ROOT, capture_output=True, check=False)
+    if packed.returncode:
+        pytest.skip("this checkout has no history")
+    subprocess.run(["tar", "x"], cwd=tmp_path, input=packed.stdout, check=True)
+    with beside(server) as own, Api(own.access.url, own.access.ca, own.access.token) as api:
+        api.create(ref("v1", "Namespace", "copyhold-system")).expect(201, 409)
+        yield Site(TemplateStage(api, own.access), own.access.kubeconfig(tmp_path / "kubeconfig"), tmp_path / request.param)
+
+
+def _fill(site: Site) -> None:
+    stage = site.stage
+    for manifest in OBJECTS.values():
+        stage.api.apply(manifest, manager="administrator").expect(200, 201)
+    for name in ("blocked", "departed", "system", "lister", "synced"):
+        stage.ready(OBJECTS[name])
+    site.reports("explicit", "Valid")
+    site.reports("outsider", "NamespaceNotPermitted" if site.release.name == FIRST else "Frozen")
+    stage.api.json_patch(OBJECTS["keys"], [{"op": "add", "path": "/resources/manifests/0/data", "value": {"new": "1"}}]).expect(
+        200
+    )
+    stage.becomes(config("dropped", NAMESPACE), lambda live: "new" in live["data"])
+    stage.edit(OBJECTS["blocked"], dependsOn=[{"name": "missing"}])
+    site.reports("blocked", "DependencyNotReady")
+    site.leave("solar-prod")
+    site.reports("departed", "NoTenant")
+    if site.release.name == FIRST:
+        stage.ready(stage.edit(VIEWER, keepFor=None))
+        site.decide("denied", "deny", "--message=no")
+        site.decide("later")
+    else:
+        stage.becomes(OBJECTS["departed"], lambda live: not live["status"]["size"])
+
+
+def test_an_upgrade_deletes_and_widens_nothing_until_an_edit(site: Site) -> None:
+    """Each object says what it keeps, also after a restart and a repair of drift. The remedies work."""
+    stage, first = site.stage, site.release.name == FIRST
+    with site.running(site.release):
+        _fill(site)
+    before = site.targets()
+    warnings = {"blocked": "KeptSinceUpgrade", "explicit": "ClosedSinceUpgrade" if first else "OpenToAllNamespaces"}
+    if first:
+        warnings |= {"departed": "KeptSinceUpgrade", "system": "ClosedSinceUpgrade", "synced": "dropped", "lister": "0.1.0"}
+    with site.running():
+        for name, text in warnings.items():
+            site.reports(name, text)
+    assert site.targets() == before
+    with site.running():
+        stage.api.merge_patch(config("dropped", NAMESPACE), {"data": {"new": "drift"}}).expect(200)
+        eventually(lambda: site.targets() == before)
+        site.leave(NAMESPACE)
+        stage.gone(config("blocked", NAMESPACE))
+        assert [name for uid, (name, _) in before.items() if uid not in site.targets()] == ["blocked"]
+        assert site.targets().items() <= before.items()
+        if first:
+            run_permit(site.kubeconfig, "deny", "later", "--message=no")
+            stage.gone(permit("later"))
+            assert "copyhold permit expire" in message(stage.read(permit("denied")))
+            run_permit(site.kubeconfig, "expire", "denied")
+            stage.gone(permit("denied"))
+        _edit_all(stage)
+
+
+def _edit_all(stage: TemplateStage) -> None:
+    for name in ("blocked", "departed", "system"):
+        stage.edit(OBJECTS[name], resyncPeriod="700s")
+    for name in ("explicit", "list"):
+        stage.edit(OBJECTS[name], sync={"ignoreFields": ["data.x"]})
+    stage.edit(OBJECTS["synced"], parameters=[{"name": "EMPTY", "value": ""}])
+    for target in (config("blocked", "solar-prod"), config("departed", NAMESPACE), config("slice", NAMESPACE)):
+        stage.gone(target)
+    for target in (config("system", "kube-public"), config("explicit", NAMESPACE), config("map", NAMESPACE)):
+        stage.there(target)
+    for name in ("dropped", "blank"):
+        stage.becomes(config(name, NAMESPACE), lambda live: len(live["data"]) == 1)
+    for each in OBJECTS.values():
+        stage.becomes(each, lambda live: "SinceUpgrade" not in str(conditions(live)))
+
+
+def test_a_release_works_with_the_new_crds(site: Site) -> None:
+    """It does so during a rolling upgrade, and after a rollback that leaves the CRDs."""
+    stage = site.stage
+    with site.running(site.release, ROOT):
+        for parent in parents():
+            assert stage.create(parent)["status"] == {"observedGeneration": -1}
+            stage.ready(parent)
+        site.decide("active", "approve", "--yes", "--wait")
+    before = site.targets()
+    with site.running():
+        stage.becomes(parents()[0], lambda live: "appliedSpec" in live["status"])
+        assert "proved:" in run_permit(site.kubeconfig, "verify", "active")
+    with site.running(site.release, ROOT):
+        run_permit(site.kubeconfig, "expire", "active")
+        stage.gone(binding("active"))
+        for parent in parents():
+            eventually(partial(is_ready, stage.api, parent))
+        assert site.targets() == before
+        for parent in parents():
+            stage.delete(parent)
+
+
+def test_a_backup_of_a_release_keeps_its_passwords(site: Site) -> None:
+    """It is restored with its statuses and TargetRecords, and the Templates come last."""
+    stage, api = site.stage, site.stage.api
+    with site.running(site.release):
+        spaces = [stage.namespace(word, team=word) for word in ("one", "two", "three")]
+        templates = stage.template("app", gotemplate=PASSWORD), stage.v2_template("app", spaces[2], PASSWORD)
+        instances = [
+            stage.instance("app", templates[0], spaces[0]),
+            stage.cluster_instance("app", templates[0], labelled(team="two")),
+            stage.v2_instance("app", templates[1], spaces[2]),
+        ]
+        secrets = [stage.there(ref("v1", "Secret", "db", space)) for space in spaces]
+        instances = [stage.read(each) for each in instances if stage.ready(each)]
+        records = api.list(VERSION, "TargetRecord").body["items"]
+        for each in (*instances, *secrets, *templates):
+            stage.delete(each)
+    for each in (*secrets, *records, *instances):
+        restore(api, each)
+    for each in instances:
+        api.merge_patch(each, {"status": each["status"]}, subresource="status").expect(200)
+    with site.running():
+        for each in templates:
+            restore(api, each)
+        for instance, secret in zip(instances, secrets, strict=True):
+            label = f"parent.copyhold.dev/{stage.read(instance)['metadata']['uid']}"
+            stage.becomes(secret, partial(_is_created_by, label))
+            stage.ready(instance)
+            assert stage.read(secret)["data"] == secret["data"]
+
+
+def _is_created_by(label: str, live: Manifest) -> bool:
+    return bool(live["metadata"]["labels"].get(label) == "created")

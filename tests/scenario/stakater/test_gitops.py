@@ -1,0 +1,48 @@
+"""What Flux sees of new objects: their status before the first reconcile, and the dry run of a commit."""
+
+import pytest
+
+from apis.crd import crd
+from apis.kind import EVERY, kinds
+from policy.plan.restore import VELERO_LABEL
+from tests.support.api import ref
+from tests.support.stage import VERSION, config_map, group
+from tests.support.template_webhook import template_webhook
+from tests.support.templates import LEGACY, V1, TemplateStage, labelled
+from tests.support.v2 import settings
+
+
+@pytest.mark.essential
+def test_a_new_object_is_not_observed_until_the_controller_reports(stage: TemplateStage) -> None:
+    """A v2 instance observes a generation only when it succeeds."""
+    template, v2 = stage.template("app", config_map("a")), stage.v2_template("app", stage.home, settings("b"))
+    made = [
+        v2,
+        ref(VERSION, "Tenant", stage.tenant()),
+        stage.global_resource("app", group(config_map("c", {}, stage.home)), scope="None"),
+        stage.instance("app", template, stage.home),
+        stage.cluster_instance("app", template, labelled(team=stage.mark)),
+        stage.v2_instance("app", v2, stage.home),
+    ]
+    failing = stage.v2_instance("failing", v2, stage.home, undeclared="1")
+    assert [stage.read(each)["status"] for each in made] == [{"observedGeneration": -1}] * len(made)
+    stage.manager()
+    for each in made:
+        stage.becomes(each, lambda live: live["status"]["observedGeneration"] == 1)
+    assert stage.phase(failing, "Failed")["status"]["observedGeneration"] == -1
+
+
+def test_only_the_kinds_that_get_no_status_have_no_default() -> None:
+    """Flux would wait for them forever."""
+    schemas = {str(kind): crd(kind)["spec"]["versions"][0]["schema"]["openAPIV3Schema"] for kind in kinds(EVERY)}
+    without = {name for name, schema in schemas.items() if "default" not in schema["properties"].get("status", {})}
+    assert without == {"TargetRecord.copyhold.dev", f"Template.{V1}", f"Template.{LEGACY}"}
+
+
+def test_the_refusal_of_an_instance_without_its_template_names_the_setting(stage: TemplateStage) -> None:
+    """Velero's label is enough for a restore of an instance that never had a finalizer."""
+    with template_webhook(stage):
+        instance = stage.marked(ref(f"{V1}/v1alpha1", "TemplateInstance", "app", stage.home) | {"spec": {"template": "none"}})
+        assert "admission.missingTemplate: warn" in stage.api.create(instance, dryRun="All").expect(403).body["message"]
+        instance["metadata"]["labels"][VELERO_LABEL] = "monday"
+        stage.api.create(instance, dryRun="All").expect(201)
