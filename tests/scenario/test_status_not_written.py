@@ -99,7 +99,10 @@ def test_a_tenant_reports_a_refused_status(stage: Stage) -> None:
     """Templates share this code."""
     manager = stage.wrapped_manager(Refusing(lambda status: "namespaces" in status))
     tenant = ref(VERSION, "Tenant", stage.tenant())
-    assert stage.becomes(tenant, lambda live: "status" in live)["status"]["conditions"][0]["reason"] == "StatusNotWritten"
+    assert (
+        stage.becomes(tenant, lambda live: "conditions" in live["status"])["status"]["conditions"][0]["reason"]
+        == "StatusNotWritten"
+    )
     assert warned(manager, "StatusNotWritten")
 
 

@@ -284,10 +284,10 @@ class Custom(Strategy):
         return structural.default(self.served.schema, structural.drop_nulls(self.served.schema, obj))
 
     def prepare_create(self, obj: Manifest, now: datetime) -> Manifest:
-        """Generation 1, and no status where that is a subresource."""
+        """Generation 1, and only the default of a status that is a subresource. A real server adds that on each read."""
         del now
         new = obj | {"metadata": obj["metadata"] | {"generation": 1}}
-        return _without(new, "status") if self._has_status else new
+        return structural.default(self.served.schema, _without(new, "status")) if self._has_status else new
 
     def prepare_update(self, new: Manifest, old: Manifest) -> Manifest:
         """A change of anything but metadata (and status, where that is a subresource) counts."""

@@ -362,8 +362,8 @@ def test_a_status_in_the_parent_itself_is_ignored(alice: Person) -> None:
     tenant = _tenant() | {"status": {"size": 3}}
     made = alice.api.create(tenant).expect(201).body
     alice.made.append(tenant)
-    assert "status" not in made
-    assert "status" not in alice.api.merge_patch(made, {"status": {"size": 3}}).expect(200).body
+    assert made["status"] == {"observedGeneration": -1}
+    assert alice.api.merge_patch(made, {"status": {"size": 3}}).expect(200).body["status"] == made["status"]
 
 
 def test_a_target_record_is_not_forged(alice: Person) -> None:

@@ -146,9 +146,9 @@ def test_a_permit_becomes_what_admission_makes_of_it(api: Api, manager: Threaded
     assert (second["operation"], second["subResource"], second["object"]["status"]) == (
         "UPDATE",
         "status",
-        {"phase": "Active", "size": 7},
+        {"observedGeneration": -1, "phase": "Active", "size": 7},
     )
-    assert "status" not in second["oldObject"]
+    assert second["oldObject"]["status"] == {"observedGeneration": -1}
     user.merge_patch(made, {"status": {"phase": "Active"}}, subresource="status", dryRun="All").expect(200)
     assert manager.seen[PERMITS][-1]["dryRun"]
 

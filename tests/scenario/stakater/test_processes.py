@@ -179,7 +179,7 @@ def test_a_process_that_is_killed_stalls_no_other(families: Place) -> None:
     instance = v1_deployed(api, home, template)
     native = families.parent(tenant, group(config_map("native")))
     families.ready(native)
-    assert "status" not in api.get(waits).body
+    assert api.get(waits).body["status"] == {"observedGeneration": -1}
     api.get(ref("v1", "ConfigMap", "of-v2", home)).expect(404)
     families.remove(native)
     families.drop(instance)

@@ -27,7 +27,7 @@ def _of(instance: Manifest, namespace: str) -> Manifest:
 
 
 def _with_a_status(resource: Resource, event: Event) -> bool:
-    return resource.kind == "ClusterTemplateInstance" and "status" in event.object
+    return resource.kind == "ClusterTemplateInstance" and "conditions" in event.object.get("status", ())
 
 
 @GROUPS
