@@ -76,8 +76,10 @@ def was_restored(target: Manifest) -> bool:
     metadata = target["metadata"]
     managers = set(map(field_manager, applied_by(target)))
     applied = (entry.get("time", "") for entry in entries_of(target) if entry.get("manager") in managers)
-    # The finalizer of a v2 target must not wait for an instance that may never be restored.
-    return "deletionTimestamp" not in metadata and any(time < metadata.get("creationTimestamp", "") for time in applied if time)
+    if "deletionTimestamp" in metadata:  # the finalizer of a v2 target must not wait for an instance that is never restored
+        return False
+    # A create sets the time of its entry first, which can be in the second before.
+    return any(age(target, parse_time(time)) < -1 for time in applied if time)
 
 
 def _left(decision: Decision, parent_age: float | None, plain: float, namespaces: Mapping[str, Manifest], now: datetime) -> float:

@@ -29,7 +29,7 @@ def test_an_instance_waits_for_its_template(stage: TemplateStage) -> None:
     live = becomes(stage, instance, {"TemplateResolved": ("False", "TemplateNotFound"), "Ready": ("False", "TemplateNotFound")})
     assert live["status"]["phase"] == "Failed"
     assert list(conditions(live)) == ["TemplateResolved", "Ready"]
-    assert "observedGeneration" not in live["status"]
+    assert live["status"]["observedGeneration"] == -1
     stage.v2_template("late", stage.home, settings("app"))
     stage.phase(instance)
 
