@@ -122,6 +122,8 @@ notifications:
 admission:
   # The port on which the Pods serve the admission webhooks. On a private GKE cluster, use 10250.
   port: 9443
+  # refuse or warn: for a v1 or legacy instance whose Template does not exist. Flux needs warn to apply both in one commit.
+  missingTemplate: refuse
   # By default, the controller creates and renews the certificate of the webhooks itself.
   certManager:
     # Gets the certificate from cert-manager instead.

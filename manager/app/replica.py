@@ -173,7 +173,7 @@ async def replica(settings: Settings) -> AsyncIterator["asyncio.Future[None]"]:
         if settings.admission is None:
             unregistered.add(name_of(Family.V2))
         else:
-            asked = dict(template_handlers(cluster, settings.families, settings.accounts))
+            asked = dict(template_handlers(cluster, settings.families, settings.accounts, settings.admission_missing_template))
             if settings.native:
                 asked |= handlers(cluster, renderer, permits.keyring.sign, clock, policies=standing)
             installed = await startup.step("checking the permissions", lambda: installed_condition(cluster, settings.namespace))

@@ -11,6 +11,7 @@ from apis.meta import Key, Manifest, Ref, text_at
 from apis.problems import Invalid
 from apis.selector import Selector
 from policy.indexes import Index, Label, label_terms, selector_terms, tracked
+from policy.inventory import is_of_predecessor
 from policy.tenancy import WITH_TENANTS, Tenancy, TenantSource, labels_of
 from policy.tenancy_index import TenancyIndex
 
@@ -220,6 +221,7 @@ def visible_change(before: Parent | None, after: Parent) -> bool:
         return True
     return (
         before.generation != after.generation
+        or is_of_predecessor(after.uid, after.status)  # a restore has overwritten the status
         or before.deleting != after.deleting
         or before.annotations != after.annotations
         or before.labels != after.labels

@@ -254,6 +254,9 @@ READ = ["get", "list", "watch"]
         pytest.param({"replicas": 3}, lambda all_: named(all_, "Deployment", "copyhold")["spec"]["replicas"], 3, id="replicas"),
         pytest.param({"image": {"tag": "x"}}, lambda all_: container(all_)["image"], "copyhold:x", id="tag"),
         pytest.param({"charts": {"allowDigestMismatch": True}}, lambda all_: "--allow-chart-digest-mismatch" in args(all_), True),
+        pytest.param(
+            {"admission": {"missingTemplate": "warn"}}, lambda all_: "--admission-missing-template=warn" in args(all_), True
+        ),
         pytest.param({"maxTemplateSteps": 5 * 10**9}, lambda all_: "--max-template-steps=5000000000" in args(all_), True),
         pytest.param(
             {"image": {"repository": "a.example/b", "digest": f"sha256:{'0' * 64}"}},

@@ -103,6 +103,9 @@ The arguments of the controller, as a JSON list.
 {{- if .Values.admission.certManager.enabled -}}
 {{- $args = append $args "--admission-certificate=/certificate" -}}
 {{- end -}}
+{{- if eq (toString .Values.admission.missingTemplate) "warn" -}}
+{{- $args = append $args "--admission-missing-template=warn" -}}
+{{- end -}}
 {{- if (.Values.charts | default dict).allowDigestMismatch -}}
 {{- $args = append $args "--allow-chart-digest-mismatch" -}}
 {{- end -}}

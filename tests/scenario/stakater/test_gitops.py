@@ -1,11 +1,17 @@
 """What Flux sees of new objects: their status before the first reconcile, and the dry run of a commit."""
 
+from pathlib import Path
+
 import pytest
 
 from apis.crd import crd
 from apis.kind import EVERY, kinds
 from policy.plan.restore import VELERO_LABEL
-from tests.support.api import ref
+from tests.compatibility.controller import controller, load
+from tests.compatibility.recordings import HERE
+from tests.realserver.access import Access
+from tests.support.api import Api, eventually, ref
+from tests.support.embedded import beside
 from tests.support.stage import VERSION, config_map, group
 from tests.support.template_webhook import template_webhook
 from tests.support.templates import LEGACY, V1, TemplateStage, labelled
@@ -46,3 +52,18 @@ def test_the_refusal_of_an_instance_without_its_template_names_the_setting(stage
         assert "admission.missingTemplate: warn" in stage.api.create(instance, dryRun="All").expect(403).body["message"]
         instance["metadata"]["labels"][VELERO_LABEL] = "monday"
         stage.api.create(instance, dryRun="All").expect(201)
+
+
+@pytest.mark.soak
+def test_with_warn_an_instance_waits_for_its_template(server: Access, tmp_path: Path) -> None:
+    """The flag of `copyhold run` lets the dry run pass with a warning."""
+    with beside(server) as own, Api(own.access.url, own.access.ca, own.access.token) as api:
+        api.create(ref("v1", "Namespace", "copyhold-system")).expect(201, 409)
+        stage, kubeconfig = TemplateStage(api, own.access), own.access.kubeconfig(tmp_path / "kubeconfig")
+        instance = ref(f"{V1}/v1alpha1", "TemplateInstance", "app", stage.home) | {"spec": {"template": stage.name("app")}}
+        with controller(api, kubeconfig, "stakater-v1", more=["--admission-missing-template=warn"]):
+            load(api, HERE / "manifests/cluster/platform.yaml")
+            eventually(lambda: "there is no Template" in str(api.create(instance, dryRun="All").expect(201).headers))
+            stage.failed(stage.create(instance), "TemplateNotFound")
+            stage.template("app", config_map("a"))
+            stage.ready(instance)

@@ -179,3 +179,14 @@ def test_a_cluster_instance_waits_for_the_targets_of_a_restored_namespace(stage:
     eventually(lambda: "AwaitingRestore" in message(stage.read(backup.instance)))
     restore(stage.api, backup.secret)
     backup.check()
+
+
+@pytest.mark.parametrize("kind", CASES)
+def test_a_status_that_is_restored_after_the_takeover_is_built_again(stage: TemplateStage, kind: str) -> None:
+    """Velero restores it in a later request."""
+    backup = Backup(stage, kind).lose()
+    for saved in (backup.secret, backup.template, backup.instance):
+        restore(stage.api, saved)
+    backup.check()
+    backup.restore_status()
+    backup.check()
