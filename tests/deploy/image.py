@@ -7,9 +7,9 @@ from pathlib import Path
 ROOT = Path(__file__).parents[2]
 
 
-def instructions() -> list[tuple[str, list[str]]]:
+def instructions(root: Path = ROOT) -> list[tuple[str, list[str]]]:
     """The instructions of the Dockerfile and their words, in order; comments are left out."""
-    lines = [line for line in (ROOT / "Dockerfile").read_text().splitlines() if not line.startswith("#")]
+    lines = [line for line in (root / "Dockerfile").read_text().splitlines() if not line.startswith("#")]
     whole = "\n".join(lines).replace("\\\n", " ").splitlines()
     return [_instruction(*line.split(maxsplit=1)) for line in whole if line.strip()]
 
@@ -19,9 +19,9 @@ def _instruction(name: str, rest: str) -> tuple[str, list[str]]:
     return name, json.loads(rest) if rest.startswith("[") else shlex.split(rest)
 
 
-def last_stage() -> list[tuple[str, list[str]]]:
+def last_stage(root: Path = ROOT) -> list[tuple[str, list[str]]]:
     """The instructions that make the image itself."""
-    found = instructions()
+    found = instructions(root)
     begins = max(number for number, (name, _) in enumerate(found) if name == "FROM")
     return found[begins:]
 

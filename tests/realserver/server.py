@@ -1,6 +1,7 @@
 """Starts etcd, kube-apiserver and kube-controller-manager on loopback, and takes them down again."""
 
 import base64
+import os
 import secrets
 import shutil
 import socket
@@ -8,6 +9,7 @@ import subprocess
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack
 from pathlib import Path
+from signal import SIGCONT, SIGSTOP
 from time import monotonic, sleep
 from typing import Self
 
@@ -48,9 +50,16 @@ class RealServer:
 
     access: Access
 
-    def __init__(self, programs: Path, *, apiserver: Sequence[str] = (), controller_manager: Sequence[str] = ()) -> None:
+    def __init__(
+        self,
+        programs: Path,
+        *,
+        apiserver: Sequence[str] = (),
+        controller_manager: Sequence[str] = (),
+        service_account_admission: bool = False,
+    ) -> None:
         self._programs = programs
-        self._apiserver = apiserver
+        self._apiserver = apiserver if service_account_admission else ["--disable-admission-plugins=ServiceAccount", *apiserver]
         self._controller_manager = controller_manager
         self._processes: dict[str, subprocess.Popen[bytes]] = {}
 
@@ -92,6 +101,33 @@ class RealServer:
                 process.args, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True
             )
 
+    def wait_until_ready(self) -> None:
+        """Wait for the API server after a `restart`."""
+        self._await_apiserver(self.access, monotonic() + DEADLINE)
+
+    def snapshot(self, folder: Path) -> None:
+        """Copy the data of etcd, which is paused meanwhile."""
+        self.signal("etcd", SIGSTOP)
+        try:
+            os.waitid(os.P_PID, self._processes["etcd"].pid, os.WSTOPPED)
+            shutil.copytree(self._folder / "etcd", folder)
+        finally:
+            self.signal("etcd", SIGCONT)
+
+    def restore(self, folder: Path) -> None:
+        """Restart all programs from a snapshot, so that the resourceVersions jump back. Waits for the API server."""
+        for process in self._processes.values():
+            process.kill()
+            process.wait()
+        shutil.rmtree(self._folder / "etcd")
+        shutil.copytree(folder, self._folder / "etcd")
+        controllers = self._processes.pop("kube-controller-manager")  # it starts last, and has not failed until then
+        self.restart("etcd")
+        self.restart("kube-apiserver")
+        self.wait_until_ready()
+        self._processes["kube-controller-manager"] = controllers
+        self.restart("kube-controller-manager")
+
     def _start(self, attempts: int) -> Access:
         try:
             return self._start_once()
@@ -109,15 +145,20 @@ class RealServer:
         self._run_etcd(etcd, peer)
         access = self._run_apiserver(secure, etcd)
         self._until("kube-apiserver", deadline, access.ca.exists)
+        self._await_apiserver(access, deadline)
+        self._run_controller_manager(manager, access)
+        with client(access.ca) as http:
+            http.headers["Authorization"] = f"Bearer {access.token}"
+            self._until("kube-controller-manager", deadline, lambda: _controllers_work(http, access.url))
+        return access
+
+    def _await_apiserver(self, access: Access, deadline: float) -> None:
         with client(access.ca) as http:
             http.headers["Authorization"] = f"Bearer {access.token}"
             self._until("kube-apiserver", deadline, lambda: _answer(http, f"{access.url}/readyz") is not None)
             # The namespace controller ends its process when it is refused discovery: the first roles have to be in force.
             anybody = {"Impersonate-User": "anybody"}
             self._until("kube-apiserver", deadline, lambda: http.get(f"{access.url}/apis", headers=anybody).is_success)
-            self._run_controller_manager(manager, access)
-            self._until("kube-controller-manager", deadline, lambda: _controllers_work(http, access.url))
-        return access
 
     def _run_etcd(self, port: int, peer: int) -> None:
         own, peers = f"http://127.0.0.1:{port}", f"http://127.0.0.1:{peer}"
@@ -154,7 +195,6 @@ class RealServer:
             "--service-cluster-ip-range=10.0.0.0/24",
             # A webhook's Service is resolved to its endpoints, which no test has. The default would dial the cluster IP.
             "--enable-aggregator-routing=true",
-            "--disable-admission-plugins=ServiceAccount",
             *self._apiserver,
         )
         # The self-signed certificate comes with its own CA in one file.

@@ -1,0 +1,113 @@
+"""The chart's Pods through install, upgrade, rollback, a rolling restart and a restore of etcd."""
+
+from concurrent.futures import ThreadPoolExecutor, wait
+from pathlib import Path
+
+import pytest
+
+from tests.deploy.pods.cluster import NAMESPACE, Cluster
+from tests.deploy.pods.images import Image, checkout
+from tests.deploy.pods.workload import (
+    BINDING,
+    HOME,
+    PARENTS,
+    TARGETS,
+    TEMPLATE,
+    assert_distributes,
+    assert_revokes,
+    permit,
+    phase,
+    populate,
+)
+from tests.support.api import Api, Manifest, eventually, ref
+from tests.support.helm import CHART
+from tests.support.required_programs import found
+
+pytestmark = pytest.mark.soak
+
+RELEASED = "7e1067e"
+"""The commit of release 0.2.0."""
+
+
+def contents(api: Api) -> list[Manifest]:
+    """The UID and the content of each object of the workload."""
+    objects = [api.get(each).expect(200).body for each in (*PARENTS, *TARGETS, TEMPLATE, permit(), BINDING)]
+    return [each | {"metadata": each["metadata"]["uid"], "status": each.get("status", {}).get("active")} for each in objects]
+
+
+def exit_codes(cluster: Cluster) -> list[int]:
+    """The exit codes of all containers that have ended."""
+    return [code for pod in cluster.kubelet.pods.values() for code in pod.exit_codes]
+
+
+def test_install(cluster: Cluster) -> None:
+    """With only the chart's permissions, the Pods distribute and protect objects, and grant and revoke access."""
+    cluster.install()
+    populate(cluster.api)
+    assert "copyhold" in cluster.api.as_user("alice").delete(TARGETS[1]).expect(403).message
+    assert_distributes(cluster.api, "solar-prod")
+    assert_revokes(cluster)
+    assert exit_codes(cluster) == []
+
+
+def test_upgrade_and_rollback(
+    cluster: Cluster, image: Image, pytestconfig: pytest.Config, tmp_path_factory: pytest.TempPathFactory
+) -> None:
+    """Each version continues with the same objects, and the permit stays valid."""
+    source = found(pytestconfig, lambda: checkout(RELEASED, tmp_path_factory.mktemp("released")))
+    released = Image(source, tmp_path_factory.mktemp("image"))
+    released.build()
+    cluster.kubelet.load(released)
+    cluster.install(chart=source / "deploy/chart")
+    api = cluster.api
+    populate(api)
+    before = contents(api)
+    for command, expected in ((("upgrade", str(CHART), "--reset-then-reuse-values"), image), (("rollback",), released)):
+        cluster.helm(*command)
+        cluster.wait_for_rollout()
+        assert [pod["spec"]["containers"][0]["image"] for pod in api.list("v1", "Pod").body["items"]] == [expected.name] * 2
+        assert_distributes(api, f"solar-{command[0]}")
+        assert contents(api) == before
+        assert phase(api) == "Active"
+        cluster.copyhold("permit", "verify", "debug", "--namespace", HOME)
+    assert_revokes(cluster)
+    assert exit_codes(cluster) == [0] * 4
+
+
+def test_rolling_restart(cluster: Cluster) -> None:
+    """No webhook call fails, although the Service still leads to each stopping Pod for a second."""
+    cluster.install()
+    populate(cluster.api)
+    cluster.kubectl(f"rollout restart deployment/copyhold --namespace {NAMESPACE}")
+    replies = []
+    with ThreadPoolExecutor() as threads:
+        rollout = threads.submit(cluster.wait_for_rollout)
+        while wait([rollout], timeout=0.05).not_done:
+            replies.append(cluster.api.as_user("alice").create(permit("another"), dryRun="All"))
+        rollout.result()
+    assert [reply.message for reply in replies if reply.status != 201] == []
+    # The webhook sets the requester.
+    assert {reply.body["spec"]["requester"]["name"] for reply in replies} == {"alice"}
+    assert exit_codes(cluster) == [0, 0]
+
+
+def test_etcd_restore(cluster: Cluster, tmp_path: Path) -> None:
+    """The Pods keep running while the resourceVersions jump back, and a permit that they have revoked is active again."""
+    cluster.install()
+    api = cluster.api
+    populate(api)
+    cluster.server.snapshot(tmp_path / "snapshot")
+    # The restored cluster must not reach these resourceVersions during the test.
+    for number in range(1000):
+        api.apply(ref("v1", "ConfigMap", "busy", "default") | {"data": {"number": str(number)}}).expect(200, 201)
+    assert_distributes(api, "solar-prod")
+    assert_revokes(cluster)
+
+    cluster.server.restore(tmp_path / "snapshot")
+
+    assert phase(api) == "Active"
+    # A replica may be unready until it has listed again.
+    eventually(lambda: api.as_user("alice").create(permit("another"), dryRun="All").expect(201))
+    assert_revokes(cluster)
+    assert_distributes(api, "solar-prod")
+    assert exit_codes(cluster) == []
