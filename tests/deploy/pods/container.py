@@ -49,10 +49,13 @@ class Container:
             with suppress(ProcessLookupError):
                 os.kill(pid, number)
 
-    def kill(self) -> None:
-        """End all processes of the container, and wait for that."""
+    def kill(self) -> int:
+        """End all processes of the container, and return its exit code."""
+        if self.ended():
+            return self.process.returncode
         while not self.ended(0.05):
             self.signal(signal.SIGKILL)
+        return 128 + signal.SIGKILL
 
     def ended(self, seconds: float = 0) -> bool:
         """Whether the container ends within this time."""

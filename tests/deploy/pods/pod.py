@@ -76,9 +76,8 @@ class Pod:
             if not (self._aborted or container.ended()):
                 self._terminate(container)
         finally:
-            container.kill()
-        code = container.process.returncode
-        return code if code >= 0 else 128 - code
+            code = container.kill()
+        return code
 
     def _terminate(self, container: Container) -> None:
         grace = self.manifest["metadata"].get(
