@@ -272,7 +272,7 @@ async def connect(
     from manager.transport.client import Client
     from manager.transport.endpoint import As
 
-    endpoint = await load(kubeconfig, context, allow_as=allow_as)
+    endpoint = await load(kubeconfig, context, allow_as=allow_as, warn=say_warning)
     if user is not None:
         endpoint = replace(endpoint, credentials=As(endpoint.credentials, user, groups))
     client = Client(endpoint)
@@ -283,7 +283,7 @@ async def connect(
 
 
 def say_warning(text: str) -> None:
-    """Show a warning of the API server, as kubectl does."""
+    """Show a warning about the kubeconfig or from the API server, as kubectl does."""
     say(f"Warning: {text}")
 
 

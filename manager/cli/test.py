@@ -9,7 +9,7 @@ from rich.text import Text
 
 from apis.problems import Invalid
 from manager.app.connect import connect
-from manager.cli.common import plain
+from manager.cli.common import plain, say_warning
 from manager.examples.example import Example, example
 from manager.examples.junit import junit
 from manager.examples.runner import ExampleResult, RunOptions, StepObserver, StepResult, run
@@ -33,7 +33,7 @@ async def run_examples(
     results: list[ExampleResult] = []
     for one in examples:
         printer.opens(one)
-        async with connect(kubeconfig, context) as endpoint:
+        async with connect(kubeconfig, context, say_warning) as endpoint:
             results.append(await run(one, endpoint, run_options, printer.progress))
         printer.closes(results[-1])
     printer.sums_up(results)

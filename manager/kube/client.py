@@ -9,7 +9,7 @@ import random
 import re
 import time
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
-from contextlib import suppress
+from contextlib import aclosing, suppress
 from functools import lru_cache, partial
 from itertools import count
 from typing import Any
@@ -28,6 +28,7 @@ from manager.kube.interfaces import Actor, Applied, Event, Listing, Resource
 from manager.kube.responses import parse_event, parse_object, with_kind
 from manager.kube.warnings import Warnings
 from manager.transport.client import READ_TIMEOUT, TIMEOUT, Client
+from manager.transport.connections import NoHeaders
 from manager.transport.endpoint import Response
 
 PAGE = 500
@@ -38,6 +39,9 @@ OBJECTS_PAGE = 100
 
 WATCH_SECONDS = 300.0
 """Seconds after which the server is asked to end a watch, and up to a third more, so that they do not all end together."""
+
+HEADER_SECONDS = 3.0
+"""Seconds after which the headers of a watch count as withheld. The API server sends them at once."""
 
 RESTARTS = 5
 """Times that a list begins anew because its pages expired, before it counts as Unavailable."""
@@ -198,26 +202,56 @@ class ApiCluster:
         metadata: bool = False,
         accepted: Callable[[], None] = lambda: None,
     ) -> AsyncIterator[Event]:
-        """One watch request, until the server ends it. Bookmarks come as events of type BOOKMARK.
+        """One watch, until the server ends it. Bookmarks come as events of type BOOKMARK.
+
+        A proxy may withhold the headers until the first event, which looks like a server that hangs. A watch of one second
+        tells them apart, because the proxy must respond when it ends. After that, missing headers are ordinary silence.
 
         Raises Expired when `since` is too old (410 as status or as event), Unavailable when the stream is cut or silent.
         """
-        request = request_info("GET", resource, namespace)
+        send = partial(self._watch, resource, namespace, _selected(labels, fields), metadata=metadata)
         seconds = int(WATCH_SECONDS * (1 + random.random() / 3))  # noqa: S311 - spreads load, guards nothing
+        with suppress(NoHeaders):
+            async with aclosing(send(since, seconds, min(HEADER_SECONDS, self._timeout), accepted)) as events:
+                async for event in events:
+                    yield event
+            return
+        for length, header_timeout, report in ((1, 1 + self._timeout, accepted), (seconds, self._silence, lambda: None)):
+            async with aclosing(send(since, length, header_timeout, report)) as events:
+                async for event in events:
+                    since = (event.object.get("metadata") or {}).get("resourceVersion") or since
+                    yield event
+
+    async def _watch(
+        self,
+        resource: Resource,
+        namespace: str,
+        selected: dict[str, str],
+        since: str,
+        seconds: int,
+        header_timeout: float,
+        accepted: Callable[[], None],
+        *,
+        metadata: bool,
+    ) -> AsyncGenerator[Event, None]:
+        """One watch request, which the server ends after `seconds`."""
+        request = request_info("GET", resource, namespace)
         query = urlencode(
-            _selected(labels, fields)
-            | {"watch": "1", "allowWatchBookmarks": "true", "resourceVersion": since, "timeoutSeconds": str(seconds)}
+            selected | {"watch": "1", "allowWatchBookmarks": "true", "resourceVersion": since, "timeoutSeconds": str(seconds)}
         )
         path = collection_path(resource, namespace)
         headers = _METADATA if metadata else _JSON  # a watch asked for as a list ends at once, with no event
         started = self._clock()
-        stream = self.client.stream(path, query=query, headers=headers, timeout=self._timeout, read_timeout=self._silence)
+        stream = self.client.stream(
+            path, query=query, headers=headers, timeout=self._timeout, read_timeout=self._silence, header_timeout=header_timeout
+        )
         async with stream:
             self._observe("WATCH", path, stream.status, started)
             if stream.status != 200:
                 found = problem(request, stream.status, await stream.read(), retry_after=stream.header("Retry-After"))
                 raise await self._confirmed(found, request, path)
-            if "json" not in (stream.header("Content-Type") or "json") or stream.header("Content-Length") == "0":
+            empty_page = stream.header("Content-Length") == "0" and self._clock() - started < seconds / 2
+            if "json" not in (stream.header("Content-Type") or "json") or empty_page:
                 raise unexpected(request, stream.status, b"")
             accepted()
             async for line in stream:

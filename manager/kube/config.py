@@ -2,21 +2,24 @@
 
 import asyncio
 import json
+import logging
 import os
 import sys
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
+from functools import cache, partial
 from pathlib import Path
 from typing import Any, cast
 
 from apis.problems import Invalid, Problem, Unavailable
 from apis.reasons import Reason
 from manager.kube.auth.plugin import EXEC_TIMEOUT
-from manager.kube.auth.renewal import PACE, RENEW_MARGIN, REREAD, Kubeconfig, TokenFile
-from manager.kube.auth.resolve import resolve
+from manager.kube.auth.renewal import PACE, RENEW_MARGIN, REREAD, ClusterTls, Kubeconfig, TokenFile
+from manager.kube.auth.resolve import read_authority, resolve
 from manager.transport.endpoint import As, Endpoint
 from manager.transport.proxy import Proxy, Url, from_environment, parse_proxy, parse_url
-from manager.transport.tls import client_context, present, trust
+from manager.transport.tls import client_context, trust
 
 __all__ = ["EXEC_TIMEOUT", "PACE", "RENEW_MARGIN", "REREAD", "Kubeconfig", "TokenFile"]
 __all__ += ["from_kubeconfig", "in_cluster", "load", "main", "read"]
@@ -27,49 +30,64 @@ ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 DEFAULT = "~/.kube/config"
 
 
-async def load(kubeconfig: str | None = None, context: str | None = None, *, allow_as: bool = False) -> Endpoint:
+@cache
+def log_once(warning: str) -> None:
+    """Log a warning about a kubeconfig once, although each client of a process loads the file."""
+    logging.getLogger("copyhold").warning(warning)
+
+
+async def load(
+    kubeconfig: str | None = None, context: str | None = None, *, allow_as: bool = False, warn: Callable[[str], None] = log_once
+) -> Endpoint:
     """The API server from the first of: `kubeconfig` or `context`, KUBECONFIG, the Pod's ServiceAccount, `~/.kube/config`.
 
     A request can impersonate only one user. Set `allow_as` if the caller's requests have no impersonation headers; otherwise a
-    kubeconfig user with `as` is refused. Raises Invalid, or Unavailable if an exec plugin or an OIDC issuer fails.
+    kubeconfig user with `as` is refused. `warn` receives a warning for each unsafe setting.
+    Raises Invalid, or Unavailable if an exec plugin or an OIDC issuer fails.
     """
     named = kubeconfig or os.environ.get("KUBECONFIG")
     host = os.environ.get("KUBERNETES_SERVICE_HOST")
     if not named and context is None and host and (ACCOUNT / "token").exists():
         return in_cluster(host, int(os.environ.get("KUBERNETES_SERVICE_PORT") or 443))
-    return await from_kubeconfig(named or DEFAULT, context, allow_as=allow_as)
+    return await from_kubeconfig(named or DEFAULT, context, allow_as=allow_as, warn=warn)
 
 
 def in_cluster(host: str, port: int, account: Path = ACCOUNT) -> Endpoint:
     """The API server as a Pod reaches it. Raises Invalid if the ServiceAccount's files or a proxy variable cannot be used."""
+    read_ca = partial((account / "ca.crt").read_text, errors="replace")
     try:
-        authority = (account / "ca.crt").read_text(errors="replace")
-        tls = client_context(authority)
+        authority = read_ca()
+        tls = ClusterTls(authority, f"{account}/ca.crt", read_ca)
     except (OSError, ValueError) as error:
         why = getattr(error, "strerror", error)
         raise Invalid(Reason.INVALID, f"{account}/ca.crt cannot be read ({why}): mount a ServiceAccount token") from error
     home = account / "namespace"
     namespace = home.read_text().strip() if home.exists() else ""
-    endpoint = Endpoint(host, port, tls=tls, credentials=TokenFile(account / "token"), namespace=namespace)
-    return endpoint.through(_proxy(Url("https", host.lower(), port), {"ca": authority}))
+    endpoint = Endpoint(
+        host, port, tls=tls.context(), tls_renewal=tls, credentials=TokenFile(account / "token"), namespace=namespace
+    )
+    return endpoint.through(_proxy(Url("https", host.lower(), port), {"ca": authority}, tls))
 
 
-async def from_kubeconfig(paths: str, context: str | None, *, allow_as: bool = False) -> Endpoint:
+async def from_kubeconfig(
+    paths: str, context: str | None, *, allow_as: bool = False, warn: Callable[[str], None] = log_once
+) -> Endpoint:
     """The server of a context, or of the current context, in files that are separated as in KUBECONFIG. See `load`."""
     found = await resolve(paths, context)
     url = cast(Url, parse_url(found["server"]))  # `resolve` has validated it
-    tls = client_context(found["ca"], insecure=found["insecure"]) if url.scheme == "https" else None
-    if tls is not None and found["certificate"]:
-        present(tls, found["certificate"], found["key"])
+    for warning in found.get("warnings", ()):
+        warn(warning)
+    tls = _tls(paths, found) if url.scheme == "https" else None
     endpoint = Endpoint(
         url.host,
         url.port,
-        tls=tls,
+        tls=tls.context() if tls else None,
+        tls_renewal=tls,
         server_name=found["server_name"] or "",
         prefix=url.path.rstrip("/"),
         credentials=Kubeconfig(paths, context, tls, found),
         namespace=found.get("namespace", ""),
-    ).through(_proxy(url, found))
+    ).through(_proxy(url, found, tls))
     if (who := found.get("impersonate")) is None:
         return endpoint
     if not allow_as:
@@ -82,7 +100,16 @@ async def from_kubeconfig(paths: str, context: str | None, *, allow_as: bool = F
     return replace(endpoint, credentials=credentials)
 
 
-def _proxy(server: Url, found: dict[str, Any]) -> Proxy | None:
+def _tls(paths: str, found: dict[str, Any]) -> ClusterTls:
+    piped = any(Path(path).is_fifo() for path in paths.split(os.pathsep))  # a pipe can be read only once
+    read_ca = None if piped else partial(read_authority, paths, found["context"], found["server"])
+    tls = ClusterTls(found["ca"], f"kubeconfig {paths}: `certificate-authority`", read_ca, insecure=found["insecure"])
+    if found["certificate"]:
+        tls.present(found["certificate"], found["key"])
+    return tls
+
+
+def _proxy(server: Url, found: dict[str, Any], cluster: ClusterTls | None) -> Proxy | None:
     """`proxy-url` wins over the environment. As in kubectl, the cluster's TLS settings also verify an https:// proxy."""
     proxy = parse_proxy(found["proxy"], "`proxy-url`") if "proxy" in found else from_environment(server, os.environ)
     if proxy is None or proxy.url.scheme != "https":
@@ -90,6 +117,8 @@ def _proxy(server: Url, found: dict[str, Any]) -> Proxy | None:
     tls = client_context(insecure=found.get("insecure", False))
     if found["ca"]:
         trust(tls, found["ca"])
+    if cluster is not None:
+        cluster.proxy = tls
     return replace(proxy, tls=tls)
 
 

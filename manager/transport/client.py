@@ -5,6 +5,7 @@
 - `Unavailable.maybe_done` is true for every write that was sent and did not get a complete response.
 - A timeout covers the wait for a connection, connecting and the response. For a write, it starts again when the write is sent.
 - A write is sent only if the `Gate` is open, and is cut off when the gate closes.
+- After the client certificate changes, no connection is reused. Streams continue: the server authenticates them only once.
 - Urgent requests have their own connections, so that they never wait behind slow writes.
 - A client belongs to the event loop on which it is first used, and is not thread-safe.
 - A response that is neither chunked nor has a Content-Length counts as truncated: its end looks like a broken connection.
@@ -22,7 +23,8 @@ from typing import Self
 
 from apis.problems import Invalid, Problem, Unavailable
 from apis.reasons import Reason
-from manager.transport.connections import Connection, Dropped, Lines
+from manager.transport.agent import USER_AGENT
+from manager.transport.connections import Connection, Dropped, Lines, NoHeaders
 from manager.transport.dial import dial
 from manager.transport.endpoint import Endpoint, Response, header
 
@@ -63,7 +65,7 @@ class Client:
         self._spare = spare
         self._gate = gate
         self._credentials = endpoint.credentials
-        self._fixed = f"Host: {endpoint.authority}\r\nUser-Agent: copyhold\r\n"
+        self._fixed = f"Host: {endpoint.authority}\r\nUser-Agent: {USER_AGENT}\r\n"
         self._idle: list[Connection] = []
         self._all: set[Connection] = set()
         self._streams: set[Stream] = set()
@@ -125,9 +127,9 @@ class Client:
                     raise Unavailable(message, maybe_done=write) from error
                 fresh = True
                 continue
-            if response.status != 401 or renewed or not await self._renew(proof, label, deadline):
+            if response.status != 401 or renewed or not await self._may_retry(proof, connection.generation, label, deadline):
                 return response
-            fresh = renewed = True  # a new client certificate needs a new connection
+            fresh = renewed = True
 
     def stream(
         self,
@@ -137,15 +139,16 @@ class Client:
         headers: str = "",
         timeout: float = TIMEOUT,
         read_timeout: float = READ_TIMEOUT,
+        header_timeout: float | None = None,
     ) -> "Stream":
         """A GET whose answer is read line by line, as `async with client.stream(...) as stream: async for line in stream`.
 
         `timeout` bounds the time until the answer's headers are there, `read_timeout` the silence between two pieces of it; both
-        are in seconds.
+        are in seconds. With `header_timeout`, the headers have that time instead, from when the request is sent.
         """
         target = f"{self.endpoint.prefix}{path}?{query}" if query else f"{self.endpoint.prefix}{path}"
         _check(target, headers)
-        return Stream(self, path, target, headers, timeout, read_timeout)
+        return Stream(self, path, target, headers, timeout, read_timeout, header_timeout)
 
     async def close(self, grace: float = 5.0) -> None:
         """Refuse new requests, wait `grace` seconds for those under way, and close every connection."""
@@ -217,6 +220,10 @@ class Client:
             raise Unavailable(f"{label}: there are no valid credentials for {self.endpoint.authority}")
         return proof
 
+    async def _may_retry(self, refused: str, generation: int, label: str, deadline: float) -> bool:
+        """After a 401: whether there are other credentials. Another request may have renewed the certificate already."""
+        return generation != self.endpoint.generation or await self._renew(refused, label, deadline)
+
     async def _renew(self, refused: str | None, label: str, deadline: float) -> bool:
         try:
             async with asyncio.timeout_at(deadline):
@@ -236,7 +243,7 @@ class Client:
             now = loop.time()
             while self._idle:
                 connection = self._idle.pop()
-                if connection.alive and now - connection.idle_since < IDLE:
+                if self._usable(connection) and now - connection.idle_since < IDLE:
                     return connection
                 connection.abort()
             if self._slots < self._limit:
@@ -245,9 +252,12 @@ class Client:
             waited = await self._wait(loop, label, deadline)
             if waited is None:
                 return await self._open(loop, label, deadline)
-            if waited.alive and not fresh:
+            if self._usable(waited) and not fresh:
                 return waited
             waited.abort()
+
+    def _usable(self, connection: Connection) -> bool:
+        return connection.alive and connection.generation == self.endpoint.generation
 
     async def _wait(self, loop: asyncio.AbstractEventLoop, label: str, deadline: float) -> Connection | None:
         """The next connection that comes free, or None for the right to open one."""
@@ -279,7 +289,7 @@ class Client:
 
     async def _open(self, loop: asyncio.AbstractEventLoop, label: str, deadline: float) -> Connection:
         """Open a connection in a place that the caller has counted. Once made, the connection gives the place back itself."""
-        connection = Connection(self, loop)
+        connection = Connection(self, loop, self.endpoint.generation)
         try:
             await dial(self.endpoint, connection, label, deadline)
         except BaseException:
@@ -299,7 +309,7 @@ class Client:
 
     def free(self, connection: Connection) -> None:
         """A connection came back whole: to the next in line, or to rest."""
-        if self._closing or not connection.alive:
+        if self._closing or not self._usable(connection):
             connection.abort()
             return
         while self._waiters:
@@ -345,13 +355,23 @@ class Stream:
     Raises Unavailable when the connection is cut or silent; the beginning of a line that was cut is never given out.
     """
 
-    def __init__(self, client: Client, path: str, target: str, headers: str, timeout: float, read_timeout: float) -> None:
+    def __init__(
+        self,
+        client: Client,
+        path: str,
+        target: str,
+        headers: str,
+        timeout: float,
+        read_timeout: float,
+        header_timeout: float | None = None,
+    ) -> None:
         self._client = client
         self._label = f"GET {path}"
         self._target = target
         self._headers = headers
         self._timeout = timeout
         self._read_timeout = read_timeout
+        self._header_timeout = header_timeout
         self._wire: Lines | None = None
 
     @property
@@ -375,8 +395,9 @@ class Stream:
         deadline = loop.time() + self._timeout
         client._streams.add(self)
         try:
+            generation = client.endpoint.generation
             proof = await self._send(loop, deadline)
-            if self.status == 401 and await client._renew(proof, self._label, deadline):
+            if self.status == 401 and await client._may_retry(proof, generation, self._label, deadline):
                 await self._hang_up()
                 await self._send(loop, deadline)
         except BaseException:
@@ -432,11 +453,11 @@ class Stream:
         self._wire = wire
         wire.transport.write(client._bytes("GET", self._target, self._headers, proof, None))
         try:
-            async with asyncio.timeout_at(deadline):
+            async with asyncio.timeout_at(deadline if self._header_timeout is None else loop.time() + self._header_timeout):
                 while not wire.status and wire.problem is None:
                     await wire.change()
         except TimeoutError as error:
-            raise Unavailable(f"{self._label}: no answer in time") from error
+            raise NoHeaders(f"{self._label}: no answer in time") from error
         if wire.problem is not None and not wire.status:
             raise wire.problem
         return proof

@@ -41,6 +41,10 @@ class Interrupted(Unavailable):
     """A connection was cut in the middle of a response, or a stream was silent for too long. A new connection may work."""
 
 
+class NoHeaders(Interrupted):
+    """The request for a stream was sent, and the headers of the response did not arrive in time."""
+
+
 class Connection(asyncio.Protocol):
     """One kept-alive connection: at most one request is under way on it."""
 
@@ -56,6 +60,7 @@ class Connection(asyncio.Protocol):
         "_timer",
         "_write",
         "alive",
+        "generation",
         "idle_since",
         "made",
         "sent_at",
@@ -65,7 +70,8 @@ class Connection(asyncio.Protocol):
 
     transport: asyncio.Transport
 
-    def __init__(self, pool: Pool, loop: asyncio.AbstractEventLoop) -> None:
+    def __init__(self, pool: Pool, loop: asyncio.AbstractEventLoop, generation: int = 0) -> None:
+        self.generation = generation  # of the client certificate
         self._pool = pool
         self._loop = loop
         self._parser: Any = HttpResponseParser(self)

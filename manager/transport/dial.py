@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import socket
 import ssl
+from dataclasses import replace
 from typing import cast
 
 from apis.problems import Unavailable
@@ -16,7 +17,23 @@ KEEP_ALIVE = {"TCP_KEEPIDLE": 30, "TCP_KEEPALIVE": 30, "TCP_KEEPINTVL": 10, "TCP
 
 
 async def dial(endpoint: Endpoint, protocol: asyncio.Protocol, label: str, deadline: float) -> None:
-    """Connect `protocol` before `deadline`, a time of the running loop. Raises Unavailable, with `label` as the request."""
+    """Connect `protocol` before `deadline`, a time of the running loop. Raises Unavailable, with `label` as the request.
+
+    If the server's certificate is not trusted, the CA is read again, because it may have been rotated.
+    """
+    if (renewal := endpoint.tls_renewal) is None:
+        await _dial(endpoint, protocol, label, deadline)
+        return
+    tls = renewal.context()
+    try:
+        await _dial(replace(endpoint, tls=tls), protocol, label, deadline)
+    except Unavailable as problem:
+        if not isinstance(problem.__cause__, ssl.SSLCertVerificationError) or renewal.context(reread=True) is tls:
+            raise
+        await _dial(replace(endpoint, tls=renewal.context()), protocol, label, deadline)
+
+
+async def _dial(endpoint: Endpoint, protocol: asyncio.Protocol, label: str, deadline: float) -> None:
     proxy = endpoint.proxy
     peer = endpoint.authority if proxy is None else str(proxy)
     name = (endpoint.server_name or endpoint.host) if endpoint.tls is not None else None

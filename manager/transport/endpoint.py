@@ -29,6 +29,17 @@ class Credentials(Protocol):
         ...
 
 
+class TlsRenewal(Protocol):
+    """TLS settings that change while the process runs."""
+
+    generation: int
+    """Counts the client certificates. A connection keeps the certificate with which it was opened."""
+
+    def context(self, *, reread: bool = False) -> ssl.SSLContext:
+        """The context for a new connection: the same object until a setting changes. `reread` reads the CA now."""
+        ...
+
+
 @dataclass(frozen=True, slots=True)
 class Anonymous:
     """No credentials in headers: open servers, and client certificates that never change."""
@@ -114,7 +125,8 @@ class Endpoint:
     """The address of a server, and how to connect to it.
 
     `server_name` is the name in its certificate (the host if empty). `prefix` precedes the path of each request. `namespace` is
-    the default namespace: that of the kubeconfig's context, or of the Pod. Set `proxy` with `through`.
+    the default namespace: that of the kubeconfig's context, or of the Pod. Set `proxy` with `through`. If `tls_renewal`
+    is set, `tls` is only its first context.
     """
 
     host: str
@@ -125,6 +137,12 @@ class Endpoint:
     credentials: Credentials = Anonymous()
     namespace: str = ""
     proxy: Proxy | None = None
+    tls_renewal: TlsRenewal | None = None
+
+    @property
+    def generation(self) -> int:
+        """A number that changes with the client certificate."""
+        return 0 if self.tls_renewal is None else self.tls_renewal.generation
 
     @property
     def authority(self) -> str:

@@ -9,6 +9,7 @@ from http.client import HTTPException, HTTPResponse
 from typing import Any, cast
 
 from apis.problems import Unavailable
+from manager.transport.agent import USER_AGENT
 from manager.transport.dial import dial
 from manager.transport.endpoint import Endpoint, Response
 
@@ -47,7 +48,7 @@ async def fetch(endpoint: Endpoint, target: str, label: str, *, headers: str = "
     method, length = ("GET", "") if body is None else ("POST", f"Content-Length: {len(body)}\r\n")
     host = endpoint.authority.removesuffix(":443" if endpoint.tls else ":80")
     head = (
-        f"{method} {endpoint.prefix}{target} HTTP/1.1\r\nHost: {host}\r\nUser-Agent: copyhold\r\nConnection: close\r\n"
+        f"{method} {endpoint.prefix}{target} HTTP/1.1\r\nHost: {host}\r\nUser-Agent: {USER_AGENT}\r\nConnection: close\r\n"
         f"{endpoint.credentials.header() or ''}{headers}{length}\r\n"
     )
     exchange = _Exchange(head.encode() + (body or b""))

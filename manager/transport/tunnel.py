@@ -4,6 +4,7 @@ import asyncio
 import re
 from ipaddress import ip_address
 
+from manager.transport.agent import USER_AGENT
 from manager.transport.proxy import Proxy, Url, authority
 
 MAX_RESPONSE = 1 << 16  # bytes
@@ -46,7 +47,7 @@ async def open_tunnel(proxy: Proxy, transport: asyncio.Transport, reader: asynci
 
 
 async def _http_connect(proxy: Proxy, transport: asyncio.Transport, reader: asyncio.StreamReader, server: str) -> None:
-    transport.write(f"CONNECT {server} HTTP/1.1\r\nHost: {server}\r\nUser-Agent: copyhold\r\n{proxy.login}\r\n".encode())
+    transport.write(f"CONNECT {server} HTTP/1.1\r\nHost: {server}\r\nUser-Agent: {USER_AGENT}\r\n{proxy.login}\r\n".encode())
     status = re.match(rb"HTTP/1\.\d (\d{3})", await reader.readuntil(b"\n"))
     if status is None:
         raise Refused("is not an HTTP proxy; check the scheme and the port in the proxy's URL")

@@ -41,14 +41,14 @@ def console(namespaces: tuple[str, ...], port: int, keys_namespace: str, kubecon
     """
     import asyncio
 
-    from manager.cli.common import say, until_signal
+    from manager.cli.common import say, say_warning, until_signal
     from manager.cli.console.server import serving
     from manager.cli.console.viewer import Viewer
     from manager.kube.config import load
     from manager.telemetry.log import configure
 
     async def work() -> None:
-        endpoint = await load(kubeconfig, context, allow_as=True)
+        endpoint = await load(kubeconfig, context, allow_as=True, warn=say_warning)
         viewer = Viewer(endpoint, namespaces, keys_namespace)
         async with serving({"": viewer}, click.echo, port) as guard:
             await viewer.check_connection()

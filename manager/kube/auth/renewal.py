@@ -1,19 +1,23 @@
-"""Keeps credentials current: before they expire, when their file may have changed, and after a 401."""
+"""Keeps credentials and the CA current: before they expire, when their file may have changed, and after a refusal.
+
+A file that is missing, empty or half written never replaces what was read before.
+"""
 
 import asyncio
+import logging
 import ssl
 import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from apis.problems import Invalid, Unavailable
+from apis.problems import Invalid, Problem, Unavailable
 from apis.reasons import Reason
 from manager.kube.auth.resolve import resolve
-from manager.transport.tls import present
+from manager.transport.tls import client_context, present, trust
 
 REREAD = 60.0
-"""Seconds after which a token file or a client certificate file is read again."""
+"""Seconds after which a token file, a client certificate or a CA is read again."""
 
 PACE = 10.0
 """Seconds between two renewals after a 401, so that a revoked user does not run the exec plugin for each request."""
@@ -25,6 +29,77 @@ MIN_LIFE = 1.0
 """Seconds for which new credentials are used even if they seem expired. The local clock may be wrong, so the server decides."""
 
 
+class _Failures:
+    """Logs why a renewal fails, once until it succeeds or fails differently."""
+
+    def __init__(self, kept: str) -> None:
+        self._kept = kept
+        self._last = ""
+
+    def note(self, failure: str) -> None:
+        """Record a result. An empty text is a success."""
+        if failure and failure != self._last:
+            logging.getLogger("copyhold").warning(f"keeping the previous {self._kept}: {failure}")
+        self._last = failure
+
+
+class ClusterTls:
+    """Implements `TlsRenewal`. Each change builds a new context, because OpenSSL cannot remove a CA or a key from one.
+
+    `read` returns the current CA from `source`. Raises ValueError if `authority` has no certificate.
+    """
+
+    def __init__(
+        self,
+        authority: str | None,
+        source: str,
+        read: Callable[[], str] | None,
+        *,
+        insecure: bool = False,
+        clock: Callable[[], float] = time.monotonic,
+    ) -> None:
+        self.generation = 0
+        self.proxy: ssl.SSLContext | None = None  # the context of an https:// proxy, which also trusts the cluster's CA
+        self._source = source
+        self._read = read
+        self._insecure = insecure
+        self._clock = clock
+        self._read_at = clock()
+        self._failures = _Failures("certificate authority")
+        self._build(authority, None)
+
+    def context(self, *, reread: bool = False) -> ssl.SSLContext:
+        """The context for a new connection."""
+        if self._read is not None and (reread or self._clock() - self._read_at >= REREAD):
+            self._read_at = self._clock()
+            self._failures.note(self._reread(self._read))
+        return self._context
+
+    def present(self, certificate: str | None, key: str | None) -> None:
+        """Use another client certificate, or none."""
+        self._build(self._authority, (certificate, key) if certificate and key else None)
+        self.generation += 1
+
+    def _reread(self, read: Callable[[], str]) -> str:
+        """Take the current CA, or return why that fails."""
+        try:
+            if (authority := read()) != (self._authority or ""):
+                self._build(authority, self._pair)
+                if self.proxy is not None:
+                    trust(self.proxy, authority)
+        except Problem as problem:
+            return problem.message
+        except (OSError, ValueError) as error:
+            return f"{self._source} cannot be used ({getattr(error, 'strerror', 'no PEM certificate')}); restore the cluster's CA"
+        return ""
+
+    def _build(self, authority: str | None, pair: tuple[str, str] | None) -> None:
+        context = client_context(authority, insecure=self._insecure)
+        if pair is not None:
+            present(context, *pair)
+        self._context, self._authority, self._pair = context, authority, pair
+
+
 class TokenFile:
     """A token in a file that the kubelet renews. `clock` returns monotonic seconds."""
 
@@ -33,9 +108,10 @@ class TokenFile:
         self._clock = clock
         self._read_at = float("-inf")
         self._header = ""
+        self._failures = _Failures("token")
 
     def header(self) -> str:
-        """The Authorization line. Raises Unavailable when the file cannot be read."""
+        """The Authorization line. Raises Unavailable until the file has had a token."""
         if self._clock() - self._read_at >= REREAD:
             self._read()
         return self._header
@@ -48,11 +124,15 @@ class TokenFile:
     def _read(self) -> None:
         try:
             token = self._path.read_text(errors="replace").strip()
+            why = "" if token and token.isascii() and token.isprintable() else "contains no token"
         except OSError as error:
-            if not self._header:
-                raise Unavailable(f"the token file {self._path} cannot be read: {error.strerror}") from error
-        else:
+            why = f"cannot be read ({error.strerror})"
+        failure = why and f"the token file {self._path} {why}; check the volume of the ServiceAccount token"
+        if not failure:
             self._header = _line(f"Bearer {token}")
+        elif not self._header:
+            raise Unavailable(failure)
+        self._failures.note(failure)
         self._read_at = self._clock()  # also after a failed read, because the last token may still be valid
 
 
@@ -63,7 +143,7 @@ class Kubeconfig:
         self,
         paths: str,
         context: str | None,
-        tls: ssl.SSLContext | None,
+        tls: ClusterTls | ssl.SSLContext | None,
         found: dict[str, Any],
         *,
         now: Callable[[], float] = time.time,
@@ -79,6 +159,8 @@ class Kubeconfig:
         self._expires: float | None = None
         self._renew_at: float | None = None
         self._certificate = found.get("certificate")
+        self._failures = _Failures("credentials")
+        self._refused_at = float("-inf")
         self._take(found)
 
     def header(self) -> str | None:
@@ -90,14 +172,17 @@ class Kubeconfig:
         return self._header
 
     async def renew(self, refused: str | None) -> bool:
-        """Resolve the context again, unless that was just done. True if there are new credentials to try."""
+        """Resolve the context again, unless a 401 has just caused that. True if there are new credentials to try."""
         if refused is not None:
             if refused != self._header:
                 return True
-            if self._renewal is None and self._clock() - self._taken_at < PACE:
+            if self._renewal is None and self._clock() - self._refused_at < self._pace:
                 return False
         # A request that times out must not cancel the renewal for the others.
-        return await asyncio.shield(self._start())
+        renewed = await asyncio.shield(self._start())
+        if refused is not None:
+            self._refused_at = self._clock()
+        return renewed
 
     def _start(self) -> "asyncio.Task[bool]":
         if self._renewal is None:
@@ -107,16 +192,33 @@ class Kubeconfig:
 
     async def _run(self) -> bool:
         before = self._header, self._certificate
-        found = await resolve(self._paths, self._context)
-        if found.get("server") != self._server:
-            remedy = "restart Copyhold to connect to the new server"
-            raise Unavailable(f"kubeconfig {self._paths}: context {self._context!r} now names another server; {remedy}")
+        try:
+            found = await resolve(self._paths, self._context)
+            self._check(found)
+        except Problem as problem:
+            self._failures.note(problem.message)
+            # Never Invalid: a caller would blame its own request, and would not retry it.
+            raise Unavailable(problem.message) from None
+        self._failures.note("")
         certificate = found.get("certificate")
-        if self._tls is not None and certificate and certificate != self._certificate:
-            present(self._tls, certificate, found["key"])
+        if certificate != self._certificate:
+            if isinstance(self._tls, ClusterTls):
+                self._tls.present(certificate, found["key"])
+            elif self._tls is not None and certificate:
+                present(self._tls, certificate, found["key"])
         self._certificate = certificate
         self._take(found)
         return before != (self._header, self._certificate)
+
+    def _check(self, found: dict[str, Any]) -> None:
+        """Raise Unavailable if the new credentials must not replace the current ones."""
+        context = f"kubeconfig {self._paths}: context {self._context!r}"
+        if found.get("server") != self._server:
+            raise Unavailable(f"{context} now names another server; restart Copyhold to connect to the new server")
+        if (self._header or self._certificate) and not (found.get("authorization") or found.get("certificate")):
+            raise Unavailable(f"{context} no longer has credentials; restore its user")
+        if found.get("fallback") and not self._fallback:
+            raise Unavailable(f"{context}: `tokenFile` names an empty or missing file; write the token to that file")
 
     def _done(self, renewal: "asyncio.Task[bool]") -> None:
         self._renewal = None
@@ -125,7 +227,8 @@ class Kubeconfig:
 
     def _take(self, found: dict[str, Any]) -> None:
         self._header = _line(found["authorization"]) if found.get("authorization") else ""
-        self._taken_at = self._clock()
+        self._pace = 0.0 if found.get("reread") else PACE  # reading files is cheap
+        self._fallback = bool(found.get("fallback"))
         now = self._now()
         if found.get("expires") is None:
             self._expires, self._renew_at = None, now + REREAD if found.get("reread") else None

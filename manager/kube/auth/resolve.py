@@ -19,7 +19,8 @@ _SERVER_NAME = re.compile(r"[\w:-]{1,63}(\.[\w-]{1,63})*\.?", re.ASCII)
 async def resolve(paths: str, context: str | None) -> dict[str, Any]:
     """The settings of a context, with the content of the files that it names. Runs its exec plugin or refreshes its ID token.
 
-    The keys `proxy`, `namespace`, `impersonate` and `reread` exist only if they are set. Raises Invalid, Unavailable.
+    The keys `proxy`, `namespace`, `impersonate`, `reread`, `fallback` and `warnings` exist only if they are set.
+    Raises Invalid, Unavailable.
     """
     try:
         selection = select(paths, context)
@@ -33,9 +34,29 @@ async def resolve(paths: str, context: str | None) -> dict[str, Any]:
         place = traceback.extract_tb(error.__traceback__)[-1]
         why = f"{type(error).__name__} in {os.path.basename(place.filename)}:{place.lineno}"
     else:
-        optional = {"namespace": selection.namespace, "impersonate": impersonate}
+        optional = {"namespace": selection.namespace, "impersonate": impersonate, "warnings": _warnings(selection, found)}
         return found | {"context": selection.name} | {key: value for key, value in optional.items() if value}
     raise Invalid(Reason.INVALID, f"kubeconfig {paths} has a value that cannot be used ({why}); check it with `kubectl version`")
+
+
+def read_authority(paths: str, context: str | None, server: str) -> str:
+    """The current CA of a context, or nothing if it has none. Runs no plugin. Raises Invalid."""
+    cluster = select(paths, context).cluster
+    if cluster.text("server") != server:
+        raise cluster.invalid("server", "has changed; restart Copyhold to connect to the new server")
+    return cluster.pem("certificate-authority") or ""
+
+
+def _warnings(selection: Selection, found: dict[str, Any]) -> list[str]:
+    """The unsafe settings that Copyhold accepts, unlike kubectl."""
+    cluster, url = selection.cluster, parse_url(found["server"])
+    if url is not None and url.scheme == "http":
+        problem = f"`server` starts with http://, so the credentials of {selection.user.title} are sent unencrypted"
+        return [f"{cluster}: {problem}; use https://, or remove the credentials"] if found["authorization"] else []
+    problem = (
+        f"`insecure-skip-tls-verify` overrides `{cluster.pem_field('certificate-authority')}`, so the server is not verified"
+    )
+    return [f"{cluster}: {problem}; remove `insecure-skip-tls-verify`"] if found["insecure"] and found["ca"] else []
 
 
 def _cluster(cluster: Entry) -> dict[str, Any]:
@@ -76,8 +97,10 @@ async def _credentials(selection: Selection) -> dict[str, Any]:
     elif not authorization and certificate is None and user.child("exec").values:
         source = pair = "exec"
         found |= await plugin.credentials(user, selection.cluster)
-    elif user.text("tokenFile") or user.text("client-certificate"):
+    elif user.text("tokenFile") or user.text("client-certificate") or (certificate and user.file.is_file()):
         found["reread"] = True
+    if user.text("tokenFile") and source == "token":
+        found["fallback"] = True
     if not _fits_header(found["authorization"] or ""):
         raise user.invalid(
             source, "provides a token with a line break or another character that is not allowed; correct the token"

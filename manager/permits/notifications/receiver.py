@@ -12,6 +12,7 @@ from urllib.parse import urlsplit
 from apis.meta import Manifest
 from apis.problems import Invalid
 from apis.reasons import Reason
+from manager.transport.agent import USER_AGENT
 from manager.transport.tls import client_context, trust
 from policy.permits.slack import slack_message
 
@@ -46,7 +47,7 @@ class Receiver:
         body = json.dumps(slack_message(summary) if self.format is Format.SLACK else event, separators=(",", ":")).encode()
         headers = {
             "Content-Type": "application/json",
-            "User-Agent": "copyhold",
+            "User-Agent": USER_AGENT,
             "webhook-id": transition["hash"],
             "webhook-timestamp": str(timestamp),
         }

@@ -17,6 +17,7 @@ from urllib.parse import SplitResult, quote, urljoin, urlsplit
 
 from manager.render.helm.pull.errors import InvalidChart, Unreachable
 from manager.render.helm.pull.job import PullLimits
+from manager.transport.agent import USER_AGENT
 from manager.transport.tls import client_context
 from policy.chart_addresses import Address, Network, refusal
 
@@ -105,7 +106,7 @@ class Web:
         target = quote((parts.path or "/") + (f"?{parts.query}" if parts.query else ""), safe=AS_WRITTEN)
         connection = _KINDS[scheme](host, port, self._reach, self._limits.connection)
         try:
-            connection.request("GET", target, headers={"User-Agent": "copyhold", "Accept": "*/*", **headers})
+            connection.request("GET", target, headers={"User-Agent": USER_AGENT, "Accept": "*/*", **headers})
             return _read(connection.getresponse(), host, bound)
         except ssl.SSLError as error:
             why = getattr(error, "verify_message", "") or error.reason or "TLS failed"

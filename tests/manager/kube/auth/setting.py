@@ -35,11 +35,16 @@ def _signed(pair: Pair, signer: Pair, *, ca: bool) -> Pair:
     return Pair(signed.public_bytes(serialization.Encoding.PEM).decode(), pair.key)
 
 
+def client_pair(name: str, signer: Pair) -> Pair:
+    """A client certificate for a user."""
+    return _signed(authority(name, NOW, DAY), signer, ca=False)
+
+
 _root = authority("root", NOW, DAY)
 ROOT = _signed(_root, _root, ca=True)
 INTERMEDIATE = _signed(authority("intermediate", NOW, DAY), ROOT, ca=True)
 SERVER = issue(INTERMEDIATE, "server", ["127.0.0.1", "::1", "api.example.test", "idp.example.test"], NOW, DAY)
-ALICE, BOB = (_signed(authority(name, NOW, DAY), ROOT, ca=False) for name in ("alice", "bob"))
+ALICE, BOB = (client_pair(name, ROOT) for name in ("alice", "bob"))
 OTHER = authority("other", NOW, DAY)
 
 
@@ -49,12 +54,12 @@ def encoded(text: str) -> str:
 
 
 def echo(request: Request) -> Answer:
-    """Respond with the headers that identify the client, and the name in its certificate."""
+    """Respond with the headers that identify the client, and the name in its certificate. The connection stays open."""
     headers = {name.lower(): ", ".join(request.headers.get_all(name, [])) for name in request.headers}
     seen = {name: value for name, value in headers.items() if name.startswith(("authorization", "impersonate"))}
     if certificate := getattr(request.connection, "getpeercert", dict)():
         seen["certificate"] = certificate["subject"][0][0][1]
-    return Answer(body=json.dumps(seen).encode() + b"\n", headers={"Connection": "close"})
+    return Answer(body=json.dumps(seen).encode() + b"\n", headers={"Connection": "keep-alive"})
 
 
 @dataclass(frozen=True)
@@ -79,6 +84,15 @@ class Setting:
     def config(self, user: Any = None, cluster: dict[str, Any] | None = None) -> str:
         """Write the file `config`, and return its path."""
         return self.file("config", self.document(user, cluster))
+
+    def certified(self, pair: Pair, source: str, cluster: dict[str, Any] | None = None) -> str:
+        """Write the file `config` for a user whose certificate comes from `files`, `data` or a `plugin`."""
+        users = {
+            "files": {"client-certificate": self.file("tls.crt", pair.certificate), "client-key": self.file("tls.key", pair.key)},
+            "data": {"client-certificate-data": encoded(pair.certificate), "client-key-data": encoded(pair.key)},
+            "plugin": self.plugin({"clientCertificateData": pair.certificate, "clientKeyData": pair.key}),
+        }
+        return self.config(users[source], cluster)
 
     def file(self, name: str, content: str | dict[str, Any]) -> str:
         """Write a file, and return its path."""

@@ -181,7 +181,7 @@ async def test_a_renewal_never_takes_the_credentials_of_another_cluster(setting:
 
 
 async def test_a_rotated_certificate_of_a_plugin_is_presented(setting: Setting) -> None:
-    """New connections use it."""
+    """The connection that presented the old certificate is not used again."""
     client = Client(await load(setting.config(setting.plugin(PAIR))))
     try:
         assert b"alice" in (await client.request("GET", "/")).body
