@@ -8,6 +8,7 @@ from typing import Any
 
 import yaml
 
+from tests.support.tether import tethered
 from tests.support.timeouts import scaled
 
 Manifest = dict[str, Any]
@@ -32,7 +33,7 @@ class Helm:
         reach = {"KUBECONFIG": str(self.kubeconfig or self.folder / "absent")}
         environment = {"PATH": os.environ["PATH"], "HOME": str(self.folder), **places, **reach}
         return subprocess.run(
-            [str(self.program), *words], env=environment, capture_output=True, text=True, timeout=SECONDS, check=False
+            tethered(str(self.program), *words), env=environment, capture_output=True, text=True, timeout=SECONDS, check=False
         )
 
     def said(self, *words: str) -> str:

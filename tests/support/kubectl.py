@@ -7,6 +7,7 @@ import subprocess
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from tests.support.tether import tethered
 from tests.support.timeouts import scaled
 
 SECONDS = scaled(60)
@@ -39,7 +40,7 @@ class Kubectl:
         """Run one command line (without the word kubectl); `{ns}` and such are filled in, and taken out of the output again."""
         line = [_filled(word, self.words) for word in shlex.split(command)]
         done = subprocess.run(
-            [str(self.program), f"--kubeconfig={self.kubeconfig}", f"--cache-dir={self.folder / 'cache'}", *line],
+            tethered(str(self.program), f"--kubeconfig={self.kubeconfig}", f"--cache-dir={self.folder / 'cache'}", *line),
             capture_output=True,
             text=True,
             cwd=self.folder,
