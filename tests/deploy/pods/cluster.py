@@ -54,16 +54,24 @@ class Cluster:
         self.wait_for_rollout()
 
     def wait_for_rollout(self) -> None:
-        """Wait until the old Pods are deleted, and the Service leads to all new ones."""
-        self.kubectl(f"rollout status deployment/copyhold --namespace {NAMESPACE}")
+        """Wait until the old Pods are deleted, and the Service leads to all new ones. A crash fails at once."""
         service = self.api.get(ref("v1", "Service", "copyhold-admission", NAMESPACE)).expect(200).body
 
         def settled() -> bool:
+            deployment = self.api.get(ref("apps/v1", "Deployment", "copyhold", NAMESPACE)).expect(200).body
+            status = deployment["status"]
+            assert status["observedGeneration"] == deployment["metadata"]["generation"]
+            assert status["replicas"] == status["updatedReplicas"] == status["readyReplicas"] == deployment["spec"]["replicas"]
             pods = self.api.list("v1", "Pod", NAMESPACE, labelSelector="app.kubernetes.io/component=manager").body["items"]
             assert not any("deletionTimestamp" in pod["metadata"] for pod in pods)
             return {pod["status"]["podIP"] for pod in pods} == dict(self.services.routes[service["spec"]["clusterIP"]]).keys()
 
-        eventually(settled)
+        eventually(lambda: any(self.exit_codes()) or settled(), timeout=60)
+        assert not any(self.exit_codes()), "a container has failed: see the Pod logs"
+
+    def exit_codes(self) -> list[int]:
+        """The exit codes of all containers that have ended."""
+        return [code for pod in list(self.kubelet.pods.values()) for code in pod.exit_codes]
 
 
 @contextmanager

@@ -35,11 +35,6 @@ def contents(api: Api) -> list[Manifest]:
     return [each | {"metadata": each["metadata"]["uid"], "status": each.get("status", {}).get("active")} for each in objects]
 
 
-def exit_codes(cluster: Cluster) -> list[int]:
-    """The exit codes of all containers that have ended."""
-    return [code for pod in cluster.kubelet.pods.values() for code in pod.exit_codes]
-
-
 def test_install(cluster: Cluster) -> None:
     """With only the chart's permissions, the Pods distribute and protect objects, and grant and revoke access."""
     cluster.install()
@@ -47,7 +42,7 @@ def test_install(cluster: Cluster) -> None:
     assert "copyhold" in cluster.api.as_user("alice").delete(TARGETS[1]).expect(403).message
     assert_distributes(cluster.api, "solar-prod")
     assert_revokes(cluster)
-    assert exit_codes(cluster) == []
+    assert cluster.exit_codes() == []
 
 
 def test_upgrade_and_rollback(
@@ -71,7 +66,7 @@ def test_upgrade_and_rollback(
         assert phase(api) == "Active"
         cluster.copyhold("permit", "verify", "debug", "--namespace", HOME)
     assert_revokes(cluster)
-    assert exit_codes(cluster) == [0] * 4
+    assert cluster.exit_codes() == [0] * 4
 
 
 def test_rolling_restart(cluster: Cluster) -> None:
@@ -88,7 +83,7 @@ def test_rolling_restart(cluster: Cluster) -> None:
     assert [reply.message for reply in replies if reply.status != 201] == []
     # The webhook sets the requester.
     assert {reply.body["spec"]["requester"]["name"] for reply in replies} == {"alice"}
-    assert exit_codes(cluster) == [0, 0]
+    assert cluster.exit_codes() == [0, 0]
 
 
 def test_etcd_restore(cluster: Cluster, tmp_path: Path) -> None:
@@ -110,4 +105,4 @@ def test_etcd_restore(cluster: Cluster, tmp_path: Path) -> None:
     eventually(lambda: api.as_user("alice").create(permit("another"), dryRun="All").expect(201))
     assert_revokes(cluster)
     assert_distributes(api, "solar-prod")
-    assert exit_codes(cluster) == []
+    assert cluster.exit_codes() == []
