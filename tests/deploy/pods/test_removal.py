@@ -5,7 +5,7 @@ from collections.abc import Callable
 import pytest
 
 from tests.deploy.pods.cluster import NAMESPACE, Cluster
-from tests.deploy.pods.workload import BINDING, HOME, PARENTS, RBAC, TARGETS, exists, phase, populate
+from tests.deploy.pods.workload import BINDING, HOME, PARENTS, RBAC, TARGETS, VERSION, exists, phase, populate
 from tests.support.api import eventually, ref
 from tests.support.helm import CHART
 
@@ -25,6 +25,22 @@ def wait_for_no_pods(cluster: Cluster) -> None:
     eventually(lambda: not cluster.api.list("v1", "Pod").expect(200).body["items"])
 
 
+def delete_crds(cluster: Cluster) -> None:
+    """Delete the CRDs, and wait for that. A failure shows the conditions of those that remain."""
+    # The API server can stall for minutes if it deletes the CRD of a kind whose storage no request has initialized.
+    for path in DEPLOY.glob("crds/*.yaml"):
+        eventually(lambda path=path: cluster.api.request("GET", f"/apis/{VERSION}/{path.stem.partition('_')[2]}").expect(200))
+    cluster.kubectl(f"delete -f {DEPLOY}/crds --wait=false")
+
+    def deleted() -> bool:
+        crds = cluster.api.list("apiextensions.k8s.io/v1", "CustomResourceDefinition").expect(200).body["items"]
+        left = "; ".join(f"{crd['metadata']['name']}: {crd['status']['conditions']}" for crd in crds)
+        assert not left, left
+        return True
+
+    eventually(deleted)
+
+
 def helm_keep(cluster: Cluster) -> None:
     """By default, `helm uninstall` ends the permit, and keeps parents and targets. The targets also outlive the CRDs."""
     install(cluster)
@@ -32,7 +48,7 @@ def helm_keep(cluster: Cluster) -> None:
     assert not exists(cluster.api, BINDING)
     wait_for_no_pods(cluster)
     assert all(exists(cluster.api, each) for each in (*PARENTS, *TARGETS))
-    cluster.kubectl(f"delete -f {DEPLOY}/crds")
+    delete_crds(cluster)
     assert all(exists(cluster.api, each) for each in TARGETS)
 
 
@@ -50,7 +66,7 @@ def helm_remove(cluster: Cluster) -> None:
     install(cluster, "uninstall.targets=remove")
     cluster.helm("uninstall")
     assert not any(exists(cluster.api, each) for each in (*PARENTS, *TARGETS, BINDING))
-    cluster.kubectl(f"delete -f {DEPLOY}/crds")
+    delete_crds(cluster)
     wait_for_no_pods(cluster)
 
 
@@ -83,7 +99,7 @@ def gitops_prune(cluster: Cluster) -> None:
 def only_crds(cluster: Cluster) -> None:
     """The controller keeps running."""
     install(cluster)
-    cluster.kubectl(f"delete -f {DEPLOY}/crds")
+    delete_crds(cluster)
 
 
 def only_namespace(cluster: Cluster) -> None:
