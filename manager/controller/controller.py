@@ -25,6 +25,7 @@ from manager.controller.triggers import Listeners, Triggers
 from manager.election.elector import Elector
 from manager.kube.interfaces import Cluster
 from manager.pacing import paced
+from manager.progress import Progress, ended
 from manager.reconcile.apply import patch_finalizer, retry_delay
 from manager.reconcile.context import Clock, Observer, ReconcileContext, Reconciler, Result
 from manager.reconcile.finalize import prune_unguarded
@@ -145,6 +146,7 @@ class Controller:
         )
         self._tasks: list[asyncio.Task[None]] = []
         self._replaced: set[asyncio.Task[Any] | None] = set()  # workers that end after their current reconcile
+        self._progress = Progress()
         self._draining: dict[int, Callable[[str], bool]] = {}
         self._halts: Counter[str] = Counter()  # consecutive reconciles that ended before the status was written
 
@@ -184,6 +186,14 @@ class Controller:
         for uid in filter(belongs, self.cache.parents):
             self.queue.add(uid)  # for the standby
 
+    def ended(self) -> list[str]:
+        """One line for each worker, background task or watch that has ended."""
+        return ended(self._tasks) + self.informers.ended()
+
+    def stuck(self) -> list[str]:
+        """One line for each reconcile that makes no progress."""
+        return [f"the reconcile of the parent with the UID {uid} is stuck" for uid in self._progress.stuck()]
+
     async def idle(self) -> None:
         """Wait until the queue is empty. Delayed requeues may remain."""
         await self.queue.still()
@@ -204,9 +214,10 @@ class Controller:
         while worker not in self._replaced:
             uid, work = await self.queue.take(line)
             try:
-                with self.elector.writing(uid):
-                    await self._attempt(uid, work)
-                await self._stand_by(uid)
+                with self._progress.of(uid):
+                    with self.elector.writing(uid):
+                        await self._attempt(uid, work)
+                    await self._stand_by(uid)
             except Exception:
                 log.exception("reconcile failed with an internal error", parent=self._name(uid))
                 self.queue.later(uid, None, FAILURE_DELAY)

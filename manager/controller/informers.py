@@ -9,13 +9,14 @@
 | targets with the label copyhold.dev/managed, by kind | metadata | the unit of a target that differs from its record |
 | sources, by query | metadata | the units that read them |
 | a limited number of unmanaged objects | metadata | the unit that waits for the object |
-| CRDs; Copyhold's admission policies | metadata | the parents that wait for a kind; the repair of the policies |
+| CRDs; Copyhold's admission policies | metadata | the parents that use or wait for a kind; the repair of the policies |
 """
 
 import asyncio
+from collections import Counter
 from collections.abc import Awaitable, Callable, Hashable, Iterable, Mapping
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import islice
 from math import inf
@@ -26,7 +27,7 @@ import structlog
 from apis.copyhold.tenant import KIND as TENANT
 from apis.intent import Family
 from apis.kind import EVERY, NATIVE, Kind, kinds, parents
-from apis.meta import MANAGED, Key, older
+from apis.meta import MANAGED, Key, older, split_api_version
 from apis.problems import Gone, Problem
 from manager.controller.cache import Cache
 from manager.controller.handlers import EventHandlers, relevant_fields, resource_of, without_managed_fields
@@ -36,9 +37,11 @@ from manager.kube.discovery import REFRESH_INTERVAL
 from manager.kube.interfaces import Cluster, Event, Listing, Resource
 from manager.kube.resources import CAPSULE_TENANTS, CRDS, NAMESPACES
 from manager.kube.watch import Outage, Replace, WatchState, follow, places_of
+from manager.progress import ended
 from manager.reconcile.context import Wait
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.sources import Source
+from policy.kube.history import in_etcd
 from policy.tenancy import CAPSULE_CRD, TenantSource, terminating, why_unknown
 
 log = structlog.get_logger("copyhold")
@@ -71,7 +74,7 @@ BINDINGS = Resource(
 
 @dataclass(slots=True)
 class Informer:
-    """One running watch. `synced` is set after the first list, or when that list is refused."""
+    """One running watch. `synced` is set after the first list, or when that list is refused and the watch is not `core`."""
 
     task: "asyncio.Task[None]"
     again: asyncio.Event
@@ -83,6 +86,7 @@ class Informer:
     problem: Problem | None = None  # the last failure
     distrust: asyncio.TimerHandle | None = None
     changed: float = -inf  # when it last delivered an object
+    plural: str = ""
 
 
 class Informers:
@@ -111,12 +115,16 @@ class Informers:
         self._keep_policies = keep_policies
         self._interrupted = interrupted
         self._streams: dict[Hashable, Informer] = {}
+        self._unconfirmed: set[str] = set()
+        self.on_rewound: Callable[[str], None] = lambda _plural: None  # called if a list shows that etcd was restored
         self._waits: dict[str, set[Wait]] = {}
         self._namespaces: set[str] = set()
         self._tenants: set[str] = set()
         self._tenancy_before = cache.tenancy
         self._settling: asyncio.TimerHandle | None = None
         self._rediscovering: asyncio.TimerHandle | None = None
+        self._generations: dict[str, int] = {}  # of the CRDs
+        self._edits: dict[str, asyncio.TimerHandle] = {}
         self._keeping: asyncio.Task[None] | None = None
         self._unkept = self._started = False
         self._capsule = cache.tenant_source is TenantSource.CAPSULE
@@ -143,7 +151,8 @@ class Informers:
 
     async def stop(self) -> None:
         """End all watches."""
-        for timer in (self._settling, self._rediscovering, *(stream.distrust for stream in self._streams.values())):
+        distrusts = (stream.distrust for stream in self._streams.values())
+        for timer in (self._settling, self._rediscovering, *self._edits.values(), *distrusts):
             if timer is not None:
                 timer.cancel()
         tasks = [stream.task for stream in self._streams.values()] + ([self._keeping] if self._keeping else [])
@@ -155,12 +164,26 @@ class Informers:
     @property
     def open(self) -> int:
         """The number of running watches that are not down."""
-        return sum(not stream.down for stream in self._streams.values())
+        return sum(not stream.down for stream in tuple(self._streams.values()))
 
     def refused(self, resource: Resource) -> bool:
         """Whether the controller may not watch this kind. Its targets are then compared only at the resync."""
         stream = self._streams.get(("target", resource.group, resource.kind))
-        return stream is not None and stream.refused
+        return stream is not None and stream.refused and stream.down
+
+    def unconfirmed(self) -> list[str]:
+        """The core watches that were interrupted, and have not compared the cache with a list since."""
+        return sorted(self._unconfirmed)
+
+    def down(self) -> Counter[tuple[str, str]]:
+        """The number of failing watches, by resource and cause."""
+        now = monotonic()
+        failing = (stream for stream in tuple(self._streams.values()) if stream.outage.seconds(now))
+        return Counter((one.plural, WatchState.FORBIDDEN if one.refused else WatchState.UNAVAILABLE) for one in failing)
+
+    def ended(self) -> list[str]:
+        """One line for each watch whose task has ended."""
+        return ended(stream.task for stream in tuple(self._streams.values()))
 
     def hurry(self) -> None:
         """The API server responds again: end the back-off of all failed watches."""
@@ -174,7 +197,7 @@ class Informers:
             return [NOT_STARTED]
         return [
             f"{name}: {stream.problem}" if stream.problem else name
-            for name, stream in self._streams.items()
+            for name, stream in tuple(self._streams.items())
             if isinstance(name, str) and not stream.synced.is_set()
         ]
 
@@ -244,10 +267,17 @@ class Informers:
                 stream.distrust.cancel()
             if state is WatchState.UNAVAILABLE and lost is not None:
                 stream.distrust = asyncio.get_running_loop().call_later(DISTRUST_DELAY - stream.outage.seconds(monotonic()), lost)
-            if state is not WatchState.UNAVAILABLE:
-                stream.synced.set()
-            else:
+            if state is WatchState.UNAVAILABLE:
                 failed()
+            elif not (core and state is WatchState.FORBIDDEN):  # an empty cache would prune targets
+                stream.synced.set()
+
+        def on_rewound() -> None:
+            if core or resource == CAPSULE_TENANTS or in_etcd(resource.group):
+                self.on_rewound(resource.plural)
+
+        def on_confirmed(confirmed: bool) -> None:
+            (self._unconfirmed.discard if confirmed else self._unconfirmed.add)(str(name))
 
         coroutine = follow(
             self._cluster,
@@ -264,9 +294,12 @@ class Informers:
             paged=True,
             atomic=atomic,
             on_error=on_error,
+            any_version=metadata and not optional,  # the metadata is the same in every version
+            on_rewound=on_rewound,
+            on_confirmed=on_confirmed if core else None,
         )
         task: asyncio.Task[None] = asyncio.create_task(coroutine, name=f"watch {resource.plural}")
-        stream = Informer(task, again, core=core)
+        stream = Informer(task, again, core=core, plural=resource.plural)
         self._streams[name] = stream
         return stream
 
@@ -360,9 +393,12 @@ class Informers:
         return [self._target(resource) for resource in resources]
 
     def _target(self, resource: Resource) -> Informer:
-        group, kind = resource.group, resource.kind
+        group, kind, reported = resource.group, resource.kind, False
 
         def handle(event: Event) -> None:
+            nonlocal resource
+            if (api_version := event.object["apiVersion"]) != resource.api_version:
+                resource = replace(resource, version=split_api_version(api_version)[1])
             metadata = event.object["metadata"]
             key = Key(group, kind, metadata.get("namespace", ""), metadata["name"])
             self._triggers.target_changed(resource, key, event)
@@ -375,10 +411,16 @@ class Informers:
                 self._triggers.target(key, before, after)
 
         def seen() -> None:
+            nonlocal reported
             self._index.mark_synced(group, kind)
             self._triggers.kind_seen(group, kind)
+            if reported:  # the parents remove the condition WatchForbidden
+                self._triggers.kind_unseen(group, kind)
+            reported = False
 
         def lost() -> None:
+            nonlocal reported
+            reported = reported or self.refused(resource)
             self._index.mark_synced(group, kind, synced=False)
             self._triggers.kind_unseen(group, kind)
 
@@ -474,6 +516,23 @@ class Informers:
         if self._rediscovering is not None:
             self._rediscovering.cancel()
         self._rediscovering = asyncio.get_running_loop().call_later(REFRESH_INTERVAL, self._triggers.kinds_changed)
+        self._note_edit(event)
+
+    def _note_edit(self, event: Event) -> None:
+        """Report an edited CRD once the cached discovery has expired. The watch may use another version than a parent does."""
+        name, generation = event.object["metadata"]["name"], event.object["metadata"].get("generation", 0)
+
+        def report() -> None:
+            del self._edits[name]
+            self._cluster.doubt()
+            self._triggers.kind_edited(name)
+
+        if self._generations.pop(name, generation) != generation:
+            if name in self._edits:
+                self._edits[name].cancel()
+            self._edits[name] = asyncio.get_running_loop().call_later(REFRESH_INTERVAL + 1, report)
+        if event.type != "DELETED":
+            self._generations[name] = generation
 
     def repair_policies(self, _event: Event | None = None) -> None:
         """Compare the admission policies with the wanted ones in the background, if this replica is responsible for them."""

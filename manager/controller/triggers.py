@@ -223,7 +223,7 @@ class Triggers:
                     self.compare(state, key, self.index.live(key))
 
     def kind_unseen(self, group: str, kind: str) -> None:
-        """A kind cannot be watched: queue one unit of each affected parent, so that its status reports this."""
+        """The watch of a kind has failed or recovered: queue one unit of each affected parent, to update its status."""
         for uid, state in self.states.items():
             if _has_kind(state, group, kind):
                 unit = next(record.unit for key, record in state.records.items() if (key.group, key.kind) == (group, kind))
@@ -235,6 +235,15 @@ class Triggers:
             unserved = any(each.unserved for each in state.last_plan.instances.values())
             if unserved or any(each.problem.reason == Reason.KIND_UNKNOWN for each in state.last_plan.all_problems()):
                 self.queue.add(uid)
+
+    def kind_edited(self, crd: str) -> None:
+        """The spec of a CRD changed: queue the parents with such targets or sources, whose version may no longer be served."""
+        for uid, state in self.states.items():
+            if any(f"{each.resource}.{each.group}" == crd for each in state.records.counts):
+                self.queue.add(uid)
+        for source in self.sources:
+            if f"{source.resource.plural}.{source.resource.group}" == crd:
+                self.source_seen(source)
 
     # Sources.
 

@@ -181,6 +181,9 @@ class Discovery:
             return found
         if group in known.stale:
             raise Unavailable(f"{name}: the server of API group {group!r} does not answer")
+        if written and (versions := known.versions(group, written[1])):
+            others = " or ".join(f"`apiVersion: {each.api_version}`" for each in versions)
+            raise Blocked(Reason.KIND_UNKNOWN, f"{name}: the server does not serve this version of the kind; use {others}")
         served = [(each.api_version, each.kind) for versions in known.kinds.values() for each in versions]
         remedy = (written and did_you_mean_kind(*written, served)) or "install its CustomResourceDefinition or correct the name"
         raise Blocked(Reason.KIND_UNKNOWN, f"{name}: the server has no such kind; {remedy}")

@@ -5,6 +5,7 @@ object no longer matches the selector.
 
 Every failure is retried. An established watch that ends, is cut or stays silent has not failed: servers need not send bookmarks,
 and load balancers close idle connections. It is opened again at once, from the last resourceVersion.
+A watch that keeps failing lists again.
 
 After a gap, a new list is compared with the known objects. Several changes to an object become one event, and an object that
 existed only during the gap produces none. A missing object is reported as DELETED, with only its apiVersion, kind, name,
@@ -14,17 +15,19 @@ namespace and last known uid and resourceVersion.
 import asyncio
 import random
 import time
-from collections.abc import AsyncGenerator, Awaitable, Callable, Container
-from contextlib import aclosing
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Container
+from contextlib import aclosing, suppress
 from dataclasses import dataclass
 from enum import StrEnum
+from functools import partial
 from typing import Any, NoReturn
 
-from apis.meta import Manifest
+from apis.meta import Manifest, older
 from apis.problems import Expired, Forbidden, Gone, Problem, Unavailable
 from manager.kube.interfaces import Cluster, Event, Listing, Pager, Resource
 from manager.pacing import paced
 from manager.transport.connections import Interrupted
+from policy.kube.history import continues, mark_of, marks_of, place_of, rewound
 
 FIRST, LAST = 0.5, 10.0
 """Seconds between the first two attempts, and at most, after failures: doubled each time, then taken by half to whole."""
@@ -38,6 +41,12 @@ NOT_INSTALLED = 300.0
 
 SHORT = 1.0
 """A watch that ends in fewer seconds than this counts as a failure, so that a server that ends each at once is not hammered."""
+
+RESUMES = 3
+"""Failed watch requests after which the collection is listed again, unless one of them has delivered a change."""
+
+OVERDUE = 10.0
+"""Seconds in which a watch must deliver a change that a list has already shown."""
 
 BURST = 0.02
 """Seconds for which buffered events are handled before other tasks get a turn."""
@@ -90,7 +99,7 @@ class _Delivered(Listing):
 
 def places_of(listing: Listing) -> Container[str]:
     """The `<namespace>/<name>` of each object in a list that `on_list` has received."""
-    return listing.places if isinstance(listing, _Delivered) else set(map(_place, listing.items))
+    return listing.places if isinstance(listing, _Delivered) else set(map(place_of, listing.items))
 
 
 Handler = Callable[[Replace | Event], None]
@@ -117,6 +126,9 @@ async def follow(
     paged: bool = False,
     atomic: bool = False,
     on_error: Callable[[Exception], None] | None = None,
+    any_version: bool = False,
+    on_rewound: Callable[[], None] = lambda: None,
+    on_confirmed: Callable[[bool], None] | None = None,
     clock: Callable[[], float] = time.monotonic,
     sleep: Callable[[float], Awaitable[None]] = asyncio.sleep,
     jitter: Callable[[], float] = random.random,
@@ -129,16 +141,28 @@ async def follow(
     `start` replaces the first list, so that no change after its resourceVersion is missed.
     Setting `again` cuts any pause short; it is cleared when it was seen. An `optional` kind that is not served is retried rarely.
     An unexpected exception ends `follow`. With `on_error`, it is passed to that function and retried like a problem.
+    With `any_version`, it continues in another version of the kind if the server stops serving this one.
+    `on_rewound` is called before a list is delivered that contradicts the earlier events, as after a restore of etcd.
+    With `on_confirmed`, the known objects are compared with a list before each new watch request, because the server accepts a
+    resourceVersion from before a restore. That function receives False when a watch ends, and True after the comparison.
     `clock` gives seconds, `jitter` a number from 0 to 1. Problems go to `on_state`, they are not raised.
     """
-    view = _View(resource, handler, on_list)
+    view = _View(resource, handler, on_list, on_rewound)
     told = _Told(on_state)
-    pauses = _Pauses(again or asyncio.Event(), sleep, jitter, optional)
+    pauses = _Pauses(again or asyncio.Event(), sleep, jitter, optional, FORBIDDEN if on_confirmed is None else LAST)
+    confirm = on_confirmed or (lambda _confirmed: None)
     since = None if start is None else view.replace(start)
-    failures = 0
+    failures = resumes = 0
+    missed = ""  # a resourceVersion after which a list has shown a change that no watch has delivered
     while True:
-        attempt = _Attempt(told, clock)
+        attempt, resource = _Attempt(told, clock), view.resource
+        watch = partial(cluster.watch, resource, namespace, labels=labels, fields=fields)
         try:
+            if on_confirmed is not None and view.version:
+                since, newer = await view.compare(_metadata_pages(cluster, resource, namespace, labels, fields))
+                missed = view.version if newer else missed
+            if since is None:
+                resumes = 0
             if since is None and paged and not (atomic and view.known) and isinstance(cluster, Pager):
                 since = await view.turn(cluster.pages(resource, namespace, labels=labels, fields=fields, metadata=metadata))
             if since is None:
@@ -146,19 +170,22 @@ async def follow(
                 since = view.replace(await cluster.list(resource, namespace, labels=labels, fields=fields, metadata=metadata))
             if told.last is None:  # after a failure, only an accepted watch request counts
                 told.state(WatchState.SYNCED, None)
+            if missed:
+                await _expect_event(watch(since=missed, metadata=True, accepted=lambda: None), resource)
+                missed = ""
+            confirm(True)
             began = rested = clock()
-            events = cluster.watch(
-                resource, namespace, labels=labels, fields=fields, since=since, metadata=metadata, accepted=attempt.accept
-            )
+            events = watch(since=since, metadata=metadata, accepted=attempt.accept)
             try:
                 async for event in events:
                     told.state(WatchState.SYNCED, None)
-                    failures = 0
+                    failures, resumes = 0, resumes if event.type == "BOOKMARK" else 0
                     since = view.event(event) or since
                     if clock() - rested > BURST:
                         await asyncio.sleep(0)
                         rested = clock()
             finally:
+                confirm(False)
                 if attempt.established:
                     failures = 0
                 if isinstance(events, AsyncGenerator):
@@ -168,6 +195,7 @@ async def follow(
                 told.state(WatchState.UNAVAILABLE, Unavailable(f"watch {resource.plural}: the server ends every watch at once"))
             if failures:
                 await pauses.back_off(failures)
+            resumes = 0
         except Expired:
             # The first time at once: versions expire in the ordinary course of things.
             since = None
@@ -179,9 +207,16 @@ async def follow(
                 continue
             failures += 1
             told.state(_state(problem), problem)
-            await pauses.after(problem, failures)
-            if isinstance(problem, Gone):
+            throttled = isinstance(problem, Unavailable) and problem.retry_after is not None and attempt.accepted is None
+            resumes += not throttled  # a list would add to the load
+            if isinstance(problem, Gone) or resumes >= RESUMES:
                 since = None
+            if isinstance(problem, Gone):
+                confirm(True)  # a kind that is not served has no objects to compare
+                missed = ""
+                view.resource = await _served(cluster, resource) if any_version else resource
+            if view.resource.version == resource.version:
+                await pauses.after(problem, failures)
         except Exception as error:
             if on_error is None:
                 raise
@@ -189,6 +224,38 @@ async def follow(
             since, failures = None, failures + 1
             told.state(WatchState.UNAVAILABLE, Unavailable(f"watch {resource.plural}: internal error ({type(error).__name__})"))
             await pauses.back_off(failures)
+
+
+async def _served(cluster: Cluster, resource: Resource) -> Resource:
+    """The kind in a version that is served, if there is one."""
+    with suppress(Problem):  # the watch has reported that the kind is not served, and asks again after its pause
+        return await cluster.any_version(resource.group, resource.kind)
+    return resource
+
+
+async def _metadata_pages(
+    cluster: Cluster, resource: Resource, namespace: str, labels: str, fields: str
+) -> AsyncGenerator[Listing, None]:
+    if not isinstance(cluster, Pager):
+        yield await cluster.list(resource, namespace, labels=labels, fields=fields, metadata=True)
+        return
+    async with aclosing(cluster.pages(resource, namespace, labels=labels, fields=fields, metadata=True)) as pages:
+        async for page in pages:
+            yield page
+
+
+async def _expect_event(events: AsyncIterator[Event], resource: Resource) -> None:
+    """Raise Unavailable unless a watch from before a known change delivers it. That tells a stalled watch from a quiet one."""
+    try:
+        async with asyncio.timeout(OVERDUE):
+            with suppress(Expired):  # this response has also come through
+                await anext(events)
+    except (TimeoutError, StopAsyncIteration) as error:
+        remedy = "check any proxy in front of the API server; after a restore of etcd, restart the API servers"
+        raise Unavailable(f"watch {resource.plural}: it does not deliver the changes that a list shows: {remedy}") from error
+    finally:
+        if isinstance(events, AsyncGenerator):
+            await events.aclose()
 
 
 def _state(problem: Problem) -> WatchState:
@@ -238,25 +305,45 @@ class _View:
     resource: Resource
     handler: Handler
     on_list: Callable[[Listing], None]
+    on_rewound: Callable[[], None]
     known: dict[str, str] | None = None
+    version: str = ""  # the resourceVersion up to which `known` is complete
+
+    def _check(self, page: Listing) -> None:
+        if self.version and rewound(self.known or {}, self.version, page.items, page.resource_version):
+            self.on_rewound()
+
+    async def compare(self, pages: AsyncGenerator[Listing, None]) -> tuple[str | None, bool]:
+        """The resourceVersion of a list if it equals the known objects, and whether it has a newer object."""
+        known, count, version, differing = self.known or {}, 0, "", list[str]()
+        async with aclosing(pages):
+            async for page in pages:
+                self._check(page)
+                count, version = count + len(page.items), page.resource_version
+                differing += (mark_of(item) for item in page.items if known.get(place_of(item)) != mark_of(item))
+        if differing or count != len(known):
+            return None, any(older(self.version, mark.partition(" ")[2]) for mark in differing)
+        self.version = version
+        return version, False
 
     def replace(self, listing: Listing) -> str:
         """Deliver a list: whole the first time, as differences after that. Its resourceVersion."""
+        self._check(listing)
         self.on_list(listing)
         before = self.known
-        self.known = {_place(item): _mark(item) for item in listing.items}
+        self.known, self.version = marks_of(listing.items), listing.resource_version
         if before is None:
             self.handler(Replace(listing))
             return listing.resource_version
         for place, mark in before.items():
             now = self.known.get(place)
-            if now is None or _uid(now) != _uid(mark):  # the same name may be another object by now
+            if now is None or not continues(mark, now):  # it may be another object by now, or a restored one
                 self.handler(Event("DELETED", self._remains(place, mark)))
         for item in listing.items:
-            was = before.get(_place(item))
-            if was is None or _uid(was) != _uid(_mark(item)):
+            was = before.get(place_of(item))
+            if was is None or not continues(was, mark_of(item)):
                 self.handler(Event("ADDED", item))
-            elif was != _mark(item):
+            elif was != mark_of(item):
                 self.handler(Event("MODIFIED", item))
         return listing.resource_version
 
@@ -266,52 +353,44 @@ class _View:
         missing, version = dict(known), ""
         async with aclosing(pages):
             async for page in pages:
+                self._check(page)
                 version = page.resource_version
                 async for item in paced(page.items):
-                    was, mark = missing.pop(_place(item), None), _mark(item)
-                    if was is not None and _uid(was) != _uid(mark):
-                        self.event(Event("DELETED", self._remains(_place(item), was)))
+                    was, mark = missing.pop(place_of(item), None), mark_of(item)
+                    if was is not None and not continues(was, mark):
+                        self._deliver(Event("DELETED", self._remains(place_of(item), was)))
                         was = None
                     if was != mark:
-                        self.event(Event("MODIFIED" if was else "ADDED", item))
+                        self._deliver(Event("MODIFIED" if was else "ADDED", item))
                 del page  # its memory is needed for the next one
         async for place, mark in paced(missing.items()):
-            self.event(Event("DELETED", self._remains(place, mark)))
+            self._deliver(Event("DELETED", self._remains(place, mark)))
+        self.version = version
         self.on_list(_Delivered([], version, known))
         return version
 
     def event(self, event: Event) -> str:
         """Deliver an event; the resourceVersion from which a new watch goes on."""
-        item = event.object
-        version: str = (item.get("metadata") or {}).get("resourceVersion") or ""
-        if event.type == "BOOKMARK" or self.known is None:
-            return version
-        if event.type == "DELETED":
-            self.known.pop(_place(item), None)
-        else:
-            self.known[_place(item)] = _mark(item)
-        self.handler(event)
+        version: str = (event.object.get("metadata") or {}).get("resourceVersion") or ""
+        self._deliver(event)
+        self.version = version or self.version
         return version
+
+    def _deliver(self, event: Event) -> None:
+        item = event.object
+        if event.type == "BOOKMARK" or self.known is None:
+            return
+        if event.type == "DELETED":
+            self.known.pop(place_of(item), None)
+        else:
+            self.known[place_of(item)] = mark_of(item)
+        self.handler(event)
 
     def _remains(self, place: str, mark: str) -> Manifest:
         namespace, _, name = place.partition("/")
         uid, _, version = mark.partition(" ")
         metadata = {"name": name, "uid": uid, "resourceVersion": version} | ({"namespace": namespace} if namespace else {})
         return {"apiVersion": self.resource.api_version, "kind": self.resource.kind, "metadata": metadata}
-
-
-def _place(item: Manifest) -> str:
-    metadata = item["metadata"]
-    return f"{metadata.get('namespace') or ''}/{metadata['name']}"
-
-
-def _mark(item: Manifest) -> str:
-    metadata = item["metadata"]
-    return f"{metadata.get('uid') or ''} {metadata.get('resourceVersion') or ''}"
-
-
-def _uid(mark: str) -> str:
-    return mark.partition(" ")[0]
 
 
 @dataclass(slots=True)
@@ -322,6 +401,7 @@ class _Pauses:
     sleep: Callable[[float], Awaitable[None]]
     jitter: Callable[[], float]
     optional: bool
+    longest: float  # after a refusal
 
     async def after(self, problem: Problem, failures: int) -> None:
         spread = 1 + self.jitter() / 2
@@ -329,7 +409,7 @@ class _Pauses:
             case Gone() if self.optional:
                 await self._pause(NOT_INSTALLED * spread)
             case Forbidden() | Gone():
-                await self._pause(min(FORBIDDEN, 2.0 ** min(failures - 1, 16)) * spread)
+                await self._pause(min(self.longest, 2.0 ** min(failures - 1, 16)) * spread)
             case Unavailable(retry_after=float(seconds)):
                 await self._pause(min(seconds, FORBIDDEN) * spread)
             case _:

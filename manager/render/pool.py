@@ -21,6 +21,7 @@ from apis.intent import Engine, Group, Query
 from apis.meta import Manifest
 from apis.problems import Blocked, Invalid, Problem, Unavailable
 from apis.reasons import Reason
+from manager.progress import rendering
 from manager.render import wire
 from manager.render.copies import Copier, blank_copy
 from manager.render.documents import ChartJob, ChartTexts, Document, GoJob, Job, Origin, SubstitutionJob
@@ -176,7 +177,8 @@ class Renderer:
             if answer == wire.LONG:
                 self._long_renders.keep(job, wire.LONG)
                 # A runaway template must not use all of its steps once for each namespace.
-                answer = failed[-1] if len(failed) >= TRIED else await self._long(job, request([job]))
+                with rendering():
+                    answer = failed[-1] if len(failed) >= TRIED else await self._long(job, request([job]))
             if was_long and answer.get("exceeded"):
                 failed.append(answer)
             texts.append(_rendered(answer))
@@ -255,7 +257,10 @@ class Renderer:
         size = self._limits.jobs
         batches = [items[start : start + size] for start in range(0, len(items), size)]
         # return_exceptions: none is left running when another has failed.
-        results = await asyncio.gather(*(self._batch(batch, request, kin, needs) for batch in batches), return_exceptions=True)
+        with rendering():
+            results = await asyncio.gather(
+                *(self._batch(batch, request, kin, needs) for batch in batches), return_exceptions=True
+            )
         answers: list[Any] = []
         for result in results:
             if isinstance(result, BaseException):

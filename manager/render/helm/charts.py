@@ -9,6 +9,7 @@ from typing import Final
 import orjson
 
 from apis.problems import Unavailable
+from manager.progress import rendering
 from manager.render.helm import binary
 from manager.render.helm.archives import PULLS, Archive, Archives, RepositoryUnreachable
 from manager.render.helm.chart import ChartRef, Release
@@ -65,6 +66,10 @@ class Charts:
 
         Raises Blocked (no such helm here), RepositoryUnreachable (`failed to pull chart ...`), Invalid (HelmFailed).
         """
+        with rendering():
+            return await self._render(release)
+
+    async def _render(self, release: Release) -> str:
         program = await self._programs.of(release.major)
         archive = await self._archives.get(release.chart)
         known = self._results.get(_key(program, release, archive))

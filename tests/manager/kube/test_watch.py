@@ -14,6 +14,7 @@ from apis.reasons import Reason
 from manager.kube.interfaces import Event, Listing, Resource
 from manager.kube.watch import FIRST, LAST, NOT_INSTALLED, Outage, Replace, WatchState, follow, places_of
 from manager.transport.connections import Interrupted
+from policy.kube import history
 from tests.support.timeouts import scaled
 
 CONFIG_MAP = Resource("", "v1", "ConfigMap", "configmaps", namespaced=True)
@@ -396,7 +397,8 @@ async def test_little_is_kept_for_each_object() -> None:
         )
         await script.done.wait()
         # Servers of other tests allocate in the same process.
-        own = [tracemalloc.Filter(inclusive=True, filename_pattern=name) for name in (__file__, follow.__code__.co_filename)]
+        files = __file__, follow.__code__.co_filename, history.__file__
+        own = [tracemalloc.Filter(inclusive=True, filename_pattern=name) for name in files]
         kept = sum(trace.size for trace in tracemalloc.take_snapshot().filter_traces(own).traces)
     finally:
         tracemalloc.stop()
