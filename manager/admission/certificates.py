@@ -8,9 +8,10 @@ renewed after 60, so a replica that has not read the new one yet still serves a 
 import ssl
 from abc import ABC, abstractmethod
 from base64 import b64decode, b64encode
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
+from fnmatch import fnmatchcase
 from pathlib import Path
 from secrets import token_hex
 
@@ -128,6 +129,23 @@ def _pem(certificate: x509.Certificate) -> str:
     return certificate.public_bytes(serialization.Encoding.PEM).decode()
 
 
+def _certificates(text: str) -> list[x509.Certificate]:
+    try:
+        return x509.load_pem_x509_certificates(text.encode())
+    except ValueError:  # an empty or damaged bundle has no usable CA
+        return []
+
+
+def split_bundle(bundle: str) -> frozenset[str]:
+    """The certificates of a bundle, each as PEM."""
+    return frozenset(map(_pem, _certificates(bundle)))
+
+
+def _anchors(bundle: str, chain: str) -> list[x509.Certificate]:
+    """The CAs of the bundle to which the chain leads."""
+    return [ca for ca in _certificates(bundle) if any(each == ca or _signed(each, ca) for each in _certificates(chain))]
+
+
 def _new_ca(now: datetime) -> Pair:
     # A name of its own: in a bundle, whoever checks finds the right one by it.
     return authority(f"copyhold-admission-{token_hex(4)}", now, CA_LIFETIME)
@@ -148,6 +166,8 @@ class Certificates(ABC):
         self._context: ssl.SSLContext | None = None
         self._shown: tuple[str, str] = ("", "")
         self.bundle = ""
+        self.expires: datetime | None = None  # the end of the served certificate or of its CA
+        self.announce: Callable[[str], Awaitable[None]] | None = None  # awaited with a changed bundle before it is used
 
     @abstractmethod
     async def refresh(self) -> None:
@@ -170,11 +190,22 @@ class Certificates(ABC):
         front.sni_callback = choose
         return front
 
-    def _show(self, bundle: str, chain: str, key: str) -> None:
-        if (chain, key) != self._shown:
-            self._context = serving(chain, key)
-            self._shown = chain, key
-        self.bundle = bundle
+    def defects(self, host: str) -> list[str]:
+        """Why an API server that calls this host would refuse the served certificate."""
+        chain, found = self._shown[0], []
+        if not any(fnmatchcase(host, name) for leaf in _certificates(chain)[:1] for name in _hosts(leaf)):
+            found.append(f"the webhook certificate is not valid for {host}: issue it for that name")
+        if self.bundle and not _anchors(self.bundle, chain):
+            found.append("the webhook certificate is not signed by a CA in ca.crt: add its CA to that file")
+        return found
+
+    async def _show(self, bundle: str, chain: str, key: str) -> None:
+        context = self._context if (chain, key) == self._shown else serving(chain, key)
+        end = x509.load_pem_x509_certificate(chain.encode()).not_valid_after_utc
+        if self.announce is not None and bundle != self.bundle:
+            await self.announce(bundle)
+        self._context, self._shown, self.bundle = context, (chain, key), bundle
+        self.expires = min(end, max((ca.not_valid_after_utc for ca in _anchors(bundle, chain)), default=end))
 
 
 class LocalCertificates(Certificates):
@@ -189,7 +220,7 @@ class LocalCertificates(Certificates):
     async def refresh(self) -> None:
         """Renew what is due."""
         self._held = renew(self._held, self._hosts, self._now())
-        self._show(self._held.bundle, self._held.chain, self._held.key)
+        await self._show(self._held.bundle, self._held.chain, self._held.key)
 
 
 class SecretCertificates(Certificates):
@@ -213,7 +244,7 @@ class SecretCertificates(Certificates):
                     remedy = f"create namespace {self._namespace}, or name another one with --namespace"
                     raise Invalid(Reason.INVALID, f"Secret {self._namespace}/{NAME} cannot be created: {remedy}") from problem
                 continue  # another replica was first: what it wrote is as good
-            self._show(self._held.bundle, self._held.chain, self._held.key)
+            await self._show(self._held.bundle, self._held.chain, self._held.key)
             return
         raise Unavailable(f"Secret {self._namespace}/{NAME}: it keeps changing: find the other writer")
 
@@ -246,7 +277,7 @@ class FileCertificates(Certificates):
             remedy = "pass a folder with tls.crt, tls.key and ca.crt with --admission-certificate"
             raise Invalid(Reason.INVALID, f"{self._folder}: no certificate can be read ({why}): {remedy}") from error
         try:
-            self._show(bundle, chain, key)
+            await self._show(bundle, chain, key)
         except (ssl.SSLError, ValueError) as error:
             remedy = "tls.key must be the key of the first certificate in tls.crt, both as PEM and without a passphrase"
             raise Invalid(Reason.INVALID, f"{self._folder}: the certificate cannot be used: {remedy}") from error

@@ -14,6 +14,7 @@ import asyncio
 import ssl
 from collections.abc import Awaitable, Callable, Mapping
 from http import HTTPStatus
+from time import monotonic
 from typing import Protocol
 
 import orjson
@@ -41,6 +42,12 @@ ANSWER_SECONDS = 8.0
 IDLE_SECONDS = 180.0
 """Above the 90 s after which the API server's client closes by itself, so that it never sends into a connection that we close."""
 
+QUIET_SECONDS = 8.0
+"""A stopping replica that has received no review for this long assumes that the Service no longer leads to it."""
+
+DRAIN_SECONDS = 20.0
+"""The longest that a stopping replica keeps serving. It must exit within the Pod's grace period of 30 seconds."""
+
 API_VERSION = "admission.k8s.io/v1"
 KIND = "AdmissionReview"
 
@@ -60,18 +67,31 @@ class Server(Listener):
     """Answers reviews by handlers, each known by its path (`/permits`)."""
 
     def __init__(
-        self, handlers: Mapping[str, Handler], certificates: CertificateSource, *, answer_seconds: float = ANSWER_SECONDS
+        self,
+        handlers: Mapping[str, Handler],
+        certificates: CertificateSource,
+        *,
+        answer_seconds: float = ANSWER_SECONDS,
+        reviewed: Callable[[str, str], None] = lambda _path, _result: None,
     ) -> None:
         super().__init__(connections=CONNECTIONS, read=READ_SECONDS, idle=IDLE_SECONDS, body=BODY_BOUND, pipelined=EARLY)
         self._handlers = handlers
         self._certificates = certificates
         self._answer_seconds = answer_seconds
+        self._reviewed = reviewed
+        self._called = 0.0  # when the last review arrived
         self._slots = asyncio.Semaphore(MAX_CONCURRENT_REVIEWS)
 
     async def start(self, host: str, port: int) -> int:
         """Listen, and return the port (which is chosen by the system when 0 was asked for). Raises OSError when it is taken."""
         tls = self._certificates.front()
         return await self._listen(Connection, host, port, ssl=tls, ssl_handshake_timeout=READ_SECONDS, ssl_shutdown_timeout=1.0)
+
+    async def drain(self, quiet: float = QUIET_SECONDS, longest: float = DRAIN_SECONDS) -> None:
+        """Keep serving until the reviews have stopped. Connections are no longer kept alive, or they would outlast the route."""
+        self.draining, began = True, monotonic()
+        while (left := min(max(began, self._called) + quiet, began + longest) - monotonic()) > 0:  # noqa: ASYNC110 - a deadline
+            await asyncio.sleep(left)
 
     async def answer(self, received: Received) -> Answer:
         """The answer to one request."""
@@ -88,7 +108,9 @@ class Server(Listener):
         request = _request(received.body)
         if request is None:
             return plain(HTTPStatus.BAD_REQUEST, f"not an {KIND} of {API_VERSION} with a request and its uid")
+        self._called = monotonic()
         response = await self._decided(path, handler, request)
+        self._reviewed(path, _result(response))
         review = {"apiVersion": API_VERSION, "kind": KIND, "response": {**response, "uid": request["uid"]}}
         return Answer(HTTPStatus.OK, orjson.dumps(review), "application/json")
 
@@ -121,6 +143,12 @@ def _request(body: bytes) -> Manifest | None:
         return None
     request = review.get("request")
     return request if isinstance(request, dict) and isinstance(request.get("uid"), str) else None
+
+
+def _result(response: Manifest) -> str:
+    if response.get("allowed"):
+        return "allowed"
+    return "error" if (response.get("status") or {}).get("code", 0) >= HTTPStatus.INTERNAL_SERVER_ERROR else "denied"
 
 
 def _failed(code: HTTPStatus, reason: str, message: str) -> Manifest:

@@ -11,6 +11,7 @@ from apis.intent import Family
 from apis.kind import Parent
 from apis.meta import Manifest, Ref
 from apis.reasons import Reason
+from manager.progress import advanced
 from manager.reconcile.context import Observer
 from manager.reconcile.state import ParentState
 from manager.stakater.metrics import TemplateMetrics
@@ -82,6 +83,7 @@ def request_observer(metrics: Metrics) -> Callable[[str, str, int, float], None]
 
     def observe(method: str, path: str, status: int, seconds: float) -> None:
         metrics.request(method, plural_of(path), str(status or "none"), seconds)
+        advanced()
 
     return observe
 

@@ -17,6 +17,7 @@ from manager.kube.config import load
 from manager.kube.interfaces import Cluster
 from manager.telemetry.metrics import Metrics
 from manager.transport.client import Client
+from policy.election.checks import SHARD_HOLDING, Findings, failures
 from policy.election.membership import shard_of
 
 log = structlog.get_logger("copyhold")
@@ -28,11 +29,10 @@ SHARDS = 4
 class Leases:
     """The Leases of this replica; nothing at all when it is to run alone."""
 
-    def __init__(self, settings: Settings, metrics: Metrics) -> None:
+    def __init__(self, settings: Settings, metrics: Metrics, on_rewound: Callable[[str], None] = lambda _plural: None) -> None:
         self._metrics = metrics
-        self._terms = settings.terms
         self._controller: Controller | None = None
-        self._checking: asyncio.Task[None] | None = None
+        self._suspended = False
         self._elector: LeaseElector | None = None
         self.holder: Holder = NoElection()
         self.gate: Callable[[], float | None] | None = None
@@ -47,6 +47,7 @@ class Leases:
                 shards=SHARDS,
                 group=ElectionGroup.of(settings.kinds, settings.families),
                 terms=settings.terms,
+                on_rewound=on_rewound,
             )
             self.holder = ShardedElection(self._elector.fence, SHARDS, settings.terms.lease)
             self.gate = self._elector.fence.gate
@@ -74,27 +75,25 @@ class Leases:
             await self._elector.start()
             waiting = asyncio.ensure_future(self._elector.wait())
             waiting.add_done_callback(lambda _task: None if failed.done() else failed.set_result(None))
-            self._checking = asyncio.create_task(self._check_watches(controller, self._elector), name="stalled watches")
 
-    async def _check_watches(self, controller: Controller, elector: LeaseElector) -> None:
-        """Leave the shards to the other replicas while a core watch has been down for longer than a Lease lasts."""
-        suspended = False
-        while True:
-            await asyncio.sleep(min(1.0, self._terms.retry))
-            stalled = controller.informers.stalled(self._terms.lease)
-            if bool(stalled) == suspended:
-                continue
-            suspended = bool(stalled)
-            elector.suspend(suspended=suspended)
-            if suspended:
-                log.warning("watches are down: releasing all shards", watches=stalled)
-            else:
-                log.info("watches are up again: competing for shards")
+    def failing(self) -> list[str]:
+        """The failures of the check `leases`."""
+        return [] if self._elector is None else self._elector.failing()
+
+    def follow(self, findings: Findings) -> None:
+        """Leave the shards to the other replicas while this one cannot reconcile."""
+        causes = failures(findings, SHARD_HOLDING)
+        if self._elector is None or bool(causes) == self._suspended:
+            return
+        self._suspended = bool(causes)
+        self._elector.suspend(suspended=self._suspended)
+        if causes:
+            log.warning("this replica cannot reconcile: releasing all shards", causes=causes)
+        else:
+            log.info("this replica has recovered: competing for shards")
 
     async def stop(self) -> None:
         """Release all Leases."""
-        if self._checking is not None:
-            self._checking.cancel()
         if self._elector is not None and self._controller is not None:
             await self._elector.stop()
 

@@ -14,6 +14,12 @@ log = structlog.get_logger("copyhold")
 
 EXTRA: Manifest = {"verb": "impersonate", "group": "authentication.k8s.io", "resource": "userextras", "subresource": PARENT_EXTRA}
 
+REFUSED = (
+    f"the controller cannot reconcile any parent: it needs the verb impersonate on userextras/{PARENT_EXTRA} in group "
+    "authentication.k8s.io, by a ClusterRoleBinding (a RoleBinding is not enough): apply its roles "
+    "(kubectl apply -k deploy/manager)"
+)
+
 
 async def check(cluster: Cluster) -> None:
     """Raise Forbidden, with the remedy, when the manager may act for no parent at all (RBAC, "impersonation")."""
@@ -23,8 +29,4 @@ async def check(cluster: Cluster) -> None:
         log.info("the controller's permissions could not be checked", message=str(problem))
         return
     if not allowed:
-        raise Forbidden(
-            f"the controller cannot reconcile any parent: it needs the verb impersonate on userextras/{PARENT_EXTRA} in group "
-            "authentication.k8s.io, by a ClusterRoleBinding (a RoleBinding is not enough): apply its roles "
-            "(kubectl apply -k deploy/manager)"
-        )
+        raise Forbidden(REFUSED)

@@ -17,17 +17,21 @@ import structlog
 from apis.intent import Family
 from apis.kind import NATIVE, kinds
 from apis.meta import Manifest, Ref
-from apis.problems import Blocked, Forbidden, Invalid, Problem
+from apis.problems import Blocked, Forbidden, Problem
 from apis.reasons import Reason
 from manager.admission import fallback
 from manager.admission.lifetime import find_owners, installed_condition
 from manager.admission.policies import AdmissionPolicy
 from manager.admission.serve import serve
+from manager.admission.status import WebhookStatus
 from manager.admission.sync import keep, policies
 from manager.admission.webhooks import WebhookScope, WebhookSelection
 from manager.app import memory, preflight
+from manager.app.contact import Contact
 from manager.app.instrumentation import build_observer, request_observer
 from manager.app.leases import Leases
+from manager.app.probes import Probes, serve_probes
+from manager.app.restores import GuardedClient, RestoreGuard
 from manager.app.settings import Settings
 from manager.app.startup import Startup
 from manager.app.wiring import WiredController
@@ -44,6 +48,7 @@ from manager.permits.controller.context import PermitObserver, Permits
 from manager.permits.notifications.notifier import Notifier
 from manager.permits.signing.keys import Keyring
 from manager.permits.webhook.handlers import handlers, template_reader
+from manager.progress import ended
 from manager.render.coercion import Schemas
 from manager.render.helm.binary import HelmLimits
 from manager.render.helm.charts import Charts
@@ -56,10 +61,10 @@ from manager.stakater.admission.hooks import configurations, name_of
 from manager.stakater.library import library
 from manager.stakater.metrics import TemplateMetrics
 from manager.telemetry.events import Recorder
-from manager.telemetry.health import Exposition, Health
-from manager.telemetry.metrics import CONTENT_TYPE, Metrics
-from manager.transport.client import URGENT, Client
+from manager.telemetry.metrics import Metrics
+from manager.transport.client import URGENT
 from manager.transport.endpoint import Endpoint
+from policy.election.checks import Check
 from policy.memory import Budget
 
 log = structlog.get_logger("copyhold")
@@ -81,21 +86,30 @@ async def run(settings: Settings) -> int:
     for number in (signal.SIGINT, signal.SIGTERM):
         loop.add_signal_handler(number, stop.set)
     try:
-        async with contextlib.AsyncExitStack() as stack:
-            starting = asyncio.ensure_future(stack.enter_async_context(replica(settings)))
-            await _first(stop, starting)
-            if starting.cancel():  # a signal came while the start was waiting for the API server
-                await asyncio.wait((starting,))
-            if not starting.cancelled():
-                await _first(stop, starting.result())
-            if not stop.is_set():
-                log.error("the renewal of Leases has stopped: shutting down")
-                return 1
-            log.info("stopping")
+        async with serve_probes(settings.listen) as probes:
+            while await _run_until_restored(settings, probes, stop):
+                probes.restored()
     except Problem as problem:
         log.error("cannot run", reason=str(problem.reason), message=str(problem))
         return 1
-    return 0
+    return 0 if stop.is_set() else 1
+
+
+async def _run_until_restored(settings: Settings, probes: Probes, stop: asyncio.Event) -> bool:
+    """Run one replica. Returns True if etcd was restored: a new replica, which remembers nothing, must then replace it."""
+    guard = RestoreGuard()
+    async with contextlib.AsyncExitStack() as stack:
+        starting = asyncio.ensure_future(stack.enter_async_context(replica(settings, probes, guard)))
+        await _first(stop, starting)
+        if starting.cancel():  # a signal came while the start was waiting for the API server
+            await asyncio.wait((starting,))
+        if not starting.cancelled():
+            await _first(stop, starting.result())
+        if stop.is_set():
+            log.info("stopping")
+        elif not guard.restored.done():
+            log.error("the renewal of Leases has stopped: shutting down")
+    return guard.restored.done() and not stop.is_set()
 
 
 async def _first(stop: asyncio.Event, other: "asyncio.Future[Any]") -> None:
@@ -105,14 +119,20 @@ async def _first(stop: asyncio.Event, other: "asyncio.Future[Any]") -> None:
 
 
 @asynccontextmanager
-async def replica(settings: Settings) -> AsyncIterator["asyncio.Future[None]"]:
-    """One replica, working inside the block. Gives a future that is done when it cannot go on."""
+async def replica(
+    settings: Settings, probes: Probes | None = None, guard: RestoreGuard | None = None
+) -> AsyncIterator["asyncio.Future[None]"]:
+    """One replica, working inside the block. Gives a future that is done when it cannot go on, as after a restore of etcd."""
     endpoint = await load(settings.kubeconfig, settings.context)
-    metrics = Metrics()
     failed: asyncio.Future[None] = asyncio.get_running_loop().create_future()
     async with contextlib.AsyncExitStack() as stack:
-        electing = Leases(settings, metrics)
-        client = Client(endpoint, spare=(1 + TENANT_WORKERS) * settings.workers * settings.width, gate=electing.gate)
+        if probes is None:
+            probes = await stack.enter_async_context(serve_probes(settings.listen))
+        metrics, guard = probes.metrics, guard or RestoreGuard()
+        guard.restored.add_done_callback(lambda _restored: None if failed.done() else failed.set_result(None))
+        electing = Leases(settings, metrics, guard.rewound)
+        spare = (1 + TENANT_WORKERS) * settings.workers * settings.width
+        client = GuardedClient(endpoint, guard, spare=spare, gate=electing.gate)
         stack.push_async_callback(client.close)
         clock = ServerTime(_utc_now, time.monotonic)
         cluster = ApiCluster(client, observer=request_observer(metrics), heard=clock.heard, warn=_warn)
@@ -129,18 +149,11 @@ async def replica(settings: Settings) -> AsyncIterator["asyncio.Future[None]"]:
             restarted=metrics.render_worker_restarted,
         )
         stack.push_async_callback(renderer.close)
-        startup = Startup()
+        startup = Startup(restored=probes.restores > 0)
         permits = _permits(cluster, settings, clock, recorder, metrics)
         charts = _charts(settings, endpoint, stack, budget)
-        controller: Controller | None = None  # the probes answer before the controller exists
-        health = Health(
-            lambda: startup.waiting or _missing(controller, settings),
-            Exposition(lambda: _text(metrics, controller, clock), CONTENT_TYPE),
-        )
-        if settings.listen:
-            bound = await _listen(health, settings.listen)
-            stack.push_async_callback(health.stop)
-            log.info("listening", address=bound)
+        webhook = WebhookStatus(metrics.reviewed)
+        probes.checks = {Check.RUNNING: lambda: startup.waiting or [NOT_STARTED]}
         await startup.step("checking the CRDs", lambda: _check_kinds(cluster, settings.families))
         standing = await startup.step("checking the Kubernetes version", lambda: _standing(cluster, settings))
         await startup.step("checking the permissions", lambda: preflight.check(cluster))
@@ -187,22 +200,45 @@ async def replica(settings: Settings) -> AsyncIterator["asyncio.Future[None]"]:
                 unregistered=unregistered,
                 reach=WebhookScope(installed=installed),
                 owned=True,
+                status=webhook,
                 asked=WebhookSelection(
                     settings.native, standing if settings.native else (), partial(configurations, settings.families)
                 ),
             )
             await startup.step("registering the webhooks", lambda: stack.enter_async_context(serving()))
+        draining = await stack.enter_async_context(contextlib.AsyncExitStack())
         telling = asyncio.create_task(_record(recorder), name="events")
         stack.push_async_callback(_finish, telling, recorder)
         stack.push_async_callback(electing.stop)  # after the controller has stopped: no write is under way any more
+        stack.callback(guard.open)
         stack.push_async_callback(controller.stop)
+        stack.callback(probes.stopping)
+        informers, contact = controller.informers, Contact(cluster, settings.terms, guard.rewound)
+        informers.on_rewound, guard.unconfirmed = guard.rewound, informers.unconfirmed
+        probes.checks = {Check.RUNNING: informers.missing}
+        probes.measure = partial(_measure, metrics, controller, clock, webhook)
         _settle_memory()
         await asyncio.gather(controller.start(), renderer.warm())
-        watching = asyncio.create_task(_compare_clocks(clock), name="clock")
-        stack.callback(watching.cancel)
         log.info("running", parents=len(controller.cache.parents), tenants=len(controller.cache.tenants))
         await electing.start(controller, failed)
+        work = _compare_clocks(clock), contact.run(), probes.report(min(1.0, settings.terms.retry), electing.follow)
+        tasks = list(map(asyncio.create_task, work))
+        for task in tasks:
+            stack.callback(task.cancel)
+        probes.checks = {
+            Check.RUNNING: informers.missing,
+            Check.API: contact.failing,
+            Check.WATCHES: partial(informers.stalled, settings.terms.lease),
+            Check.LEASES: electing.failing,
+            Check.TASKS: lambda: controller.ended() + ended([telling, *tasks, *webhook.tasks]),
+            Check.WORKERS: controller.stuck,
+            Check.CERTIFICATE: lambda: webhook.expired(clock()),
+            Check.WEBHOOK: lambda: webhook.problems,
+        }
         yield failed
+        if settings.admission_service and webhook.server is not None and not guard.restored.done():
+            # The Service still leads here for a while. The shards are released in the meantime.
+            draining.push_async_callback(asyncio.wait, [asyncio.create_task(webhook.server.drain())])
 
 
 def _charts(settings: Settings, endpoint: Endpoint, stack: contextlib.AsyncExitStack, budget: Budget) -> Charts | None:
@@ -237,19 +273,10 @@ async def _compare_clocks(clock: ServerTime, period: float = 60.0) -> None:
 
 def _settle_memory() -> None:
     """What start-up made lives as long as the process: the collector need not look at it again, and less often at the rest."""
+    gc.unfreeze()  # the replica before a restore is garbage now
     gc.collect()
     gc.freeze()
     gc.set_threshold(20_000, 20, 50)
-
-
-async def _listen(health: Health, address: str) -> str:
-    """Serve health and metrics; the address with the port that was bound. Raises Invalid when it cannot be had."""
-    host, _, port = address.rpartition(":")
-    try:
-        return f"{host}:{await health.start(host.strip('[]'), int(port))}"
-    except OSError as error:
-        why = error.strerror or type(error).__name__
-        raise Invalid(Reason.INVALID, f"cannot listen on {address} ({why}): choose another address with --listen") from error
 
 
 async def _check_kinds(cluster: Cluster, families: frozenset[Family]) -> None:
@@ -343,16 +370,11 @@ async def _finish(telling: "asyncio.Task[None]", recorder: Recorder) -> None:
             await recorder.flush(final=True)
 
 
-def _missing(controller: Controller | None, settings: Settings) -> list[str]:
-    if controller is None:
-        return [NOT_STARTED]
-    return controller.informers.missing() or controller.informers.stalled(settings.terms.lease)
-
-
-def _text(metrics: Metrics, controller: Controller | None, clock: ServerTime) -> bytes:
+def _measure(metrics: Metrics, controller: Controller, clock: ServerTime, webhook: WebhookStatus) -> None:
     if clock.skew is not None:
         metrics.clock_skew.set(clock.skew.total_seconds())
-    if controller is not None:
-        metrics.queue_depth.set(len(controller.queue))
-        metrics.watches_open.set(controller.informers.open)
-    return metrics.text()
+    if webhook.expires is not None:
+        metrics.certificate_expiry.set(webhook.expires.timestamp())
+    metrics.queue_depth.set(len(controller.queue))
+    metrics.watches_open.set(controller.informers.open)
+    metrics.watches_down(controller.informers.down())

@@ -10,7 +10,7 @@ from typing import TypeVar
 
 import structlog
 
-from apis.problems import Conflict, Gone, Problem, Stale, Unavailable
+from apis.problems import Blocked, Conflict, Gone, Problem, Stale, Unavailable
 
 log = structlog.get_logger("copyhold")
 
@@ -22,16 +22,25 @@ FIRST, LAST = 0.25, 5.0
 UNREACHABLE = 20.0
 """Seconds after which the start fails if the server has refused every connection: the address is then probably wrong."""
 
+WARM_UP = 60.0
+"""Seconds after a restore of etcd in which refusals are retried too. The API server is still loading its CRDs and roles."""
+
 
 class Startup:
     """Runs the steps of one start. `waiting` tells `/readyz` which step is being repeated, and why."""
 
-    def __init__(self, clock: Callable[[], float] = monotonic, sleep: Callable[[float], Awaitable[None]] = asyncio.sleep) -> None:
+    def __init__(
+        self,
+        clock: Callable[[], float] = monotonic,
+        sleep: Callable[[float], Awaitable[None]] = asyncio.sleep,
+        *,
+        restored: bool = False,
+    ) -> None:
         self.waiting: list[str] = []
         self._clock = clock
         self._sleep = sleep
         self._began = clock()
-        self._reached = False
+        self._reached = self._restored = restored
 
     async def step(self, what: str, attempt: Callable[[], Awaitable[T]]) -> T:
         """Return the result of `attempt`, which is repeated after transient problems. Raises the problems that need the user."""
@@ -41,7 +50,9 @@ class Startup:
                 break
             except (Gone, Conflict):
                 raise
-            except (Unavailable, Stale) as problem:  # Stale: another replica is starting too, and wrote first
+            except (Unavailable, Stale, Blocked) as problem:  # Stale: another replica is starting too, and wrote first
+                if isinstance(problem, Blocked) and not (self._restored and self._clock() - self._began < WARM_UP):
+                    raise
                 self._failed(what, problem)
                 await self._sleep(min(LAST, FIRST * 2.0 ** min(failures, 16)))
         self.waiting, self._reached = [], True

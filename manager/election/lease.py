@@ -23,6 +23,7 @@ from apis.meta import GROUP, Manifest
 from apis.problems import Gone, Problem, Stale
 from manager.election.group import ElectionGroup
 from manager.kube.interfaces import Cluster, Resource
+from policy.election.attempts import Attempts
 from policy.election.leases import (
     ElectionState,
     Lease,
@@ -42,6 +43,7 @@ from policy.election.leases import (
     step,
     stopping,
 )
+from policy.kube.history import marks_of, rewound
 
 Clock = Callable[[], float]
 Connect = Callable[[], AbstractAsyncContextManager[Cluster]]
@@ -128,7 +130,7 @@ class LeaseElector:
     `gained` and `lost` are called in the main loop with the number of a shard. `drain` is awaited there before a shard is given
     to another replica; it should end the work of that shard, and has `terms.drain` seconds before the fence closes without it.
     `identity` should be readable (the Pod's name); a random part is added, since two processes of one name would be one holder.
-    Only those of one `crowd` share the shards.
+    Only those of one `crowd` share the shards. `on_rewound` is called in the main loop if the Leases show a restore of etcd.
     """
 
     def __init__(
@@ -144,6 +146,7 @@ class LeaseElector:
         group: ElectionGroup = ElectionGroup(),  # noqa: B008 - frozen
         terms: Terms = Terms(),  # noqa: B008 - frozen
         clock: Clock = monotonic,
+        on_rewound: Callable[[str], None] = lambda _plural: None,
     ) -> None:
         self.identity = f"{identity}-{token_hex(4)}"
         self.fence = Fence(clock)
@@ -162,6 +165,8 @@ class LeaseElector:
         self._thread = threading.Thread(target=self._main, name="leases", daemon=True)
         self._draining: set[asyncio.Task[None]] = set()
         self._requests: dict[str, asyncio.Task[None]] = {}  # at most one for each Lease
+        self._on_rewound = on_rewound
+        self._attempts = Attempts(clock())
         self._tick = min(TICK, terms.retry / 2)
 
     # In the main loop
@@ -171,6 +176,7 @@ class LeaseElector:
         self._home = asyncio.get_running_loop()
         self._ended: asyncio.Future[None] = self._home.create_future()
         self._ready = asyncio.Event()
+        self._attempts = Attempts(self._clock())
         self._thread.start()
         await self._ready.wait()
 
@@ -183,7 +189,11 @@ class LeaseElector:
     def suspend(self, *, suspended: bool) -> None:
         """Release all shards to the other replicas, or compete for shards again."""
         with suppress(RuntimeError):  # the thread has ended, and `wait` reports why
-            self._loop.call_soon_threadsafe(lambda: self._learn(replace(self._view, suspended=suspended)))
+            self._loop.call_soon_threadsafe(self._suspend, suspended)
+
+    def failing(self) -> list[str]:
+        """One line for each reason why this replica cannot get or keep its Leases. Any thread may call it."""
+        return [] if self._view.absent else self._attempts.failing(self._clock(), self._terms.lease)
 
     async def wait(self) -> None:
         """Wait until the thread has ended. Raises what ended it, if it was not `stop`: by then nothing is held any more."""
@@ -251,17 +261,21 @@ class LeaseElector:
                 return await cluster.resource(API_VERSION, "Lease")
             except Problem as problem:
                 log.warning("leases cannot be looked up", problem=str(problem))
+                self._attempts = replace(self._attempts, cause=str(problem))
                 await self._nap(self._terms.retry / 5)
         return None
 
     async def _look(self, cluster: Cluster, resource: Resource) -> None:
         """Keep the view up to date: list the Leases, and watch them until the next list."""
-        reported = ""
+        reported, known, since = "", dict[str, str](), ""
         while True:
             asked = self._clock()
             try:
                 async with asyncio.timeout(self._terms.request):
                     listing = await cluster.list(resource, self._namespace)
+                if rewound(known, since, listing.items, listing.resource_version):
+                    self._home.call_soon_threadsafe(self._on_rewound, resource.plural)
+                known, since = marks_of(listing.items), listing.resource_version
                 leases = [self._seen(item) for item in listing.items if self._group.has(item)]
                 self._learn(observe(self._view, leases, asked, self._clock()))
                 self._wake.set()
@@ -270,6 +284,7 @@ class LeaseElector:
             except (Problem, TimeoutError) as problem:
                 if reported != (reported := str(problem) or "no answer in time"):
                     log.warning("leases cannot be listed or watched", problem=reported)
+                self._attempts = replace(self._attempts, cause=reported)
             else:
                 reported = ""
             urgent = self._view.stopping or not self._view.looked or not reported
@@ -332,10 +347,14 @@ class LeaseElector:
             conflict = isinstance(problem, Stale) and not isinstance(problem, Gone)  # another replica was first
             self._learn(on_failure(self._view, action, stale=isinstance(problem, Stale)))
             if not conflict:
-                log.warning("a lease was not written", lease=action.name, problem=str(problem) or "no answer in time")
+                cause = str(problem) or "no answer in time"
+                log.warning("a lease was not written", lease=action.name, problem=cause)
+                if action.do is not LeaseVerb.DELETE:
+                    self._attempts = self._attempts.failed(action.name, cause, self._clock(), self._terms.lease)
                 while self._clock() < asked + self._terms.retry / (5 if self._view.stopping else 1):  # noqa: ASYNC110 - a deadline
                     await asyncio.sleep(self._tick)
         else:
+            self._attempts = self._attempts.succeeded(action.name, self._clock())
             self._learn(on_response(self._view, action, lease, asked, self._clock()))
 
     async def _send(self, cluster: Cluster, resource: Resource, action: LeaseAction) -> Lease | None:
@@ -399,6 +418,10 @@ class LeaseElector:
         for shard, acquired in now.items():
             if before.get(shard) != acquired:
                 self._home.call_soon_threadsafe(self._gained, shard)
+
+    def _suspend(self, suspended: bool) -> None:
+        self._attempts = Attempts(self._clock())
+        self._learn(replace(self._view, suspended=suspended))
 
     def _drained(self, shard: int) -> None:
         self._learn(on_drained(self._view, shard))

@@ -1,6 +1,6 @@
 """The HTTP server for the probes (`/healthz`, `/readyz`) and for Prometheus (`/metrics`).
 
-`/healthz` returns 200 while the event loop runs. `/readyz` returns 200, or 503 with one line for each thing that is not ready.
+A probe returns 200, or 503 with one line for each failure.
 A connection carries one request, of at most `HEAD_BOUND` bytes. The client has `READ_SECONDS` to send it and `WRITE_SECONDS` to
 read the response. There is no authentication. Only the metrics name objects of tenants.
 """
@@ -39,11 +39,12 @@ class Exposition:
 
 
 class Health(Listener):
-    """The server. `ready` is asked on each probe and must be quick."""
+    """The server. `ready` and `live` are asked on each probe, and must be quick."""
 
-    def __init__(self, ready: Ready, metrics: Exposition, *, read_seconds: float = READ_SECONDS) -> None:
+    def __init__(self, ready: Ready, metrics: Exposition, *, read_seconds: float = READ_SECONDS, live: Ready = list) -> None:
         super().__init__(connections=CONNECTIONS_BOUND, read=read_seconds, idle=WRITE_SECONDS)
         self._ready = ready
+        self._live = live
         self._metrics = metrics
 
     async def start(self, host: str, port: int) -> int:
@@ -60,7 +61,7 @@ class Health(Listener):
         if path == "/metrics":
             # Ten thousand parents are a third of a second of text: not on the loop that renews the Leases.
             return Answer(HTTPStatus.OK, await asyncio.to_thread(self._metrics.text), self._metrics.content_type)
-        missing = self._ready() if path == "/readyz" else []
+        missing = self._ready() if path == "/readyz" else self._live()
         if missing:
             return plain(HTTPStatus.SERVICE_UNAVAILABLE, "\n".join(missing))
         return plain(HTTPStatus.OK, "ok")

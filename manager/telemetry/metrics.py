@@ -161,6 +161,23 @@ class Metrics:
         )
         self.leases_held = Gauge("copyhold_leases_held", "Shards whose Lease this replica holds", registry=registry)
 
+        self.health_check = Gauge(
+            "copyhold_health_check", "1 if this health check of the replica passes, otherwise 0", ["check"], registry=registry
+        )
+        self._failing_watches: set[tuple[str, str]] = set()
+        self._watches_down = Gauge(
+            "copyhold_watches_down", "Watches that are failing, by cause", ["resource", "cause"], registry=registry
+        )
+        self.restores = Counter("copyhold_cluster_restores", "Restores of etcd that this process has noticed", registry=registry)
+        self._reviews = Counter(
+            "copyhold_webhook_requests", "Admission reviews, by result", ["path", "result"], registry=registry
+        )
+        self.certificate_expiry = Gauge(
+            "copyhold_webhook_certificate_expiry_timestamp_seconds",
+            "Unix time at which the served certificate or its CA expires, or 0 without a webhook",
+            registry=registry,
+        )
+
         self._permits: dict[Ref, tuple[str, bool]] = {}
         self._phases = Gauge(
             "copyhold_permit_phase",
@@ -232,6 +249,16 @@ class Metrics:
     def watch_restarted(self, resource: str, cause: str) -> None:
         """Count a watch that was restarted; `cause` is a word such as expired, silent, closed, refused."""
         self._watch_restarts.labels(resource, cause).inc()
+
+    def watches_down(self, counts: Mapping[tuple[str, str], int]) -> None:
+        """Set the number of failing watches, by resource and cause."""
+        self._failing_watches = self._failing_watches | counts.keys()
+        for labels in self._failing_watches:
+            self._watches_down.labels(*labels).set(counts.get(labels, 0))
+
+    def reviewed(self, path: str, result: str) -> None:
+        """Count an admission review; `result` is allowed, denied or error."""
+        self._reviews.labels(path, result).inc()
 
     def rendered(self, result: str, seconds: float) -> None:
         """Count one render; `result` is a word such as ok, invalid, killed."""

@@ -43,6 +43,7 @@ class Listener(ABC):
         self.max_connections, self.max_body, self.max_pipelined = connections, body, pipelined
         self.read_seconds, self.idle_seconds = read, idle
         self.busy: set[asyncio.Task[Any]] = set()
+        self.draining = False  # each connection is closed after its next response
         self._socket: asyncio.Server | None = None
 
     @abstractmethod
@@ -123,7 +124,7 @@ class Connection(web.RequestHandler):
         self._after(None, self.abort)
         target, keep = request.raw_path.encode(errors="surrogateescape"), self.persistent and request.keep_alive
         answer = await self._listener.answer(Received(request.method, target, tuple(request.headers.items()), bytes(body), keep))
-        return self._response(answer, keep=keep)
+        return self._response(answer, keep=keep and not self._listener.draining)
 
     def handle_error(self, request: Any, status: int = 500, exc: Any = None, message: Any = None) -> web.Response:  # noqa: ARG002
         """Replace aiohttp's error page. Only the type of an exception is logged."""

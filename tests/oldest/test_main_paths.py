@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from contextlib import closing
+from pathlib import Path
 
 import pytest
 
@@ -11,6 +12,7 @@ from tests.manager.admission.test_lifetime import check_outage_and_removal
 from tests.oldest.assets import find
 from tests.realserver.server import RealServer
 from tests.support.api import eventually, ref
+from tests.support.etcd_restore import check_restore
 from tests.support.library import Shop, define, definition
 from tests.support.permit_requests import SERVING, granted, permit_namespace, phases, request_permit
 from tests.support.policies import refused
@@ -116,3 +118,10 @@ def test_namespaces_can_be_created_after_the_controllers_namespace_is_deleted(py
     """The webhook that guards Tenants stays registered, and the API server skips it."""
     with RealServer(found(pytestconfig, find)) as server, places(server, tmp_path) as prepared:
         check_outage_and_removal(prepared, "namespace")
+
+
+@pytest.mark.parametrize("overtaken", [False, True], ids=["behind", "overtaken"])
+def test_a_restore_of_etcd_is_noticed(pytestconfig: pytest.Config, tmp_path: Path, overtaken: bool) -> None:
+    """On a control plane of its own."""
+    with RealServer(found(pytestconfig, find)) as server, places(server, tmp_path) as own:
+        check_restore(own, server, overtaken=overtaken)

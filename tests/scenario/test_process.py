@@ -14,7 +14,7 @@ from prometheus_client.parser import text_string_to_metric_families
 from manager.telemetry.metrics import CONTENT_TYPE
 from tests.support.api import Manifest, eventually, ref
 from tests.support.exchange import Broken
-from tests.support.process import Place, Proxy, Replica, failed_start, install, lasts
+from tests.support.process import Place, Proxy, Replica, Sent, failed_start, install, lasts
 from tests.support.stage import GROUP, config_map, group
 
 ADMISSION = "admissionregistration.k8s.io/v1"
@@ -115,14 +115,14 @@ def test_the_log_is_one_json_object_a_line_and_no_secret_is_in_it(place: Place) 
 def test_a_replica_with_nothing_to_do_writes_nothing_but_its_leases_and_reads_nothing_but_those(
     place: Place, lone: Replica
 ) -> None:
-    """Idle means: no write but the Leases. And nothing is polled."""
+    """Idle means: no write but the Leases. Only the health check `api` polls."""
     parent = settings_of(place, "a", "b")
     eventually(lambda: lone.metric("copyhold_queue_depth") == 0)
     _quiet(lone)
     before, since = place.versions(), len(lone.proxy.sent)
     lasts(3, lambda: None)
     seen = lone.proxy.sent[since:]
-    assert [f"{sent.method} {sent.path}" for sent in seen if not sent.lease] == []
+    assert [f"{sent.method} {sent.path}" for sent in seen if not _periodic(sent)] == []
     assert {sent.method for sent in seen if sent.writes} == {"PUT"}
     assert place.versions() == before
     place.remove(parent)
@@ -148,11 +148,15 @@ def test_a_restart_over_unchanged_targets_writes_nothing_but_leases(place: Place
     place.remove(*parents)
 
 
+def _periodic(sent: Sent) -> bool:
+    return sent.lease or "metadata.name%3Ddefault" in sent.query or sent.path.endswith("/selfsubjectaccessreviews")
+
+
 def _quiet(replica: Replica) -> None:
     """Wait until nothing but Leases has gone by for a second."""
 
     def others() -> int:
-        return sum(not sent.lease for sent in replica.proxy.sent)
+        return sum(not _periodic(sent) for sent in replica.proxy.sent)
 
     def still() -> bool:
         before = others()

@@ -34,6 +34,7 @@ class Fault:
     executed: bool = False  # the server executes the request before the page or the cut
     delay: float = 0.0
     lasts: float | None = None  # seconds after which a watch is cut
+    events: bytes | None = None  # accept a watch, and send only these lines
 
     def page(self) -> bytes:
         """The response of the proxy."""
@@ -131,6 +132,11 @@ class FaultProxy(Proxy):
         self.sent.append(sent)
         fault = self.rule(sent) or Fault()
         await asyncio.sleep(fault.delay)
+        if fault.events is not None:
+            writer.write(b"HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\n")
+            writer.write(b"%x\r\n%s\n\r\n" % (len(fault.events) + 1, fault.events))
+            await _until_first(self._loop.create_future(), reader.read(), fault.lasts)
+            return False
         failing = fault.cut or fault.status
         if not failing or (fault.executed and not is_watch(sent)):
             to_there.write(head + sent.body)

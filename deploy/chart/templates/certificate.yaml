@@ -1,3 +1,10 @@
+{{- /*
+Up to 0.2.0, the chart's Issuer wrote a self-signed certificate to copyhold-admission-certificate. The Pods of those releases
+cannot change their CA without an outage, so an upgrade leaves that Secret unchanged.
+*/ -}}
+{{- define "copyhold.certificateSecret" -}}
+{{ ternary "copyhold-admission-tls" "copyhold-admission-certificate" (empty .issuerRef) }}
+{{- end -}}
 {{- with .Values.admission.certManager }}
 {{- if .enabled }}
 {{- if not .issuerRef }}
@@ -11,6 +18,38 @@ metadata:
     {{- include "copyhold.labels" $ | nindent 4 }}
 spec:
   selfSigned: {}
+---
+# The CA keeps its key, so a renewal of either certificate does not change what the API server must trust.
+apiVersion: cert-manager.io/v1
+kind: Certificate
+metadata:
+  name: copyhold-admission-ca
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "copyhold.labels" $ | nindent 4 }}
+spec:
+  isCA: true
+  commonName: copyhold-admission-ca
+  secretName: copyhold-admission-ca
+  duration: 87600h
+  privateKey:
+    algorithm: ECDSA
+    size: 256
+    rotationPolicy: Never
+  issuerRef:
+    kind: Issuer
+    name: copyhold-admission
+---
+apiVersion: cert-manager.io/v1
+kind: Issuer
+metadata:
+  name: copyhold-admission-ca
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "copyhold.labels" $ | nindent 4 }}
+spec:
+  ca:
+    secretName: copyhold-admission-ca
 {{- end }}
 ---
 apiVersion: cert-manager.io/v1
@@ -21,7 +60,7 @@ metadata:
   labels:
     {{- include "copyhold.labels" $ | nindent 4 }}
 spec:
-  secretName: copyhold-admission-certificate
+  secretName: {{ include "copyhold.certificateSecret" . }}
   duration: {{ .duration }}
   renewBefore: {{ .renewBefore }}
   dnsNames:
@@ -32,6 +71,6 @@ spec:
     size: 256
     rotationPolicy: Always
   issuerRef:
-    {{- .issuerRef | default (dict "name" "copyhold-admission" "kind" "Issuer") | toYaml | nindent 4 }}
+    {{- .issuerRef | default (dict "name" "copyhold-admission-ca" "kind" "Issuer") | toYaml | nindent 4 }}
 {{- end }}
 {{- end }}

@@ -61,6 +61,62 @@ spec:
           Until a replica runs, permits do not end, drift is not repaired, and finalizers block the deletion of namespaces.
           Check the Pods of the Deployment copyhold.
         {{- include "copyhold.runbook" (list . "CopyholdDown") | nindent 8 }}
+    - alert: CopyholdReplicaUnhealthy
+      expr: min by (check) (copyhold_health_check{check!~"webhook|certificate"}) == 0
+      for: 2m
+      labels:
+        severity: warning
+      annotations:
+        summary: {{ "A replica of Copyhold fails the health check {{ $labels.check }}." | quote }}
+        description: >-
+          The replica cannot do its work. Search the controller's log for "health check failed", which names the cause.
+        {{- include "copyhold.runbook" (list . "CopyholdReplicaUnhealthy") | nindent 8 }}
+    - alert: CopyholdReplicaStuck
+      expr: min by (check) (min_over_time(copyhold_health_check{check=~"tasks|workers"}[15m])) == 0
+      labels:
+        severity: warning
+      annotations:
+        summary: {{ "A replica of Copyhold needed a restart because of the health check {{ $labels.check }}." | quote }}
+        description: >-
+          This is a bug in Copyhold. Please report it with the output of `kubectl logs --previous`.
+        {{- include "copyhold.runbook" (list . "CopyholdReplicaStuck") | nindent 8 }}
+    - alert: CopyholdWatchDown
+      expr: sum by (resource) (copyhold_watches_down{cause="unavailable"}) > 0
+      for: 15m
+      labels:
+        severity: warning
+      annotations:
+        summary: {{ "Copyhold cannot watch {{ $labels.resource }}." | quote }}
+        description: >-
+          Copyhold notices changes of these objects late. Search the controller's log for "watch interrupted".
+        {{- include "copyhold.runbook" (list . "CopyholdWatchDown") | nindent 8 }}
+    - alert: CopyholdWebhookFailing
+      expr: >-
+        min(copyhold_health_check{check=~"webhook|certificate"}) == 0
+        or sum(rate(copyhold_webhook_requests_total{result="error"}[3m])) > 0
+      for: 5m
+      labels:
+        severity: critical
+      annotations:
+        summary: Copyhold's admission webhook fails, or its certificate or configuration is invalid.
+        description: >-
+          Users may be unable to request, review or end permits. The controller's log names the cause.
+        {{- include "copyhold.runbook" (list . "CopyholdWebhookFailing") | nindent 8 }}
+    {{- /* Seven days, or less if cert-manager renews the certificate later than two weeks before it expires. */}}
+    {{- $seconds := 604800 }}
+    {{- if .Values.admission.certManager.enabled }}
+    {{- $seconds = .Values.admission.certManager.renewBefore | trimSuffix "h" | atoi | mul 1800 | min $seconds }}
+    {{- end }}
+    - alert: CopyholdCertificateExpiring
+      expr: min(copyhold_webhook_certificate_expiry_timestamp_seconds > 0) - time() < {{ $seconds }}
+      for: 10m
+      labels:
+        severity: warning
+      annotations:
+        summary: The certificate of Copyhold's admission webhook was not renewed, and expires soon.
+        description: >-
+          After it has expired, users cannot request, review or end permits. Check cert-manager, or the controller's log.
+        {{- include "copyhold.runbook" (list . "CopyholdCertificateExpiring") | nindent 8 }}
     - alert: CopyholdParentNotReady
       expr: max by (kind, namespace, name) (copyhold_parent_condition{condition="Ready"}) == 0
       for: 15m

@@ -1,0 +1,53 @@
+"""Checks periodically that the API server accepts the controller. An open watch outlives its credentials and permissions."""
+
+import asyncio
+from collections.abc import Callable
+from contextlib import suppress
+from time import monotonic
+
+from apis.meta import older
+from apis.problems import Forbidden, Problem
+from manager.app import preflight
+from manager.kube.interfaces import Cluster
+from manager.kube.permissions import is_allowed
+from manager.kube.resources import NAMESPACES
+from manager.transport.client import URGENT
+from policy.election.leases import Terms
+
+
+class Contact:
+    """The check `api`. It calls `rewound` if the cluster's resourceVersion has decreased."""
+
+    def __init__(self, cluster: Cluster, terms: Terms, rewound: Callable[[str], None]) -> None:
+        self._cluster, self._terms, self._rewound = cluster, terms, rewound
+        self._version = ""
+        self._failed: tuple[float, str] | None = None  # since when, and the last cause
+
+    async def run(self) -> None:
+        """Check until cancelled."""
+        URGENT.set(True)  # slow writes of targets must not delay the check
+        while True:
+            began = monotonic()
+            try:
+                async with asyncio.timeout(self._terms.request):
+                    await self._ask()
+                self._failed = None
+            except (Problem, TimeoutError) as problem:
+                self._failed = self._failed[0] if self._failed else began, str(problem) or "no answer in time"
+            await asyncio.sleep(self._terms.retry if self._failed else self._terms.request)
+
+    async def _ask(self) -> None:
+        listing = await self._cluster.list(NAMESPACES, fields="metadata.name=default", metadata=True)
+        if older(listing.resource_version, self._version):
+            self._rewound(NAMESPACES.plural)
+        self._version, allowed = listing.resource_version, True
+        with suppress(Forbidden):  # a cluster may refuse reviews, which the start has logged
+            allowed = await is_allowed(self._cluster, preflight.EXTRA)
+        if not allowed:
+            raise Forbidden(preflight.REFUSED)
+
+    def failing(self) -> list[str]:
+        """One line if the check has failed for longer than a Lease lasts."""
+        if (failed := self._failed) is None or (seconds := monotonic() - failed[0]) <= self._terms.lease:
+            return []
+        return [f"requests to the API server have failed for {seconds:.0f} s: {failed[1]}"]

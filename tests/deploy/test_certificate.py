@@ -1,0 +1,22 @@
+"""The chart's objects for cert-manager."""
+
+import pytest
+
+from tests.support.helm import Helm, named
+
+
+def test_the_charts_ca_keeps_its_key(helm: Helm) -> None:
+    """The Secret that the Pods of release 0.2.0 mount is not issued again."""
+    rendered = helm.rendered({"admission": {"certManager": {"enabled": True}}})
+    leaf, ca = (named(rendered, "Certificate", name)["spec"] for name in ("copyhold-admission", "copyhold-admission-ca"))
+    assert named(rendered, "Issuer", leaf["issuerRef"]["name"])["spec"] == {"ca": {"secretName": ca["secretName"]}}
+    assert (ca["isCA"], ca["privateKey"]["rotationPolicy"]) == (True, "Never")
+    assert "copyhold-admission-certificate" not in (leaf["secretName"], ca["secretName"])
+
+
+@pytest.mark.parametrize(("renew_before", "seconds"), [("720h", 604800), ("8h", 14400)])
+def test_the_alert_fires_only_after_a_renewal_was_due(helm: Helm, renew_before: str, seconds: int) -> None:
+    """A short-lived certificate must not fire it all the time."""
+    values = {"admission": {"certManager": {"enabled": True, "renewBefore": renew_before}}, "prometheusRule": {"enabled": True}}
+    rules = named(helm.rendered(values), "PrometheusRule", "copyhold")["spec"]["groups"][0]["rules"]
+    assert next(rule for rule in rules if rule["alert"] == "CopyholdCertificateExpiring")["expr"].endswith(f"< {seconds}")
