@@ -44,7 +44,8 @@ def test_changes_during_an_outage_are_applied_after_it(place: Place, proxy: Faul
     eventually(lambda: {"namespaces", "configmaps"} <= {line["resource"] for line in replica.lines("watch interrupted")})
     place.edit(kept, group(config_map("after")))
     place.drop(deleted)
-    proxy.rule = lambda sent: None if is_watch(sent) else fault  # the replica sees the changes, and its writes still fail
+    # With lists and watches, the replica sees the changes. Its writes still fail.
+    proxy.rule = lambda sent: None if is_watch(sent) or "limit=" in sent.query else fault
     eventually(lambda: replica.lines("reconcile blocked"), timeout=30)
     proxy.recover()
     place.ready(kept)
