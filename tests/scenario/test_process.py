@@ -267,7 +267,7 @@ def test_a_replica_recovers_from_an_api_server_that_was_away_and_removes_nothing
         name: item["metadata"]["uid"] for name, item in before.items()
     }
     assert [sent.path for sent in lone.proxy.writes(since) if sent.method == "DELETE"] == []
-    assert lone.alive
+    assert lone.metric("copyhold_cluster_restores_total") == 0
     place.drop(parent)
 
 
