@@ -27,6 +27,8 @@ AREAS = {
         "*/test_lease.py",
         "*/test_replicas.py",
         "*/test_slow_cluster.py",
+        "scenario/test_etcd_restore.py",
+        "scenario/test_health_checks.py",
         "scenario/test_process.py",
         "policy/election/test_leases.py",
     ),

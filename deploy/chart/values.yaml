@@ -128,7 +128,7 @@ admission:
   certManager:
     # Gets the certificate from cert-manager instead.
     enabled: false
-    # For example: {name: internal-ca, kind: ClusterIssuer}. If empty, the chart creates a self-signed Issuer.
+    # For example: {name: internal-ca, kind: ClusterIssuer}. If empty, the chart creates its own CA.
     issuerRef: {}
     duration: 2160h
     renewBefore: 720h

@@ -18,6 +18,8 @@ from manager.admission import webhooks
 from manager.admission.certificates import Certificates, FileCertificates, LocalCertificates, SecretCertificates
 from manager.admission.lifetime import find_owners
 from manager.admission.server import Handler, Server
+from manager.admission.status import WebhookStatus
+from manager.admission.trust import SETTLE, Trust
 from manager.admission.webhooks import EVERYWHERE, USUAL, Place, Service, Url, WebhookScope, WebhookSelection
 from manager.kube.interfaces import Cluster
 from manager.transport.proxy import authority
@@ -126,6 +128,7 @@ async def serve(
     asked: WebhookSelection = USUAL,
     unregistered: set[str] | None = None,
     owned: bool = False,
+    status: WebhookStatus | None = None,
 ) -> AsyncIterator[Place]:
     """Serve and register within the block, and give the place, with the port that was bound.
 
@@ -136,19 +139,26 @@ async def serve(
     """
     certificates = serving.certificates(cluster, namespace, now)
     await certificates.refresh()
-    server = Server(handlers, certificates)
+    status = status or WebhookStatus()
+    server = Server(handlers, certificates, reviewed=status.reviewed)
     port = await _listening(server, *serving.listen)
     place = Url(serving.place.host, port) if isinstance(serving.place, Url) and not serving.place.port else serving.place
-    keeping: asyncio.Task[None] | None = None
+    standing = [webhooks.standing(asked.policies, place, "", reach)] if asked.policies else []
+    trust = Trust(cluster, certificates, [*asked.manifests(place, "", reach), *standing], now, min(SETTLE, period))
+    certificates.announce = trust.announce
     try:
         registration = _Registration(cluster, place, reach, asked, set() if unregistered is None else unregistered, owned)
-        await registration.update(certificates.bundle, write=True)
-        keeping = asyncio.create_task(_kept(registration, certificates, holds, period), name="admission")
+        await registration.update(await trust.bundle(), write=True)
+        status.server, status.certificates, status.problems = server, certificates, certificates.defects(place.hosts[0])
+        status.tasks = [
+            asyncio.create_task(_kept(registration, certificates, trust, status, holds, period), name="admission"),
+            asyncio.create_task(trust.keep(), name="webhook CAs"),
+        ]
         yield place
     finally:
-        if keeping is not None:
-            keeping.cancel()
-            await asyncio.gather(keeping, return_exceptions=True)
+        for task in status.tasks:
+            task.cancel()
+        await asyncio.gather(*status.tasks, return_exceptions=True)
         if isinstance(place, Url):
             with contextlib.suppress(Problem):  # the server may be what ended
                 await webhooks.withdraw(cluster, place, reach, asked)
@@ -193,12 +203,22 @@ class _Registration:
             log.warning(REFUSED, name=name, message=str(problem))
 
 
-async def _kept(registration: _Registration, certificates: Certificates, holds: Callable[[], bool], period: float) -> None:
+async def _kept(
+    registration: _Registration,
+    certificates: Certificates,
+    trust: Trust,
+    status: WebhookStatus,
+    holds: Callable[[], bool],
+    period: float,
+) -> None:
     """Every replica reloads its certificates, because another one may have renewed the Secret."""
     while True:
         await asyncio.sleep(period)
         try:
             await certificates.refresh()
-            await registration.update(certificates.bundle, write=holds())
+            await registration.update(await trust.bundle(), write=holds())
+            await trust.add(certificates.bundle)
+            status.problems = certificates.defects(registration.place.hosts[0])
         except Problem as problem:
+            status.problems = [f"the certificate or the configuration of the webhook cannot be updated: {problem}"]
             log.warning("admission configuration not updated", reason=str(problem.reason), message=str(problem))

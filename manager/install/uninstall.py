@@ -36,7 +36,7 @@ from manager.stakater.cleanup import unhold
 from manager.stakater.handover import hand_over
 from policy.election.leases import MEMBER_PREFIX, SHARD_PREFIX
 from policy.kube.timestamps import format_time
-from policy.permits.schedule import is_finished, kept_until
+from policy.permits.schedule import is_finished, is_old_denial, kept_until
 from policy.plan.deletion import ORPHANING
 from policy.ssa.ownership import is_library
 
@@ -204,7 +204,8 @@ async def remove(cluster: ApiCluster, only: Only, tell: Tell, warn: Tell, second
 
 def _retained_until(parent: Parent) -> str:
     """Until when the controller keeps an ended permit as a record. Empty for every other parent."""
-    until = kept_until(parent.status) if parent.kind.gated and is_finished(parent.status) else None
+    retained = parent.kind.gated and is_finished(parent.status) and not is_old_denial(parent.object)
+    until = kept_until(parent.status) if retained else None
     return format_time(until) if until is not None and until > datetime.now(UTC) else ""
 
 

@@ -424,7 +424,7 @@ def test_a_certificate_of_cert_manager_is_made_for_the_service_and_mounted_where
     rendered = helm.rendered(EVERYTHING)
     certificate = named(rendered, "Certificate", "copyhold-admission")["spec"]
     assert "copyhold-admission.copyhold-system.svc" in certificate["dnsNames"]
-    assert certificate["issuerRef"] == {"kind": "Issuer", "name": "copyhold-admission"}
+    assert certificate["issuerRef"] == {"kind": "Issuer", "name": "copyhold-admission-ca"}
     assert named(rendered, "Issuer", "copyhold-admission")["spec"] == {"selfSigned": {}}
     pod = named(rendered, "Deployment", "copyhold")["spec"]["template"]["spec"]
     (volume,) = [each for each in pod["volumes"] if each.get("secret")]
