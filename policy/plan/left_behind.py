@@ -7,7 +7,7 @@ from shlex import join
 from apis.meta import Key, Manifest, Ref
 from policy.kube.cluster_objects import belongs_to_cluster
 from policy.plan.failures import counted
-from policy.plan.restore import was_restored
+from policy.plan.restore import VELERO_LABEL, was_restored
 from policy.ssa.ownership import observe
 from policy.ssa.permit_marks import permit_marks
 from policy.ssa.retention import Retention
@@ -50,7 +50,9 @@ def cleanup_of(manifest: Manifest, dead: Collection[str], living: Collection[str
         return Cleanup.PERMIT
     marks = {hold.parent: hold.mark for hold in live.holdings}
     origins = [origin for origin in live.origins if origin.names(key, origin.title, origin.user)]
-    if any(origin.parent != parent and (origin.parent not in marks or was_restored(manifest)) for origin in origins):
+    labelled = VELERO_LABEL in (manifest["metadata"].get("labels") or {})  # the target of an instance has no origin
+    unproven = {*(origin.parent for origin in origins), *(dead if labelled else ())} - marks.keys()
+    if any(uid != parent for uid in (dead if was_restored(manifest) else unproven)):
         return Cleanup.RESTORED
     created = marks.get(parent) == "created" and all(origin.created for origin in origins if origin.parent == parent)
     kept = (

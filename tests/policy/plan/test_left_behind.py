@@ -28,12 +28,20 @@ def test_one_command_covers_all_targets(names: list[str], deletable: bool) -> No
     assert ("--delete" in note) == deletable
 
 
-def target(mark="created", origin="", title="GlobalTenantResource//app", name="x", applied="2026-01-02", annotations=()):
+def target(
+    mark="created", origin="", title="GlobalTenantResource//app", name="x", applied="2026-01-02T00:00:00Z", annotations=()
+):
     """A ConfigMap of the parent `p`. Without `applied`, it has no managedFields."""
     fields = {"f:metadata": {"f:labels": {f"f:{PARENT_PREFIX}p": {}}}}
     entry = {"manager": "copyhold.dev/globaltenantresource/p", "operation": "Apply", "fieldsV1": fields, "time": applied}
     stated = {f"{ORIGIN_PREFIX}p": f"ConfigMap./solar/{name} {origin or mark} Object {title}", f"{ACCOUNT_PREFIX}p": "user"}
-    metadata = {"name": name, "namespace": "solar", "uid": "u", "resourceVersion": "1", "creationTimestamp": "2026-01-02"}
+    metadata = {
+        "name": name,
+        "namespace": "solar",
+        "uid": "u",
+        "resourceVersion": "1",
+        "creationTimestamp": "2026-01-02T00:00:00Z",
+    }
     metadata |= {"labels": {MANAGED: "true", f"{PARENT_PREFIX}p": mark}, "annotations": stated | dict(annotations)}
     return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata | {"managedFields": [entry] if applied else []}}
 
@@ -47,7 +55,7 @@ def target(mark="created", origin="", title="GlobalTenantResource//app", name="x
         pytest.param(target(), ("q",), Cleanup.UNLOCK, Cleanup.UNLOCK, id="shared"),
         pytest.param(target(name="kube-root-ca.crt"), (), Cleanup.UNLOCK, Cleanup.UNLOCK, id="needed by the cluster"),
         pytest.param(target(annotations={"helm.sh/resource-policy": "keep"}), (), Cleanup.UNLOCK, Cleanup.UNLOCK, id="kept"),
-        pytest.param(target(applied="2026-01-01"), (), Cleanup.RESTORED, Cleanup.DELETE, id="restored"),
+        pytest.param(target(applied="2026-01-01T00:00:00Z"), (), Cleanup.RESTORED, Cleanup.DELETE, id="restored"),
         pytest.param(target(applied=""), (), Cleanup.RESTORED, Cleanup.UNLOCK, id="restored without managedFields"),
         pytest.param(target(title="ResourcePermit/solar/p"), (), Cleanup.PERMIT, Cleanup.PERMIT, id="temporary access"),
     ],
@@ -56,3 +64,12 @@ def test_only_what_the_parent_provably_created_is_deleted(manifest, living, with
     """`--all` deletes nothing, and leaves the labels that a restore or a revocation still needs."""
     assert cleanup_of(manifest, ["p"], living, "", delete=False) is with_all
     assert cleanup_of(manifest, ["p"], living, "p", delete=True) is with_delete
+
+
+@pytest.mark.parametrize("applied", ["", "2026-01-01T00:00:00Z"])
+def test_the_restored_target_of_an_instance_keeps_its_label(applied: str) -> None:
+    """Without the label, the restored instance would generate its password again."""
+    manifest = target(applied=applied)
+    manifest["metadata"]["annotations"] = {}
+    manifest["metadata"]["labels"]["velero.io/restore-name"] = "nightly"
+    assert cleanup_of(manifest, ["p"], (), "", delete=False) is Cleanup.RESTORED
