@@ -144,3 +144,14 @@ def reading(problem: Problem, what: str) -> Problem:
     """Prefix the message of a problem with what was being read."""
     problem.message = f"{what}: {problem.message}"
     return problem
+
+
+async def current_resource(reader: ClusterReader, resource: Resource) -> Resource:
+    """A recorded resource, in another version if its own is no longer served. Raises Blocked if the kind was removed."""
+    try:
+        await reader.resource(resource.api_version, resource.kind)
+    except Blocked as problem:
+        if problem.reason != Reason.KIND_UNKNOWN:
+            raise
+        return await reader.any_version(resource.group, resource.kind)
+    return resource

@@ -15,7 +15,7 @@ from apis.problems import Blocked, Invalid, QuotaExceeded, Stale, Unavailable
 from apis.reasons import Reason
 from manager.kube.interfaces import Actor
 from manager.pacing import gathered, paced
-from manager.reconcile.live import resource_of
+from manager.reconcile.live import current_resource, resource_of
 from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.sample import Sample, sample, unit_for
 from manager.reconcile.sources import Source
@@ -169,18 +169,18 @@ class Peers:
 
     async def _may_create(self, other: Parent, owner: Owner, decision: Decision) -> bool:
         """Whether a TenantResource could create the object as it is now, by a server-side dry run. Raises Unavailable."""
-        plan_ctx, key, resource = self._plan_ctx, decision.key, resource_of(decision.source)
+        plan_ctx, key = self._plan_ctx, decision.key
         if other.kind is not TENANT_RESOURCE or plan_ctx.check_create is None:
             return True
+        resource = await current_resource(plan_ctx.reader, resource_of(decision.source))
+        ref = replace(decision.source.ref, version=resource.version)
         try:
             live = await plan_ctx.reader.get(resource, key.namespace, key.name, actor=actor_for(owner))
         except Blocked:
             live = None  # only the verb create can be checked then
         try:
             actor = Actor(account(other.intent(), other.namespace, plan_ctx.accounts), other.uid)
-            await plan_ctx.check_create(
-                resource, normalise(live or identity_only(decision.source.ref, "", "")), actor=actor, sensitive=True
-            )
+            await plan_ctx.check_create(resource, normalise(live or identity_only(ref, "", "")), actor=actor, sensitive=True)
         except (QuotaExceeded, Invalid, Stale):
             return True  # the request was authorized, and the existing object is in its way
         except Blocked:

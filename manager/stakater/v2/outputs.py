@@ -11,7 +11,7 @@ from apis.reasons import Reason
 from apis.record import Record
 from manager.kube.interfaces import Actor, Cluster, Resource
 from manager.reconcile.context import ReconcileContext
-from manager.reconcile.live import resource_of
+from manager.reconcile.live import current_resource, resource_of
 from manager.reconcile.recover import recover
 from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Source
@@ -81,8 +81,8 @@ class _Reader:
         return extract(output, [each for each in objects if each is not None], self._budget)
 
     async def _object(self, record: Record) -> Manifest | None:
-        resource, ref = resource_of(record), record.ref
         if record.key not in self._read:
+            resource, ref = await current_resource(self._reader, resource_of(record)), record.ref
             self._read[record.key] = await self._reader.get(resource, ref.namespace, ref.name, actor=self._actor)
         return self._read[record.key]
 

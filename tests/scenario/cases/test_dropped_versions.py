@@ -97,3 +97,20 @@ def test_records_of_the_dropped_version_are_removed_released_and_orphaned(stage:
     stage.gone(widget(stage, "removed", {}, stage.home))
     kept = [stage.read(widget(stage, name, {}, stage.home)) for name in ("orphaned", "released")]
     assert [(each["spec"], each["metadata"].get("labels", {})) for each in kept] == [({"a": "1"}, {}), ({"b": "theirs"}, {})]
+
+
+@pytest.mark.soak
+def test_a_target_of_the_dropped_version_is_left_to_the_other_parent(stage: Stage, drop: Drop) -> None:
+    """The check whether that TenantResource could create the object uses a served version."""
+    home = stage.namespace("dev", stage.tenant())
+    account = {"name": stage.service_account("deployer", home, cluster_admin=True).name}
+    with stage.stopped_manager():
+        parents = []
+        for name, each in (("old", OLD), ("new", "v1")):
+            shared = group(widget(stage, "w", {"a": "1"}, home, version=each))
+            parents.append(stage.tenant_resource(name, home, shared, serviceAccount=account))
+            stage.ready(parents[-1])
+    drop()
+    stage.manager()
+    stage.delete(parents[0])
+    assert stage.read(widget(stage, "w", {}, home))["spec"] == {"a": "1"}
