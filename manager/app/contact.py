@@ -37,12 +37,14 @@ class Contact:
             await asyncio.sleep(self._terms.retry if self._failed else self._terms.request)
 
     async def _ask(self) -> None:
+        """The review comes first. A list is retried after a cut connection, so its timeout would hide the cause."""
+        allowed = True
+        with suppress(Forbidden):  # a cluster may refuse reviews, which the start has logged
+            allowed = await is_allowed(self._cluster, preflight.EXTRA)
         listing = await self._cluster.list(NAMESPACES, fields="metadata.name=default", metadata=True)
         if older(listing.resource_version, self._version):
             self._rewound(NAMESPACES.plural)
-        self._version, allowed = listing.resource_version, True
-        with suppress(Forbidden):  # a cluster may refuse reviews, which the start has logged
-            allowed = await is_allowed(self._cluster, preflight.EXTRA)
+        self._version = listing.resource_version
         if not allowed:
             raise Forbidden(preflight.REFUSED)
 

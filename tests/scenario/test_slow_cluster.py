@@ -66,8 +66,8 @@ def test_a_replica_whose_watches_are_down_is_not_ready_and_releases_its_shards(p
     """Its Lease requests still work. It takes its share again when the watches are back."""
     blind, other = place.alive(2)
     blind.proxy.refuse(lambda sent: sent.method == "GET" and not sent.lease)
-    eventually(lambda: blind.probe("/readyz")[0] == 503)
-    assert "has been down" in blind.probe("/readyz")[1]
+    eventually(lambda: "has been down" in blind.probe("/readyz")[1])  # the check `api` may fail first
+    assert blind.probe("/readyz")[0] == 503
     place.settled(other)
     assert (blind.leases(), blind.probe("/healthz")[0]) == (0, 200)
     parents = parents_everywhere(place, tenant)
