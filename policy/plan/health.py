@@ -1,4 +1,4 @@
-"""Judges the health of a live object for `policy.wait`. The rules follow kstatus; docs/concepts/health.md has the differences."""
+"""Judges the health of a live object for `policy.wait`. The rules of built-in kinds follow kstatus (docs/concepts/health.md)."""
 
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, replace
@@ -10,6 +10,7 @@ from apis.problems import Problem
 from apis.reasons import Reason
 from apis.record import Record
 from policy.kube.conditions import cut
+from policy.plan.health_conventions import UNOBSERVED, is_behind, read_status
 from policy.plan.order import RBAC
 from policy.plan.records import MESSAGE_LIMIT
 from policy.ssa.ownership import MANAGER_PREFIX
@@ -23,9 +24,11 @@ class Health:
     reason: Reason
     cause: str = ""
     detail: str = ""
+    judged: bool = True  # False if the object counts as healthy only because its status shows nothing
 
 
 HEALTHY = Health(Reason.SUCCEEDED)
+UNJUDGED = Health(Reason.SUCCEEDED, judged=False)
 UNCHECKED = Health(Reason.PROGRESSING, "its health has not been checked yet")
 
 Rule = Callable[[Manifest], Iterator[Health]]
@@ -40,7 +43,9 @@ def _at(value: Any, path: str, default: Any = None) -> Any:
 
 
 def _condition(live: Manifest, type_: str) -> Manifest:
-    return next((one for one in _at(live, "status.conditions", []) if _at(one, "type") == type_), {})
+    """The latest condition of this type. Some controllers append a new one for each change."""
+    found = [one for one in _at(live, "status.conditions", []) if _at(one, "type") == type_]
+    return max(reversed(found), key=lambda one: _at(one, "lastTransitionTime", ""), default={})
 
 
 def _quoting(reason: Reason, source: Any, fallback: str) -> Health:
@@ -111,27 +116,41 @@ def _pod_failure(live: Manifest) -> Iterator[Health]:
 
 
 def _is_observed(live: Manifest) -> bool:
-    """Some controllers state the observed generation only in their Ready condition."""
+    """Some controllers state the observed generation only in their Ready condition, or as a string."""
     generation = _at(live, "metadata.generation", 0)
     observed = _at(live, "status.observedGeneration", _at(_condition(live, "Ready"), "observedGeneration", generation))
-    return not generation or bool(observed == generation)
+    return not generation or (observed == generation and not is_behind(_at(live, "status.observedGeneration"), generation))
+
+
+def _conventions(live: Manifest) -> Iterator[Health]:
+    if (signal := read_status(live)) is None:
+        yield UNJUDGED
+    elif signal.reason != Reason.SUCCEEDED:
+        yield Health(signal.reason, signal.cause, signal.detail)
 
 
 _PARTITION = "spec.updateStrategy.rollingUpdate.partition"
 _NO_DEADLINE = 2**31 - 1
-_UNOBSERVED = "its controller has not seen the current generation yet"
-_HAS_STATUS = _needs(lambda live: _at(live, "status.observedGeneration"), _UNOBSERVED)
+_HAS_STATUS = _needs(lambda live: _at(live, "status.observedGeneration"), UNOBSERVED)
 _NO_SURPLUS = _needs(lambda live: _at(live, "status.replicas", 0) <= _replicas(live), "old Pods have not been replaced yet")
 _CREATES_PODS = _when("ReplicaFailure", "True", Reason.PROGRESSING)
 
 CURRENT = (
     _needs(lambda live: not _at(live, "metadata.deletionTimestamp"), "it is being deleted"),
-    _needs(_is_observed, _UNOBSERVED),
+    _needs(_is_observed, UNOBSERVED),
 )
 """The status says nothing unless these rules hold, so they also precede a `readyExpr`."""
 
 EVERY_KIND = (_when("Stalled", "True", Reason.UNHEALTHY), _when("Reconciling", "True", Reason.PROGRESSING))
-OTHER_KINDS = (_when("Ready", "False", Reason.PROGRESSING), _when("Ready", "Unknown", Reason.PROGRESSING))
+OTHER_KINDS = (_conventions,)
+
+BUILT_IN_GROUPS = frozenset(
+    {"", "apps", "autoscaling", "batch", "policy", RBAC}
+    | {f"{name}.k8s.io" for name in ("admissionregistration", "apiextensions", "apiregistration", "certificates", "coordination")}
+    | {f"{name}.k8s.io" for name in ("discovery", "events", "flowcontrol.apiserver", "internal.apiserver", "networking", "node")}
+    | {f"{name}.k8s.io" for name in ("resource", "scheduling", "storage", "storagemigration")}
+)
+"""A kind of these groups that reports no health has none, so it is not UNJUDGED."""
 
 RULES: Mapping[tuple[str, str], tuple[Rule, ...]] = {
     ("apps", "Deployment"): (
@@ -216,6 +235,8 @@ def judge(key: Key, live: Manifest | None, ready: bool | Problem | None = None) 
     if (outdated := _first(CURRENT, live)) is not HEALTHY or ready is True:
         return outdated
     health = _first(EVERY_KIND + _rules(key), live)
+    if not health.judged and key.group in BUILT_IN_GROUPS:
+        health = HEALTHY
     if ready is None or health.reason == Reason.UNHEALTHY:
         return health
     if isinstance(ready, Problem):
@@ -232,7 +253,7 @@ def needs_check(desired: Desired, record: Record) -> bool:
 
 def with_health(record: Record, health: Health, *, secret: bool) -> Record:
     """The record of an applied target with this health. The object's message could quote `secret` content."""
-    if health == HEALTHY:
+    if health.reason == Reason.SUCCEEDED:
         return replace(record, change=None) if record.change else record
     message = f"{health.cause}: {health.detail}" if health.detail and not secret else health.cause
     return replace(record, ok=False, reason=health.reason, message=cut(message, MESSAGE_LIMIT))
