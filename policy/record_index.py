@@ -10,6 +10,9 @@ from policy.indexes import Tracked
 
 K = TypeVar("K", bound=Hashable)
 
+UNJUDGED_NOTE = "counts as healthy, because its status reports no health that Copyhold knows: set policy.readyExpr"
+"""The message of a record whose target gave `policy.wait` nothing to judge by. It is short, so the inventory never cuts it."""
+
 
 class Tally(NamedTuple):
     """What the records are counted by."""
@@ -27,7 +30,7 @@ class Tally(NamedTuple):
 class RecordIndex(Tracked[Key, Record]):
     """The records by key. The inventory drains the changed keys when it saves."""
 
-    __slots__ = ("counts", "elsewhere", "failed", "kept", "latest", "units")
+    __slots__ = ("counts", "elsewhere", "failed", "kept", "latest", "units", "unjudged")
 
     def __init__(self, entries: Mapping[Key, Record] | None = None) -> None:
         self.units: dict[str, dict[Key, None]] = {}  # the keys of each unit
@@ -36,6 +39,7 @@ class RecordIndex(Tracked[Key, Record]):
         self.kept: dict[Key, Record] = {}  # the records with a reason in KEPT
         self.latest = 0  # no change of a record has had a higher number
         self.counts: dict[Tally, int] = {}
+        self.unjudged: dict[str, int] = {}  # by kind: the records with UNJUDGED_NOTE
         super().__init__(entries)
 
     def __setitem__(self, key: Key, record: Record) -> None:
@@ -64,6 +68,8 @@ class RecordIndex(Tracked[Key, Record]):
         ref, exists = record.ref, bool(record.uid) and not record.gone and record.reason != Reason.TERMINATING
         tally = Tally(ref.group, ref.version, ref.kind, record.resource, record.cluster_scoped, record.ok, record.reason, exists)
         _add(self.counts, tally, step)
+        if record.message == UNJUDGED_NOTE:
+            _add(self.unjudged, ref.kind, step)
         if key.namespace != record.unit:
             _add(self.elsewhere.setdefault(key.namespace, {}), record.unit, step)
             if not self.elsewhere[key.namespace]:

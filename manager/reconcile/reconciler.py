@@ -25,7 +25,7 @@ from manager.reconcile.status import StatusInput, is_waiting, listing
 from policy.account import account
 from policy.kube.timestamps import format_time
 from policy.plan.dependencies import check_dependencies
-from policy.plan.hints import ScopeHints, source_hints
+from policy.plan.hints import ScopeHints, health_hints, source_hints
 from policy.plan.upgrade import closed_namespaces, stays_closed
 
 
@@ -153,7 +153,12 @@ async def _save(
         warnings=_warnings(ctx, state),
         leaving=state.leaving,
         outside=outside,
-        hints=(*last.hints.unexpected, *last.hints.unmatched, *source_hints(chain.from_iterable(last.findings.values()))),
+        hints=(
+            *last.hints.unexpected,
+            *last.hints.unmatched,
+            *source_hints(chain.from_iterable(last.findings.values())),
+            *health_hints(state.records),
+        ),
         units=last.units,
         instances=last.instances,
         spaces=ctx.scheduler.plan_context(state.parent).tenancy.namespaces,

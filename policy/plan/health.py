@@ -13,6 +13,7 @@ from policy.kube.conditions import cut
 from policy.plan.health_conventions import UNOBSERVED, is_behind, read_status
 from policy.plan.order import RBAC
 from policy.plan.records import MESSAGE_LIMIT
+from policy.record_index import UNJUDGED_NOTE
 from policy.ssa.ownership import MANAGER_PREFIX
 from policy.ssa.payload import Desired
 
@@ -254,7 +255,8 @@ def needs_check(desired: Desired, record: Record) -> bool:
 def with_health(record: Record, health: Health, *, secret: bool) -> Record:
     """The record of an applied target with this health. The object's message could quote `secret` content."""
     if health.reason == Reason.SUCCEEDED:
-        return replace(record, change=None) if record.change else record
+        note = record.message.removeprefix(UNJUDGED_NOTE) if health.judged else UNJUDGED_NOTE
+        return replace(record, change=None, message=note) if record.change or note != record.message else record
     message = f"{health.cause}: {health.detail}" if health.detail and not secret else health.cause
     return replace(record, ok=False, reason=health.reason, message=cut(message, MESSAGE_LIMIT))
 

@@ -1,4 +1,4 @@
-"""Explains why a parent without errors has fewer targets than its author may expect, and says what to do."""
+"""Explains why a parent without errors has fewer targets or checks than its author may expect, and says what to do."""
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
@@ -8,6 +8,7 @@ from typing import NamedTuple
 from apis.intent import Family, Group, Intent, Query, ScopeKind
 from apis.meta import TENANT_LABEL
 from policy.kube.conditions import cut
+from policy.record_index import RecordIndex
 from policy.tenancy import (
     CAPSULE_MEMBER,
     SYSTEM_PREFIX,
@@ -216,6 +217,12 @@ def source_hints(findings: Iterable[Finding]) -> tuple[str, ...]:
         if gaps := sorted(each.gap for each in found if each.always or everywhere):
             hints.append(f"{place}: {gaps[0]}" + (f" (and {len(gaps) - 1} more like it)" if len(gaps) > 1 else ""))
     return tuple(hints)
+
+
+def health_hints(records: RecordIndex) -> tuple[str, ...]:
+    """The hint about the kinds whose targets count as healthy only because their status shows nothing."""
+    kinds = sorted(records.unjudged)
+    return (f"policy.wait cannot judge the health of {_listed(kinds)}: set policy.readyExpr",) if kinds else ()
 
 
 def _listed(names: Sequence[str]) -> str:

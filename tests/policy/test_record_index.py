@@ -10,15 +10,15 @@ from apis.meta import Key
 from apis.reasons import Reason
 from policy import inventory
 from policy.inventory import Layout, StoredInventory, plan_update, plan_write, shard_order
-from policy.record_index import RecordIndex
+from policy.record_index import UNJUDGED_NOTE, RecordIndex
 from tests.support.build import record, want
 
 PLACES = st.sampled_from(["", "a", "b", "c"])
 REASONS = (Reason.SUCCEEDED, Reason.PRUNE_BLOCKED, Reason.TERMINATING)
 TARGETS = st.builds(want, st.sampled_from("xy"), namespace=PLACES, unit=PLACES)
-CHANGES = st.lists(
-    st.tuples(st.builds(record, TARGETS, ok=st.booleans(), reason=st.sampled_from(REASONS)), st.booleans()), min_size=12
-)
+MESSAGES = st.sampled_from(["", UNJUDGED_NOTE])
+RECORDS = st.builds(record, TARGETS, ok=st.booleans(), reason=st.sampled_from(REASONS), message=MESSAGES)
+CHANGES = st.lists(st.tuples(RECORDS, st.booleans()), min_size=12)
 
 
 def change(records, one, present) -> None:
@@ -40,13 +40,14 @@ def test_each_lookup_equals_a_scan_of_all_records(changes) -> None:
         assert index.failed == {key: one for key, one in plain.items() if not one.ok}
         counted = Counter((tally.ok, tally.reason) for tally in Counter(index.counts).elements())
         assert counted == Counter((one.ok, one.reason) for one in plain.values())
+        assert index.unjudged == Counter(one.ref.kind for one in plain.values() if one.message == UNJUDGED_NOTE)
         for name in "abc":
             assert set(index.of([name])) == {key for key, one in plain.items() if one.unit == name}
             assert index.units_in({name}) == {one.unit for key, one in plain.items() if name in (key.namespace, one.unit)}
         for reason in REASONS:
             assert set(index.with_reason(reason)) == {one for one in plain.values() if one.reason == reason}
     index.clear()
-    assert not any((index.units, index.elsewhere, index.failed, index.counts))
+    assert not any((index.units, index.elsewhere, index.failed, index.counts, index.unjudged))
 
 
 @given(CHANGES)

@@ -2,7 +2,8 @@
 
 import pytest
 
-from tests.support.api import ref
+from tests.scenario.cases.widgets import definition, install, version, watchable, widget
+from tests.support.api import eventually, ref
 from tests.support.stage import config_map, group
 from tests.support.workloads import deployment, report, shows
 
@@ -91,3 +92,38 @@ def test_a_kind_that_cannot_be_watched_is_polled(stage, monkeypatch):
     stage.becomes(parent, lambda live: "WatchForbidden" in str(live.get("status")))
     stage.api.merge_patch(pod, {"status": {"phase": "Succeeded"}}, subresource="status").expect(200)
     stage.ready(parent)
+
+
+@pytest.mark.parametrize("inline", [200, 1], ids=["in the status", "in TargetRecords"])
+def test_the_status_names_the_kinds_whose_health_is_unknown(stage, monkeypatch, inline):
+    """They count as healthy. Neither a restart nor another reconcile writes, and a built-in kind is not named."""
+    monkeypatch.setattr("policy.inventory.INLINE", inline)
+    served = version("v1", storage=True)
+    served["schema"]["openAPIV3Schema"]["x-kubernetes-preserve-unknown-fields"] = True
+    install(stage, definition(stage, served))
+    watchable(stage)
+    manager, target = stage.manager(), widget(stage, "w", {"a": "1"}, stage.home)
+    budget = ref("policy/v1", "PodDisruptionBudget", "web", stage.home) | {"spec": {"maxUnavailable": 1}}
+    parent = waiting(stage, target, budget, wait=True, protect=False)
+    status = shows(stage, parent, "Succeeded", "cannot judge the health of Widget: set policy.readyExpr")
+    assert bool(status.get("records")) == (inline == 1)
+    if inline > 1:
+        item = stage.items(parent)[f"Widget {stage.home}/w"]["status"]
+        assert (item["status"], item["reason"]) == ("True", "Succeeded")
+        assert "policy.readyExpr" in item["message"]
+
+    manager.watches(f"{stage.mark}.test", "Widget")
+    mark = manager.so_far()
+    manager.restart()
+    manager.watches(f"{stage.mark}.test", "Widget")
+    assert not [sent for sent in manager.writes_since(mark) if "copyhold.dev" in sent.path or f"/{stage.home}/" in sent.path]
+    mark = manager.so_far()
+    stage.api.merge_patch(target, {"status": {"size": 1}}).expect(200)
+    eventually(lambda: any(sent.path.endswith("/widgets/w") for sent in manager.since(mark)))
+    assert not manager.writes_since(mark)
+
+    stage.api.merge_patch(target, {"status": {"phase": "Running"}}).expect(200)
+    stage.becomes(parent, lambda live: "readyExpr" not in str(live["status"]))
+    stage.ready(parent)
+    stage.api.merge_patch(target, {"status": {"phase": "Degraded"}}).expect(200)
+    shows(stage, parent, "Unhealthy", "status.phase is Degraded")

@@ -8,8 +8,12 @@ from apis.meta import Key, Ref
 from apis.problems import Problem
 from apis.reasons import Reason
 from apis.record import Record
+from policy.inventory import FULL, MESSAGES
 from policy.plan.apply_condition import is_ready
-from policy.plan.health import RULES, Health, judge, with_health
+from policy.plan.health import HEALTHY, RULES, UNJUDGED, Health, judge, with_health
+from policy.plan.hints import health_hints
+from policy.record_index import RecordIndex
+from tests.support import build
 
 OK, WAIT, BAD = Reason.SUCCEEDED, Reason.PROGRESSING, Reason.UNHEALTHY
 GROUPS = {kind: group for group, kind in RULES}
@@ -148,3 +152,24 @@ def test_the_message_of_an_object_is_left_out_if_it_may_quote_a_secret():
     record, health = Record(Ref("", "v1", "Pod", "a", "b"), "pods", False, "a", ""), Health(BAD, "Denied", "token s3cret")
     assert with_health(record, health, secret=False).message == "Denied: token s3cret"
     assert with_health(record, health, secret=True).message == "Denied"
+
+
+@pytest.mark.parametrize("reason", [Reason.SUCCEEDED, Reason.CONDITION_NOT_MET])
+def test_an_unjudged_target_stays_ready_and_is_named_in_a_hint(reason):
+    """The hint ends with the last such target."""
+    applied = build.record(reason=reason)
+    noted = with_health(applied, UNJUDGED, secret=True)
+    assert (noted.ok, noted.reason) == (True, reason)
+    assert "policy.readyExpr" in noted.message
+    records = RecordIndex({noted.key: noted})
+    [hint] = health_hints(records)
+    assert applied.ref.kind in hint
+    assert "policy.readyExpr" in hint
+    records[noted.key] = with_health(noted, HEALTHY, secret=True)
+    assert records[noted.key] == applied
+    assert not health_hints(records)
+
+
+def test_the_note_of_an_unjudged_target_is_never_cut():
+    """The index recognises a stored record by it, even in the fullest TargetRecord."""
+    assert len(with_health(build.record(), UNJUDGED, secret=False).message) <= MESSAGES // FULL
