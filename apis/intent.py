@@ -38,6 +38,13 @@ class Protection(StrEnum):
     FIELDS = "Fields"
 
 
+class Pace(StrEnum):
+    """Whether the changes of a group wait for the waves of `spec.rollout`."""
+
+    WAVES = "Waves"
+    IMMEDIATE = "Immediate"
+
+
 class Engine(StrEnum):
     """The template engine for the strings of a group. `none` renders nothing, and `gotemplate` applies only to `template`."""
 
@@ -77,12 +84,15 @@ class Policy:
     recreate: bool = False
     wait: bool = False  # also True if there is a `ready_expr`
     ready_expr: str | None = None
+    rollout: Pace = Pace.WAVES
 
     @property
     def kept(self) -> "Policy":
         """The policy as the inventory stores it: without the fields that matter only to an apply."""
         plain = self.condition is None and self.protection is Protection.OBJECT and not self.merge_lists and not self.recreate
-        return self if plain and not self.wait else Policy(self.creation, self.protect, self.force, self.deletion)
+        if plain and not self.wait:
+            return self
+        return Policy(self.creation, self.protect, self.force, self.deletion, rollout=self.rollout)
 
 
 @dataclass(frozen=True, slots=True)
@@ -235,6 +245,16 @@ class Gate:
 
 
 @dataclass(frozen=True, slots=True)
+class Stage:
+    """The units that get a change after those of the earlier stages."""
+
+    name: str
+    selector: Selector | None  # None: all units that no earlier stage selects
+    batch_size: int | str | None = None  # a percentage refers to the stage's units; None: that of the rollout
+    manual: bool = False  # its first wave waits for a promotion
+
+
+@dataclass(frozen=True, slots=True)
 class Rollout:
     """How a change reaches the units in waves. Durations are in seconds."""
 
@@ -243,6 +263,7 @@ class Rollout:
     interval: float
     timeout: float
     max_failures: int
+    stages: tuple[Stage, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

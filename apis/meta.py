@@ -26,6 +26,8 @@ FINALIZER = f"{GROUP}/cleanup"
 TENANT_LABEL = f"{GROUP}/tenant"
 CONFIRM_PRUNE = f"{GROUP}/confirm-prune"
 RESUME_ROLLOUT = f"{GROUP}/resume-rollout"
+PAUSE_ROLLOUT = f"{GROUP}/pause-rollout"
+PROMOTE_ROLLOUT = f"{GROUP}/promote-rollout"
 SUCCEEDS = f"{GROUP}/succeeds"
 PARENT_EXTRA = f"{GROUP}/parent"
 

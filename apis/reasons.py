@@ -111,10 +111,15 @@ class Reason(StrEnum):
     # Events of a rollout.
     WAVE_STARTED = "RolloutWaveStarted"
     ROLLOUT_RESUMED = "RolloutResumed"
+    ROLLOUT_PAUSED = "RolloutPaused"
+    ROLLOUT_PROMOTED = "RolloutPromoted"
+    PROMOTION_NEEDED = "RolloutPromotionNeeded"
+    PROMOTION_IGNORED = "RolloutPromotionIgnored"  # the annotation names another change or another step
     ROLLOUT_COMPLETED = "RolloutCompleted"
 
     # Conditions of a parent.
     ROLLOUT_HALTED = "RolloutHalted"  # more namespaces have failed than `spec.rollout.maxFailures` allows
+    TARGETS_MISSING = "TargetsMissing"  # another client deleted targets whose change waits for its wave
     SUCCEEDED = "Succeeded"
     FAILED = "Failed"
     PROGRESSING = "Progressing"

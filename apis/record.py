@@ -21,6 +21,7 @@ class Change(NamedTuple):
     heirs: tuple[str, ...] = ()  # the UIDs of the parents that may take it over
     offered: str = ""  # since when it waits for them
     confirmed: str = ""  # the reason that a user's confirmation overrides
+    waves: bool = False  # a rollout has withdrawn it, so its removal waits for its wave
 
 
 @dataclass(frozen=True, slots=True)

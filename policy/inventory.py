@@ -30,7 +30,7 @@ from zlib import error as ZlibError  # noqa: N812 - an exception, named as one
 
 import orjson
 
-from apis.intent import Creation, Deletion, Policy
+from apis.intent import Creation, Deletion, Pace, Policy
 from apis.meta import Key, Manifest, Ref
 from apis.problems import Blocked
 from apis.reasons import Reason
@@ -113,7 +113,7 @@ def _item(record: Record, limit: int) -> Manifest:
         "protect": policy.protect,
         "force": policy.force,
         "deletion": str(policy.deletion),
-    }
+    } | ({"rollout": str(policy.rollout)} if policy.rollout is Pace.IMMEDIATE else {})
     return item | {"change": _stored(record.change)} if record.change else item
 
 
@@ -129,13 +129,14 @@ def _change(stored: Manifest) -> Change:
 def _record_of(item: Manifest) -> Record:
     status, text = item["status"], item.get
     policy = status["policy"]
+    immediate = policy.get("rollout") == Pace.IMMEDIATE
     return Record(
         ref=Ref(*map(intern, (text("group", ""), text("version", ""), item["kind"], text("namespace", ""), item["name"]))),
         resource=intern(text("resource", "")),
         cluster_scoped=status.get("clusterScoped", False),
         unit=intern(text("unit", "")),
         tenant=intern(text("tenant", "")),
-        policy=_policy(policy["creation"], policy["protect"], policy["force"], policy["deletion"]),
+        policy=_policy(policy["creation"], policy["protect"], policy["force"], policy["deletion"], immediate),
         account=intern(status.get("account", "")),
         uid=text("uid", ""),
         created=status.get("created", False),
@@ -153,9 +154,9 @@ def _record_of(item: Manifest) -> Record:
 
 
 @cache
-def _policy(creation: str, protect: bool, force: bool, deletion: str) -> Policy:
+def _policy(creation: str, protect: bool, force: bool, deletion: str, immediate: bool) -> Policy:
     """Records share their policies and, through `intern`, their repeated strings."""
-    return Policy(Creation(creation), protect, force, Deletion(deletion))
+    return Policy(Creation(creation), protect, force, Deletion(deletion), rollout=Pace.IMMEDIATE if immediate else Pace.WAVES)
 
 
 def _filled(**values: str | bool) -> Manifest:
@@ -358,6 +359,7 @@ def _flags(record: Record) -> int:
         | record.ok << 3
         | policy.protect << 4
         | policy.force << 5
+        | (policy.rollout is Pace.IMMEDIATE) << 6
     )
 
 
@@ -372,7 +374,7 @@ def _record(row: Row, strings: list[str]) -> Record:
         cluster_scoped=bool(flags & 1),
         unit=unit,
         tenant=tenant,
-        policy=_policy(creation, bool(flags & 16), bool(flags & 32), deletion),
+        policy=_policy(creation, bool(flags & 16), bool(flags & 32), deletion, bool(flags & 64)),
         account=account,
         uid=uid,
         created=bool(flags & 2),

@@ -4,7 +4,7 @@ from typing import Annotated, ClassVar
 
 from pydantic import Field, Strict
 
-from apis.intent import Creation, Deletion, Policy, Protection
+from apis.intent import Creation, Deletion, Pace, Policy, Protection
 from apis.rule import Rule, Ruled
 
 LIST_DEPTH = 6
@@ -67,9 +67,12 @@ class ResourcePolicy(Ruled):
     ready_expr: Annotated[str, Field(max_length=4096)] | None = None
     """A CEL expression that is true if a target is healthy, such as `object.status.phase == 'Bound'`. It can use `object` and
     `now`, and it implies `wait`. If it reads a field that does not exist, the target is not healthy yet."""
+    rollout: Annotated[Pace, UNSTORED_DEFAULT] = Pace.WAVES
+    """`Waves` (the default): with `spec.rollout`, a change of this group reaches the namespaces in waves. `Immediate`: it reaches
+    all of them at once, even while the rollout is halted or paused. Use it for credentials."""
 
     def lower(self) -> Policy:
         """Convert to the planner's Policy."""
         lists = tuple(sorted(set(self.merge_lists or ())))
         applying = self.creation, self.protect, self.force, self.deletion, self.condition, self.protection, lists, self.recreate
-        return Policy(*applying, wait=self.wait or self.ready_expr is not None, ready_expr=self.ready_expr)
+        return Policy(*applying, wait=self.wait or self.ready_expr is not None, ready_expr=self.ready_expr, rollout=self.rollout)

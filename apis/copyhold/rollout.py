@@ -1,13 +1,15 @@
 """`spec.rollout` and `status.rollout`: how a change reaches the namespaces in waves, and how far it has come."""
 
 import re
+from enum import StrEnum
 from typing import Annotated, Any, ClassVar
 
 from pydantic import BeforeValidator, Field, Strict, WithJsonSchema
 
 from apis.copyhold.duration import GoDuration, seconds
 from apis.copyhold.labels import LabelSelector, to_selector
-from apis.intent import Rollout
+from apis.copyhold.policy import UNSTORED_DEFAULT
+from apis.intent import Rollout, Stage
 from apis.rule import Rule, Ruled
 
 _PERCENTAGE = r"^([1-9][0-9]?|100)%$"
@@ -22,6 +24,32 @@ def _batch_size(value: Any) -> Any:
 
 _Time = Annotated[str, Field(json_schema_extra={"format": "date-time"})]
 _BatchSize = Annotated[int | str, BeforeValidator(_batch_size), WithJsonSchema({"x-kubernetes-int-or-string": True})]
+# In a list, the CEL rule for the size would exceed the API server's cost budget.
+_StageSize = Annotated[_BatchSize, WithJsonSchema({"x-kubernetes-int-or-string": True, "minimum": 1, "pattern": _PERCENTAGE})]
+
+
+class Promotion(StrEnum):
+    """Whether a stage starts by itself."""
+
+    AUTOMATIC = "Automatic"
+    MANUAL = "Manual"
+
+
+class RolloutStage(Ruled):
+    """The namespaces that get a change after those of the earlier stages."""
+
+    name: Annotated[str, Field(max_length=63, pattern=r"^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")]
+    """The name of the stage. It must be unique within the rollout."""
+    selector: LabelSelector
+    """Selects the namespaces of the stage, or with scope `Tenant` the Tenants. The first stage that matches has a namespace."""
+    batch_size: _StageSize | None = None
+    """The size of each wave: a number, or a percentage of the namespaces of this stage. Defaults to `spec.rollout.batchSize`."""
+    promotion: Annotated[Promotion, UNSTORED_DEFAULT] = Promotion.AUTOMATIC
+    """`Automatic`: the stage starts when the earlier ones have passed. `Manual`: it also waits for `copyhold rollout promote`."""
+
+    def lower(self) -> Stage:
+        """Convert to the planner's Stage."""
+        return Stage(self.name, to_selector(self.selector), self.batch_size, self.promotion is Promotion.MANUAL)
 
 
 class RolloutSpec(Ruled):
@@ -40,24 +68,61 @@ class RolloutSpec(Ruled):
             lambda self: seconds(self.timeout) >= 1,
             ("timeout",),
         ),
+        Rule(
+            "",  # the API server enforces this with the list's map key
+            "two stages have the same name: rename one of them",
+            lambda self: len({stage.name for stage in self.stages}) == len(self.stages),
+            ("stages",),
+            "FieldValueDuplicate",
+        ),
     )
 
     canary: LabelSelector | None = None
     """Selects the namespaces that get a change first, all in one wave. With scope `Tenant`, it selects Tenants."""
+    stages: Annotated[
+        tuple[RolloutStage, ...],
+        Field(max_length=16, json_schema_extra={"x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["name"]}),
+    ] = ()
+    """The order of the namespaces after the canaries. The namespaces that no stage selects come last."""
     batch_size: _BatchSize = "10%"
     """The size of each further wave: a number of namespaces, or a percentage of all of them, which is rounded up."""
     interval: GoDuration = "0s"
     """How long a wave must stay healthy before the next one starts, as a Go duration."""
     timeout: GoDuration = "10m"
-    """A namespace has failed if it is not healthy this long after its wave was applied."""
+    """A namespace that has received the change has failed if it stays unhealthy for this long."""
     max_failures: Annotated[int, Strict(), Field(ge=0)] = 0
     """How many namespaces may fail. One more halts the rollout."""
 
     def lower(self) -> Rollout:
         """Convert to the planner's Rollout."""
-        return Rollout(
-            to_selector(self.canary), self.batch_size, seconds(self.interval), seconds(self.timeout), self.max_failures
-        )
+        times, stages = (seconds(self.interval), seconds(self.timeout)), tuple(stage.lower() for stage in self.stages)
+        return Rollout(to_selector(self.canary), self.batch_size, *times, self.max_failures, stages)
+
+
+class UnhealthyUnits(Ruled):
+    """Namespaces that have received the change and are not healthy."""
+
+    since: _Time
+    """`timeout` counts from this time."""
+    units: tuple[str, ...] = ()
+    """The names of the namespaces."""
+
+
+class HaltStatus(Ruled):
+    """What has failed. Copyhold compares each later change with it, to tell a fix from an unrelated change."""
+
+    lasting: bool | None = None
+    """True if the halt outlasts a recovery, because namespaces were waiting when it began."""
+    targets: tuple[str, ...] = ()
+    """The kinds and names of the targets whose change has failed."""
+    others: tuple[str, ...] = ()
+    """The kinds and names of the other targets whose change waits."""
+    failed: tuple[str, ...] = ()
+    """Digests of the failed change."""
+    related: tuple[str, ...] = ()
+    """Digests of the targets that changed together with it, and of the failed targets."""
+    groups: tuple[str, ...] = ()
+    """Digests of the groups that render the failed change."""
 
 
 class RolloutStatus(Ruled):
@@ -77,6 +142,17 @@ class RolloutStatus(Ruled):
     """The number of the current wave, from 1."""
     waves: int | None = None
     """The expected number of waves."""
+    stage: str | None = None
+    """The stage of the current wave: its name, or `canary`. Absent for the namespaces that no stage selects."""
+    next_stage: str | None = None
+    """The stage of the next wave."""
+    waiting_for: str | None = None
+    """What a progressing rollout waits for: `Health`, `Interval`, `Status` (one that is newer than the apply), `Promotion`, or
+    `Resume` after a pause."""
+    promotion: str | None = None
+    """The value for the annotation `copyhold.dev/promote-rollout` that starts the waiting stage or ends the interval."""
+    full_promotion: str | None = None
+    """The value for that annotation that applies the change in all waiting namespaces at once."""
     earlier: tuple[str, ...] = ()
     """The namespaces of the earlier waves."""
     current: tuple[str, ...] = ()
@@ -91,13 +167,37 @@ class RolloutStatus(Ruled):
     """The failed namespaces that only lack a permission. They stop counting as failures when it is granted."""
     recovering: tuple[str, ...] = ()
     """The namespaces with an unchanged target that was Unhealthy before the rollout. It may recover until the `timeout`."""
+    unhealthy: tuple[UnhealthyUnits, ...] = ()
+    """The namespaces that have received the change, and may still become healthy."""
+    first: tuple[str, ...] = ()
+    """The waiting namespaces that are the first wave of their stage, such as those that failed before a fix."""
+    overdue: tuple[str, ...] = ()
+    """The namespaces that were still waiting when a newer change arrived. They precede the others of their stage."""
+    restarts: int | None = None
+    """How often a source has changed since one of the `overdue` namespaces was updated."""
+    superseded: bool | None = None
+    """True while a newer version of a source waits, so that the `overdue` namespaces get their turn."""
+    unstarted: bool | None = None
+    """True if no wave has started since the latest change."""
+    halt: HaltStatus | None = None
+    """What has failed, while the rollout is halted."""
     applied_at: _Time | None = None
-    """When the current wave was applied. `timeout` counts from this time."""
+    """When the current wave was applied."""
     healthy_since: _Time | None = None
     """Since when the current wave is healthy. `interval` counts from this time."""
     revision: str | None = None
     """A digest of the generation and the shared sources that are rolled out."""
     rendered: str | None = None
-    """A digest of the targets in `current` and `failures`. A new revision with the same targets continues the rollout."""
+    """The `revision` that last changed what is rolled out. A promotion is valid only for it."""
+    declared: str | None = None
+    """A digest of the scope, the ServiceAccount and the groups that follow the waves."""
+    changing: tuple[str, ...] = ()
+    """A digest of each group that the rollout changes, with its shared sources."""
+    settled: tuple[str, ...] = ()
+    """A digest of each other group that follows the waves. Its targets do not wait."""
     resumed: str | None = None
     """The value of the annotation `copyhold.dev/resume-rollout` that has been handled."""
+    promoted: str | None = None
+    """The value of the annotation `copyhold.dev/promote-rollout` that has been handled."""
+    promoted_stages: tuple[str, ...] = ()
+    """The stages with `promotion: Manual` that may start. `*` stands for a full promotion."""

@@ -56,6 +56,8 @@ class AppliedPolicy(Ruled):
     """Whether fields owned by other field managers are taken over."""
     deletion: str | None = None
     """`Remove` or `Orphan`."""
+    rollout: str | None = None
+    """`Immediate` if the target does not wait for waves."""
 
 
 class ItemStatus(Ruled):
@@ -127,7 +129,8 @@ class ProcessedItem(Ruled):
     """A digest of the set of fields that this resource owns on the target."""
     seen: str | None = None
     """The payload digest and resourceVersion at the last conflict. The apply is retried when they or `force` change. For a
-    removal that exceeds the delete budget: the digest that confirms it."""
+    removal that exceeds the delete budget: the digest that confirms it. For a deleted target that waits for its wave:
+    `Missing`."""
     change: ItemChange | None = None
     """Present while a new manifest is not Ready, or while a target that is no longer rendered is kept."""
     status: ItemStatus | None = None

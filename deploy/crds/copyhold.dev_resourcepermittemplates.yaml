@@ -377,6 +377,14 @@ spec:
                             not exist, the target is not healthy yet.
                           type: string
                           maxLength: 4096
+                        rollout:
+                          description: '`Waves` (the default): with `spec.rollout`, a change of this group reaches the namespaces
+                            in waves. `Immediate`: it reaches all of them at once, even while the rollout is halted or paused.
+                            Use it for credentials.'
+                          type: string
+                          enum:
+                          - Waves
+                          - Immediate
                       x-kubernetes-validations:
                       - fieldPath: .condition
                         message: 'the condition is empty: write a CEL expression, or omit the field to always apply the targets'

@@ -176,6 +176,14 @@ spec:
                             not exist, the target is not healthy yet.
                           type: string
                           maxLength: 4096
+                        rollout:
+                          description: '`Waves` (the default): with `spec.rollout`, a change of this group reaches the namespaces
+                            in waves. `Immediate`: it reaches all of them at once, even while the rollout is halted or paused.
+                            Use it for credentials.'
+                          type: string
+                          enum:
+                          - Waves
+                          - Immediate
                       x-kubernetes-validations:
                       - fieldPath: .condition
                         message: 'the condition is empty: write a CEL expression, or omit the field to always apply the targets'
@@ -626,6 +634,91 @@ spec:
                             reason: FieldValueInvalid
                             rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                         maxItems: 32
+                  stages:
+                    description: The order of the namespaces after the canaries. The namespaces that no stage selects come
+                      last.
+                    type: array
+                    items:
+                      description: The namespaces that get a change after those of the earlier stages.
+                      type: object
+                      required:
+                      - name
+                      - selector
+                      properties:
+                        name:
+                          description: The name of the stage. It must be unique within the rollout.
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          maxLength: 63
+                        selector:
+                          description: Selects the namespaces of the stage, or with scope `Tenant` the Tenants. The first
+                            stage that matches has a namespace.
+                          type: object
+                          properties:
+                            matchLabels:
+                              description: Labels that the object must have, with these values.
+                              type: object
+                              additionalProperties:
+                                type: string
+                                pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                                maxLength: 63
+                              maxProperties: 64
+                            matchExpressions:
+                              description: Label selector requirements. All of them must be met.
+                              type: array
+                              items:
+                                description: A label selector requirement.
+                                type: object
+                                required:
+                                - key
+                                - operator
+                                properties:
+                                  key:
+                                    description: The label key that the requirement applies to.
+                                    type: string
+                                    maxLength: 317
+                                    minLength: 1
+                                  operator:
+                                    description: How the value of the key relates to `values`. `NotIn` and `DoesNotExist`
+                                      also match objects without the key.
+                                    type: string
+                                    enum:
+                                    - In
+                                    - NotIn
+                                    - Exists
+                                    - DoesNotExist
+                                  values:
+                                    description: Required for `In` and `NotIn`, and must be empty for `Exists` and `DoesNotExist`.
+                                    type: array
+                                    items:
+                                      type: string
+                                      pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                                      maxLength: 63
+                                    maxItems: 64
+                                x-kubernetes-validations:
+                                - fieldPath: .values
+                                  message: 'operators In and NotIn need at least one value, Exists and DoesNotExist allow
+                                    none: add or remove `values`'
+                                  reason: FieldValueInvalid
+                                  rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
+                              maxItems: 32
+                        batchSize:
+                          description: 'The size of each wave: a number, or a percentage of the namespaces of this stage.
+                            Defaults to `spec.rollout.batchSize`.'
+                          pattern: ^([1-9][0-9]?|100)%$
+                          minimum: 1
+                          x-kubernetes-int-or-string: true
+                        promotion:
+                          description: '`Automatic`: the stage starts when the earlier ones have passed. `Manual`: it also
+                            waits for `copyhold rollout promote`.'
+                          type: string
+                          enum:
+                          - Automatic
+                          - Manual
+                    maxItems: 16
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
                   batchSize:
                     description: 'The size of each further wave: a number of namespaces, or a percentage of all of them, which
                       is rounded up.'
@@ -638,7 +731,7 @@ spec:
                     pattern: ^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$
                     maxLength: 32
                   timeout:
-                    description: A namespace has failed if it is not healthy this long after its wave was applied.
+                    description: A namespace that has received the change has failed if it stays unhealthy for this long.
                     type: string
                     default: 10m
                     pattern: ^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$
@@ -887,7 +980,8 @@ spec:
                       type: string
                     seen:
                       description: 'The payload digest and resourceVersion at the last conflict. The apply is retried when
-                        they or `force` change. For a removal that exceeds the delete budget: the digest that confirms it.'
+                        they or `force` change. For a removal that exceeds the delete budget: the digest that confirms it.
+                        For a deleted target that waits for its wave: `Missing`.'
                       type: string
                     change:
                       description: Present while a new manifest is not Ready, or while a target that is no longer rendered
@@ -956,6 +1050,9 @@ spec:
                               type: boolean
                             deletion:
                               description: '`Remove` or `Orphan`.'
+                              type: string
+                            rollout:
+                              description: '`Immediate` if the target does not wait for waves.'
                               type: string
                         account:
                           description: The ServiceAccount that was last used for the target, as `namespace/name`.
@@ -1066,6 +1163,24 @@ spec:
                     description: The expected number of waves.
                     type: integer
                     format: int64
+                  stage:
+                    description: 'The stage of the current wave: its name, or `canary`. Absent for the namespaces that no
+                      stage selects.'
+                    type: string
+                  nextStage:
+                    description: The stage of the next wave.
+                    type: string
+                  waitingFor:
+                    description: 'What a progressing rollout waits for: `Health`, `Interval`, `Status` (one that is newer
+                      than the apply), `Promotion`, or `Resume` after a pause.'
+                    type: string
+                  promotion:
+                    description: The value for the annotation `copyhold.dev/promote-rollout` that starts the waiting stage
+                      or ends the interval.
+                    type: string
+                  fullPromotion:
+                    description: The value for that annotation that applies the change in all waiting namespaces at once.
+                    type: string
                   earlier:
                     description: The namespaces of the earlier waves.
                     type: array
@@ -1103,8 +1218,81 @@ spec:
                     type: array
                     items:
                       type: string
+                  unhealthy:
+                    description: The namespaces that have received the change, and may still become healthy.
+                    type: array
+                    items:
+                      description: Namespaces that have received the change and are not healthy.
+                      type: object
+                      required:
+                      - since
+                      properties:
+                        since:
+                          description: '`timeout` counts from this time.'
+                          type: string
+                          format: date-time
+                        units:
+                          description: The names of the namespaces.
+                          type: array
+                          items:
+                            type: string
+                  first:
+                    description: The waiting namespaces that are the first wave of their stage, such as those that failed
+                      before a fix.
+                    type: array
+                    items:
+                      type: string
+                  overdue:
+                    description: The namespaces that were still waiting when a newer change arrived. They precede the others
+                      of their stage.
+                    type: array
+                    items:
+                      type: string
+                  restarts:
+                    description: How often a source has changed since one of the `overdue` namespaces was updated.
+                    type: integer
+                    format: int64
+                  superseded:
+                    description: True while a newer version of a source waits, so that the `overdue` namespaces get their
+                      turn.
+                    type: boolean
+                  unstarted:
+                    description: True if no wave has started since the latest change.
+                    type: boolean
+                  halt:
+                    description: What has failed, while the rollout is halted.
+                    type: object
+                    properties:
+                      lasting:
+                        description: True if the halt outlasts a recovery, because namespaces were waiting when it began.
+                        type: boolean
+                      targets:
+                        description: The kinds and names of the targets whose change has failed.
+                        type: array
+                        items:
+                          type: string
+                      others:
+                        description: The kinds and names of the other targets whose change waits.
+                        type: array
+                        items:
+                          type: string
+                      failed:
+                        description: Digests of the failed change.
+                        type: array
+                        items:
+                          type: string
+                      related:
+                        description: Digests of the targets that changed together with it, and of the failed targets.
+                        type: array
+                        items:
+                          type: string
+                      groups:
+                        description: Digests of the groups that render the failed change.
+                        type: array
+                        items:
+                          type: string
                   appliedAt:
-                    description: When the current wave was applied. `timeout` counts from this time.
+                    description: When the current wave was applied.
                     type: string
                     format: date-time
                   healthySince:
@@ -1115,12 +1303,32 @@ spec:
                     description: A digest of the generation and the shared sources that are rolled out.
                     type: string
                   rendered:
-                    description: A digest of the targets in `current` and `failures`. A new revision with the same targets
-                      continues the rollout.
+                    description: The `revision` that last changed what is rolled out. A promotion is valid only for it.
                     type: string
+                  declared:
+                    description: A digest of the scope, the ServiceAccount and the groups that follow the waves.
+                    type: string
+                  changing:
+                    description: A digest of each group that the rollout changes, with its shared sources.
+                    type: array
+                    items:
+                      type: string
+                  settled:
+                    description: A digest of each other group that follows the waves. Its targets do not wait.
+                    type: array
+                    items:
+                      type: string
                   resumed:
                     description: The value of the annotation `copyhold.dev/resume-rollout` that has been handled.
                     type: string
+                  promoted:
+                    description: The value of the annotation `copyhold.dev/promote-rollout` that has been handled.
+                    type: string
+                  promotedStages:
+                    description: 'The stages with `promotion: Manual` that may start. `*` stands for a full promotion.'
+                    type: array
+                    items:
+                      type: string
               selectedTenants:
                 description: The sorted names of the selected tenants.
                 type: array

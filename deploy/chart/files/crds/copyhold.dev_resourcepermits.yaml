@@ -275,7 +275,8 @@ spec:
                       type: string
                     seen:
                       description: 'The payload digest and resourceVersion at the last conflict. The apply is retried when
-                        they or `force` change. For a removal that exceeds the delete budget: the digest that confirms it.'
+                        they or `force` change. For a removal that exceeds the delete budget: the digest that confirms it.
+                        For a deleted target that waits for its wave: `Missing`.'
                       type: string
                     change:
                       description: Present while a new manifest is not Ready, or while a target that is no longer rendered
@@ -344,6 +345,9 @@ spec:
                               type: boolean
                             deletion:
                               description: '`Remove` or `Orphan`.'
+                              type: string
+                            rollout:
+                              description: '`Immediate` if the target does not wait for waves.'
                               type: string
                         account:
                           description: The ServiceAccount that was last used for the target, as `namespace/name`.
@@ -454,6 +458,24 @@ spec:
                     description: The expected number of waves.
                     type: integer
                     format: int64
+                  stage:
+                    description: 'The stage of the current wave: its name, or `canary`. Absent for the namespaces that no
+                      stage selects.'
+                    type: string
+                  nextStage:
+                    description: The stage of the next wave.
+                    type: string
+                  waitingFor:
+                    description: 'What a progressing rollout waits for: `Health`, `Interval`, `Status` (one that is newer
+                      than the apply), `Promotion`, or `Resume` after a pause.'
+                    type: string
+                  promotion:
+                    description: The value for the annotation `copyhold.dev/promote-rollout` that starts the waiting stage
+                      or ends the interval.
+                    type: string
+                  fullPromotion:
+                    description: The value for that annotation that applies the change in all waiting namespaces at once.
+                    type: string
                   earlier:
                     description: The namespaces of the earlier waves.
                     type: array
@@ -491,8 +513,81 @@ spec:
                     type: array
                     items:
                       type: string
+                  unhealthy:
+                    description: The namespaces that have received the change, and may still become healthy.
+                    type: array
+                    items:
+                      description: Namespaces that have received the change and are not healthy.
+                      type: object
+                      required:
+                      - since
+                      properties:
+                        since:
+                          description: '`timeout` counts from this time.'
+                          type: string
+                          format: date-time
+                        units:
+                          description: The names of the namespaces.
+                          type: array
+                          items:
+                            type: string
+                  first:
+                    description: The waiting namespaces that are the first wave of their stage, such as those that failed
+                      before a fix.
+                    type: array
+                    items:
+                      type: string
+                  overdue:
+                    description: The namespaces that were still waiting when a newer change arrived. They precede the others
+                      of their stage.
+                    type: array
+                    items:
+                      type: string
+                  restarts:
+                    description: How often a source has changed since one of the `overdue` namespaces was updated.
+                    type: integer
+                    format: int64
+                  superseded:
+                    description: True while a newer version of a source waits, so that the `overdue` namespaces get their
+                      turn.
+                    type: boolean
+                  unstarted:
+                    description: True if no wave has started since the latest change.
+                    type: boolean
+                  halt:
+                    description: What has failed, while the rollout is halted.
+                    type: object
+                    properties:
+                      lasting:
+                        description: True if the halt outlasts a recovery, because namespaces were waiting when it began.
+                        type: boolean
+                      targets:
+                        description: The kinds and names of the targets whose change has failed.
+                        type: array
+                        items:
+                          type: string
+                      others:
+                        description: The kinds and names of the other targets whose change waits.
+                        type: array
+                        items:
+                          type: string
+                      failed:
+                        description: Digests of the failed change.
+                        type: array
+                        items:
+                          type: string
+                      related:
+                        description: Digests of the targets that changed together with it, and of the failed targets.
+                        type: array
+                        items:
+                          type: string
+                      groups:
+                        description: Digests of the groups that render the failed change.
+                        type: array
+                        items:
+                          type: string
                   appliedAt:
-                    description: When the current wave was applied. `timeout` counts from this time.
+                    description: When the current wave was applied.
                     type: string
                     format: date-time
                   healthySince:
@@ -503,12 +598,32 @@ spec:
                     description: A digest of the generation and the shared sources that are rolled out.
                     type: string
                   rendered:
-                    description: A digest of the targets in `current` and `failures`. A new revision with the same targets
-                      continues the rollout.
+                    description: The `revision` that last changed what is rolled out. A promotion is valid only for it.
                     type: string
+                  declared:
+                    description: A digest of the scope, the ServiceAccount and the groups that follow the waves.
+                    type: string
+                  changing:
+                    description: A digest of each group that the rollout changes, with its shared sources.
+                    type: array
+                    items:
+                      type: string
+                  settled:
+                    description: A digest of each other group that follows the waves. Its targets do not wait.
+                    type: array
+                    items:
+                      type: string
                   resumed:
                     description: The value of the annotation `copyhold.dev/resume-rollout` that has been handled.
                     type: string
+                  promoted:
+                    description: The value of the annotation `copyhold.dev/promote-rollout` that has been handled.
+                    type: string
+                  promotedStages:
+                    description: 'The stages with `promotion: Manual` that may start. `*` stands for a full promotion.'
+                    type: array
+                    items:
+                      type: string
               phase:
                 description: The current phase. To request a transition, write this field through the `status` subresource.
                 type: string
@@ -620,6 +735,9 @@ spec:
                               type: boolean
                             deletion:
                               description: '`Remove` or `Orphan`.'
+                              type: string
+                            rollout:
+                              description: '`Immediate` if the target does not wait for waves.'
                               type: string
                             condition:
                               description: The CEL expression that must be true for a target to be written.
