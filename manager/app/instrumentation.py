@@ -17,7 +17,7 @@ from manager.reconcile.state import ParentState
 from manager.stakater.metrics import TemplateMetrics
 from manager.telemetry.events import EventType, Notice, Recorder
 from manager.telemetry.metrics import Metrics, Share, kind_word
-from policy.plan.rollout import Phase, Progress
+from policy.plan.progress import Phase, Progress
 
 log = structlog.get_logger("copyhold")
 
@@ -73,8 +73,8 @@ def _share(state: ParentState) -> Share:
     rollout = Progress.of(state.parent.status)
     if rollout.phase is Phase.PROGRESSING and said[0] == "Unknown":
         share = replace(share, conditions={})  # a slow, healthy rollout must not fire CopyholdParentNotReady
-    counts = {"updated": rollout.updated, "failed": len(rollout.failures), "pending": len(rollout.pending)}
-    counts["progressing"] = rollout.total - sum(counts.values())
+    counts = {"updated": rollout.updated, "failed": len(rollout.failures), "pending": len(rollout.pending - rollout.failures)}
+    counts["progressing"] = max(rollout.total - sum(counts.values()), 0)  # a failed namespace may have left
     return replace(share, rollout=counts, halted=rollout.phase is Phase.HALTED)
 
 

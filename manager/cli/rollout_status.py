@@ -17,7 +17,7 @@ from manager.cli.common import plain
 from manager.cli.watching import first_version
 from manager.kube.client import ApiCluster
 from policy.kube.conditions import ready_of
-from policy.plan.rollout import Phase, Progress, resume_request
+from policy.plan.progress import Phase, Progress, Requests
 
 BAR = 20
 """The width of the progress bar, in characters."""
@@ -47,7 +47,7 @@ def outcome(parent: Parent) -> tuple[int | None, str]:
         return 1, f"{parent} is being deleted"
     if parent.cordoned:
         return 1, f"{parent} is cordoned: set spec.cordoned to false to continue"
-    resuming = ready.get("reason") == Reason.ROLLOUT_HALTED and progress.is_resumed_by(resume_request(parent.annotations))
+    resuming = ready.get("reason") == Reason.ROLLOUT_HALTED and progress.is_resumed_by(Requests.of(parent.annotations).resume)
     if not ready or parent.status.get("observedGeneration") != parent.generation or resuming:
         return None, "waiting for the controller to observe the change"
     line = f"{_bar(progress)}: {ready['message']}" if "rollout" in parent.status else ready["message"]

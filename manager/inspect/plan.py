@@ -36,7 +36,9 @@ from manager.stakater.rendering import TemplateSource
 from policy.account import Accounts, with_recorded
 from policy.plan.decide import Decision
 from policy.plan.hints import source_hints
-from policy.plan.rollout import Phase, Progress
+from policy.plan.progress import Phase, Progress, Requests
+from policy.plan.revision import begin
+from policy.record_index import indexed
 from policy.stakater.v1deletion import leave
 from policy.tenancy import TenantSource, as_member, labels_of, why_unknown
 
@@ -180,13 +182,17 @@ async def _report(planner: Planner, cache: Cache, inventory: Inventories, parent
     notes += [*proposal.hints.unexpected, *proposal.hints.unmatched, *source_hints(unreported)]
     notes += [f"the objects in {unit} stay unchanged: the Template is not rendered again" for unit in sorted(proposal.frozen)]
     report = await _build_report(planner, prediction, PlanState.PLANNED, proposal, notes)
-    return await _with_waves(report, Survey(intent, intent.rollout), proposal, reads) if intent.rollout else report
+    if intent.rollout is None:
+        return report
+    await (survey := Survey(intent, intent.rollout)).add(parent, proposal, reads)
+    survey.conclude(indexed(records))
+    return _with_waves(report, survey)
 
 
-async def _with_waves(report: PlanReport, survey: Survey, proposal: Proposal, reads: Reads) -> PlanReport:
-    await survey.add(report.parent, proposal, reads)
-    progress = survey.begin(Progress.of(report.parent.status))
-    waves = enumerate((progress.current, *survey.fleet.waves(progress.pending)), progress.wave)
+def _with_waves(report: PlanReport, survey: Survey) -> PlanReport:
+    stored = Progress.of(report.parent.status)
+    progress = begin(stored, survey.fleet, survey.revision(stored), Requests.of(report.parent.annotations))
+    waves = enumerate((progress.current, *survey.fleet.waves(progress.pending, progress.first, progress.overdue)), progress.wave)
     halted = (
         (f"the rollout is halted in wave {progress.wave}: see the Ready condition",) if progress.phase is Phase.HALTED else ()
     )

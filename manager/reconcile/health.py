@@ -1,6 +1,7 @@
 """Checks the health of the targets that have `policy.wait`. A target is read again only after a watch event about it."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
+from dataclasses import replace
 from functools import cached_property
 from itertools import islice
 
@@ -18,8 +19,7 @@ from manager.reconcile.ssa import actor_for
 from manager.reconcile.state import Checked, ParentState
 from policy.plan.apply_condition import uses_now
 from policy.plan.decide import Owner
-from policy.plan.health import UNCHECKED, Health, judge, needs_check, with_health
-from policy.ssa.payload import Desired
+from policy.plan.health import UNCHECKED, Health, judge, needs_check, predates_apply, with_health
 
 POLL_PERIOD = 30.0
 """Seconds between two reads of unhealthy targets whose kind the controller may not watch."""
@@ -32,11 +32,11 @@ def poll_delay(ctx: ReconcileContext, state: ParentState) -> float | None:
 
 
 class HealthChecks:
-    """The checks that follow one execution of a plan."""
+    """The checks that follow one execution of a plan, or that precede a wave."""
 
     def __init__(self, ctx: ReconcileContext, state: ParentState, owner: Owner) -> None:
         self._ctx, self._state, self._owner = ctx, state, owner
-        self._due: dict[Key, tuple[Desired, Record, Checked]] = {}
+        self._due: dict[Key, tuple[Record, Checked]] = {}
         self._denials = Denials()
 
     @cached_property
@@ -51,55 +51,65 @@ class HealthChecks:
             return
         if outcome.decision.item.live is None and not outcome.wrote:
             return  # it is deleted, and its condition does not let it be created again
-        if known is None or outcome.wrote or not self._is_current(known, desired):
-            known = Checked("", desired.policy.ready_expr, UNCHECKED)
-            self._due[key] = desired, record, known
-        self._put(desired, record, known)
+        expression = desired.policy.ready_expr
+        if known is None or outcome.wrote or known.expression != expression or not self._is_current(key, known):
+            applied = outcome.live.version if outcome.wrote and outcome.live else known.applied if known else ""
+            known = Checked("", expression, UNCHECKED, desired.write_options.secret, applied)
+            self._due[key] = record, known
+        self._put(record, known)
 
-    def _is_current(self, known: Checked, desired: Desired) -> bool:
-        key, index = desired.key, self._plan_ctx.index
+    def repeat(self, keys: Iterable[Key], *, trust_watch: bool) -> None:
+        """Have `run` read the healthy ones of these targets again, unless a trusted watch shows that they are unchanged."""
+        for key in keys:
+            known, record = self._state.health.get(key), self._state.records[key]
+            if known is not None and record.ok and not (trust_watch and self._is_current(key, known)):
+                self._due[key] = record, known
+
+    def _is_current(self, key: Key, known: Checked) -> bool:
+        index = self._plan_ctx.index
         live = index.live(key) if index.synced(key.group, key.kind) else None
-        same = known.expression == desired.policy.ready_expr and not uses_now(known.expression or "")
-        return same and live is not None and (live.version == known.version or older(live.version, known.version))
+        unchanged = live is not None and (live.version == known.version or older(live.version, known.version))
+        return unchanged and not uses_now(known.expression or "")
 
-    def _put(self, desired: Desired, record: Record, checked: Checked) -> None:
-        self._state.health[desired.key] = checked
-        self._state.put(desired.key, with_health(record, checked.health, secret=desired.write_options.secret))
+    def _put(self, record: Record, checked: Checked) -> None:
+        self._state.health[record.key] = checked
+        self._state.put(record.key, with_health(record, checked.health, secret=checked.secret))
 
     async def run(self) -> list[tuple[str, Problem]]:
         """Read and judge the targets that are due. Returns the problems that need a retry, with their units."""
         failures: list[tuple[str, Problem]] = []
         # A nested reconcile may have checked or pruned a target in the meantime.
-        due = (one for key, one in self._due.items() if self._state.health.get(key) is one[2])
+        due = (one for key, one in self._due.items() if self._state.health.get(key) is one[1])
         while part := list(islice(due, self._ctx.width)):
-            bodies = await gathered(self._read(desired) for desired, _, _ in part)
-            results = await self._evaluate([desired for desired, _, _ in part], bodies)
-            for (desired, record, _), body in zip(part, bodies, strict=True):
-                ready = results.get(desired.key)
+            bodies = await gathered(self._read(record) for record, _ in part)
+            results = await self._evaluate(part, bodies)
+            for (record, known), body in zip(part, bodies, strict=True):
+                ready = results.get(record.key)
                 if isinstance(ready, Problem) and ready.reason == Reason.UNAVAILABLE:
                     body = ready
                 if isinstance(body, Problem):
-                    failures.append((desired.unit, body))
+                    failures.append((record.unit, body))
                     version, health = "", Health(body.reason, f"{body} (policy.wait reads the target)")
                 else:
-                    version, health = body["metadata"]["resourceVersion"] if body else "", judge(desired.key, body, ready)
-                self._put(desired, record, Checked(version, desired.policy.ready_expr, health))
+                    version, health = body["metadata"]["resourceVersion"] if body else "", judge(record.key, body, ready)
+                outdated = isinstance(body, dict) and predates_apply(record.key, body, known.applied)
+                self._put(record, replace(known, version=version, health=health, outdated=outdated))
         return failures
 
-    async def _read(self, desired: Desired) -> Manifest | Problem | None:
-        cluster, key = self._ctx.cluster, desired.key
+    async def _read(self, record: Record) -> Manifest | Problem | None:
+        cluster, key = self._ctx.cluster, record.key
         try:
-            return await cluster.get(resource_of(desired), key.namespace, key.name, actor=actor_for(self._owner))
+            return await cluster.get(resource_of(record), key.namespace, key.name, actor=actor_for(self._owner))
         except Forbidden as problem:
             return await self._denials.explain(cluster, problem)
         except Problem as problem:
             return problem
 
-    async def _evaluate(self, targets: list[Desired], bodies: list[Manifest | Problem | None]) -> Mapping[Key, bool | Problem]:
+    async def _evaluate(
+        self, targets: list[tuple[Record, Checked]], bodies: list[Manifest | Problem | None]
+    ) -> Mapping[Key, bool | Problem]:
         pairs = zip(targets, bodies, strict=True)
-        asked = {
-            one.key: (one.policy.ready_expr, body) for one, body in pairs if one.policy.ready_expr and isinstance(body, dict)
-        }
+        asked = {one.key: (known.expression, body) for (one, known), body in pairs if known.expression and isinstance(body, dict)}
         if not asked:
             return {}
         return dict(zip(asked, await self._plan_ctx.renderer.readiness(list(asked.values()), self._ctx.clock.now()), strict=True))

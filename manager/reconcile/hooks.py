@@ -47,7 +47,7 @@ class Strategy(Protocol):
         """Follow the plan of these units, or of all."""
 
     def postpones(self, decision: Decision) -> bool:
-        """Whether the turn of a write has not come. The removal rule asks this."""
+        """Whether the turn of a decision has not come. The removal rule asks this."""
 
     def withhold(self, plan: Plan) -> Plan:
         """Before "apply": the plan without the postponed writes."""

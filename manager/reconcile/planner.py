@@ -61,7 +61,7 @@ class Proposal:
     findings: Mapping[str, Sequence[Finding]] = field(default_factory=dict)  # by unit
     tenancy: Tenancy | None = None  # what the selection was made from
     rendered: Sequence[Unit] = ()
-    readers: Mapping[Source, set[str]] = field(default_factory=dict)  # the units that have read each common source
+    readers: Mapping[Source, set[tuple[str, str]]] = field(default_factory=dict)  # the units and places that read a source
 
     @property
     def wanted(self) -> frozenset[Key]:

@@ -1,25 +1,35 @@
 """Plugs `spec.rollout` into a reconcile: starts a rollout, withholds the changes of waiting units, and starts the next wave."""
 
 from dataclasses import replace
+from datetime import datetime
 
-from apis.intent import Intent
+from apis.intent import Intent, Rollout
+from apis.meta import Key
 from apis.problems import Unavailable
-from apis.reasons import Reason
-from manager.reconcile.apply import Save
+from apis.record import SHARED, Record
+from manager.reconcile.apply import Save, retry
 from manager.reconcile.context import ReconcileContext, Result
+from manager.reconcile.health import POLL_PERIOD, HealthChecks
 from manager.reconcile.pipeline import blocking
-from manager.reconcile.plan_context import NO_UNIT, PlanRequest
-from manager.reconcile.planner import Proposal, plan_units
+from manager.reconcile.plan_context import NO_UNIT, PlanRequest, UnitProblem
+from manager.reconcile.planner import Proposal, owner_of, plan_units
 from manager.reconcile.sources import Reads
-from manager.reconcile.state import ParentState, RolloutState
+from manager.reconcile.state import WHOLE, ParentState, RolloutState
 from manager.reconcile.survey import Survey
+from policy.kube.timestamps import parse_time
 from policy.plan.batching import batch_size
 from policy.plan.decide import Decision
-from policy.plan.failures import some
 from policy.plan.order import Plan
-from policy.plan.rollout import Phase, Progress, advance, next_check, resume_request
-from policy.plan.rollout_targets import must_wait, pending_record, unready_units
+from policy.plan.progress import Phase, Progress, Requests, WaitingFor
+from policy.plan.restore import is_restored
+from policy.plan.revision import begin, is_deferred, is_starving
+from policy.plan.rollout import Evidence, advance, next_check, passes
+from policy.plan.rollout_messages import events, wave_event
+from policy.plan.rollout_targets import Waiting, counts, group_of, pending_record, unready_units
 from policy.tenancy import select
+
+SOON = 1.0
+"""Seconds: the shortest wait between two reads of a target, and how long before its timeout a unit is read once more."""
 
 
 class Waves:
@@ -27,37 +37,62 @@ class Waves:
 
     def __init__(self, ctx: ReconcileContext, state: ParentState) -> None:
         self._ctx, self._state, self.reads = ctx, state, Reads()
+        self._requests = Requests.of(state.parent.annotations)
+        self._creates: set[tuple[str, str, str]] = set()
+        self._waiting: Waiting | None = None
+        self._fresh = False  # the parent had no rollout in its status: it is new, or restored
 
     async def resume(self, units: frozenset[str] | None) -> frozenset[str] | None:
-        """The requested units and those of a wave that has just started. A wave whose save failed has not started."""
+        """The requested units, those of a wave that has just started, and those that are about to time out.
+
+        A wave whose save failed has not started.
+        """
         if (rollout := self._state.rollout) is None:
             return units
         await self._state.inventory.confirm()
-        rollout.progress = Progress.of(self._state.inventory.status)
-        return None if units is None else units | rollout.progress.due
+        rollout.progress = progress = Progress.of(self._state.inventory.status)
+        self.reads = dict(rollout.survey.kept) if progress.superseded else {}
+        now, patience = self._ctx.clock.now(), rollout.survey.fleet.spec.timeout - SOON
+        late = (unit for unit, since in progress.unhealthy.items() if (now - since).total_seconds() >= patience)
+        return None if units is None else units.union(progress.due, late)
 
     async def start(self, intent: Intent, save: Save) -> None:
         """Plan all units without writing, and store a new rollout before its first write. Raises ParentBlocked."""
-        ctx, state, self.reads = self._ctx, self._state, {}
-        previous, state.rollout = state.rollout, None
+        state, stored = self._state, Progress.of(self._state.inventory.status)
+        previous, state.rollout, self.reads = state.rollout.survey if state.rollout else None, None, {}
         if intent.rollout is None:
             return
-        plan_ctx, survey = ctx.scheduler.plan_context(state.parent), Survey(intent, intent.rollout)
+        self._fresh = self._fresh or not stored.revision
+        survey, superseded = await self._survey(intent, intent.rollout, self.reads), False
+        found = survey.revision(stored, previous)
+        if previous is not None and previous.kept and is_deferred(stored, found, self._requests):
+            earlier = await self._survey(intent, intent.rollout, reads := dict(previous.kept))
+            if (same := earlier.revision(stored, previous)).groups == stored.changing | stored.settled:
+                survey, found, self.reads, superseded = earlier, same, reads, True
+        state.put_all({record.key: record for record in survey.withdrawn(stored)})
+        progress = survey.with_others(replace(begin(stored, survey.fleet, found, self._requests), superseded=superseded))
+        if is_starving(progress, self._requests):
+            survey.kept = {source: self.reads[source] for source in survey.shared_sources}
+        state.rollout = RolloutState(progress, survey)
+        if progress.due and progress.revision != stored.revision:
+            await save()
+            self._ctx.observer.event(state.parent, *wave_event(progress))
+
+    async def _survey(self, intent: Intent, spec: Rollout, reads: Reads) -> Survey:
+        ctx, state, survey = self._ctx, self._state, Survey(intent, spec)
+        plan_ctx = ctx.scheduler.plan_context(state.parent)
         with blocking():
             units = list(select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved).units) or [NO_UNIT]
             size = batch_size(intent, state.records, state.inventory.layout)
             for at in range(0, len(units), size):
                 request = PlanRequest(ctx.clock.now(), frozenset(units[at : at + size]))
-                proposal = await plan_units(plan_ctx, state.parent, intent, state.records, request, self.reads)
+                proposal = await plan_units(plan_ctx, state.parent, intent, state.records, request, reads)
                 for each in proposal.problems:
-                    if isinstance(each.problem, Unavailable):  # an outage must not look like a change, which would end a halt
+                    if isinstance(each.problem, Unavailable):  # an outage must not look like a change
                         raise each.problem
-                await survey.add(state.parent, proposal, self.reads)
-        stored = Progress.of(state.inventory.status)
-        state.rollout = RolloutState(progress := survey.begin(stored, previous.survey if previous else None), survey)
-        if progress.due and progress.revision != stored.revision:
-            await save()
-            _announce_wave(ctx, state, progress)
+                await survey.add(state.parent, proposal, reads)
+        survey.conclude(state.records)
+        return survey
 
     async def admits(self, proposal: Proposal) -> bool:
         """Whether the plan is made from the inputs that the rollout distributes."""
@@ -65,54 +100,106 @@ class Waves:
 
     def accept(self, proposal: Proposal, units: frozenset[str] | None) -> None:
         """Follow the units that join, leave or change."""
-        if self._state.rollout is not None:
-            self._state.rollout.survey.update(proposal, units)
+        if (rollout := self._state.rollout) is None:
+            self._waiting = None
+            return
+        survey, tenants = rollout.survey, proposal.selection.tenants or (proposal.tenancy.tenants if proposal.tenancy else ())
+        survey.follow(survey.planned(proposal), units)
+        self._waiting = Waiting(rollout.progress, survey.fleet.units, tenants, survey.changing(rollout.progress), self._creates)
 
     def postpones(self, decision: Decision) -> bool:
-        """Whether a write waits for a later wave."""
-        rollout = self._state.rollout
-        return rollout is not None and must_wait(decision, rollout.progress.pending, rollout.survey.fleet.units)
+        """Whether a decision waits for a later wave."""
+        return self._waiting is not None and self._waiting(decision)
 
     def withhold(self, plan: Plan) -> Plan:
         """The plan without the changes that wait for a later wave. Their records show that."""
         state = self._state
         if state.rollout is None or not state.rollout.progress.pending:
             return plan
-        decisions = []
+        decisions, restored = [], self._fresh and is_restored(state.parent)
         for decision in plan.decisions:
-            if self.postpones(decision):
-                state.put(decision.key, pending_record(decision, plan.owner))
-                state.health.pop(decision.key, None)
-            else:
+            if not self.postpones(decision):
                 decisions.append(decision)
+                continue
+            key, record = decision.key, decision.item.record
+            state.put(key, pending_record(decision, plan.owner, restored=restored))
+            state.health.pop(key, None)
+            if record is None or not record.uid:
+                self._creates.add((decision.source.unit, key.group, key.kind))
         return plan.having(decisions)
 
     async def report(self, save: Save) -> Result:
         """End a reconcile. If a wave starts, the next reconcile applies it, so it is stored first."""
-        ctx, state = self._ctx, self._state
-        result, rollout, now = Result(), state.rollout, ctx.clock.now()
-        if rollout is None:
+        ctx, state, result = self._ctx, self._state, Result()
+        if (rollout := state.rollout) is None:
             await save()
             return result
-        before, problems = rollout.progress, ((each.unit, each.problem.reason) for each in state.last_plan.all_problems())
-        unready = unready_units(state.records, state.leaving, problems, state.retries.unwanted.keys(), before.recovering)
-        after = advance(before, rollout.survey.fleet, unready, resume_request(state.parent.annotations), now)
-        rollout.progress = replace(after, rendered=rollout.survey.digest(after.unproven))
+        before, survey = rollout.progress, rollout.survey
+        after = advance(before, survey.fleet, evidence := self._evidence(rollout), self._requests, ctx.clock.now())
+        if passes(before, after):
+            result.merge(await self._read_again(before))
+            after = advance(before, survey.fleet, evidence := self._evidence(rollout), self._requests, ctx.clock.now())
+        problems = ((each.unit, group_of(each.source)) for each in self._problems(rollout))
+        rollout.progress = after = survey.with_halt(after, state.records, problems)
         await save()
-        if before.phase is Phase.HALTED and after.phase is Phase.PROGRESSING:
-            ctx.observer.event(state.parent, "Normal", Reason.ROLLOUT_RESUMED, f"resumed in wave {before.wave}")
-        if after.due:
-            _announce_wave(ctx, state, after)
-        elif before.phase is not Phase.COMPLETE and after.phase is Phase.COMPLETE:
-            note = f"{after.updated} of {after.total} updated, {len(after.failures)} failed"
-            ctx.observer.event(state.parent, "Normal", Reason.ROLLOUT_COMPLETED, note)
-        result.requeue_after(NO_UNIT, next_check(after, rollout.survey.fleet.spec, ctx.clock.now()))
+        for event in events(before, after, self._requests, state.parent):
+            ctx.observer.event(state.parent, *event)
+        if after.phase is Phase.COMPLETE:
+            survey.finish()
+        if not is_starving(after, self._requests):
+            survey.kept = {}
+            result.requeue_after(WHOLE, 0.0 if before.superseded else None)
+        if self._fresh and self._creates and after.pending:
+            result.requeue_after(WHOLE, SOON)  # before their kind is watched, restored targets look absent
+        result.requeue_after(NO_UNIT, next_check(after, survey.fleet.spec, evidence, ctx.clock.now()))
+        result.merge(self._polls(after, evidence, ctx.clock.now()))
         return result
 
+    def _problems(self, rollout: RolloutState) -> list[UnitProblem]:
+        """The problems of rendering that count. That of a waiting change counts when its wave starts."""
+        waiting = rollout.progress.pending
+        return [
+            each
+            for each in self._state.last_plan.all_problems()
+            if not rollout.survey.is_immediate(group_of(each.source))
+            and (each.unit not in waiting or each.unit in rollout.progress.failures)
+        ]
 
-def _announce_wave(ctx: ReconcileContext, state: ParentState, progress: Progress) -> None:
-    note = f"wave {progress.wave} of {progress.waves}: {some(sorted(progress.current))}"
-    ctx.observer.event(state.parent, "Normal", Reason.WAVE_STARTED, note)
+    def _evidence(self, rollout: RolloutState) -> Evidence:
+        state, progress = self._state, rollout.progress
+
+        def is_outdated(key: Key) -> bool:
+            return key in state.health and state.health[key].outdated
+
+        def may_recover(record: Record) -> bool:
+            return record.unit in progress.recovering or is_outdated(record.key)
+
+        problems = ((each.unit, each.problem.reason) for each in self._problems(rollout))
+        unready = unready_units(state.records, state.leaving, problems, state.retries.unwanted.keys(), may_recover)
+        keys = filter(is_outdated, state.records.of((*progress.current, SHARED)) if state.health and progress.current else ())
+        applies = sorted((one.last_apply, one.unit) for key in keys if counts(one := state.records[key]) and one.last_apply)
+        return Evidence(unready, {unit: parse_time(time) for time, unit in applies})
+
+    async def _read_again(self, progress: Progress) -> Result:
+        """Read the current wave. For the earlier ones, a watch is enough."""
+        ctx, state, result = self._ctx, self._state, Result()
+        checks = HealthChecks(ctx, state, owner_of(state.parent, state.last_plan.identity))
+        checks.repeat(state.records.of((*progress.current, SHARED)), trust_watch=False)
+        checks.repeat(state.records.of(progress.earlier - progress.current), trust_watch=True)
+        for unit, problem in dict(await checks.run()).items():
+            result.merge(retry(state, unit, [problem]))
+        return result
+
+    def _polls(self, progress: Progress, evidence: Evidence, now: datetime) -> Result:
+        """Without a watch, read the awaited units often at first, and all changed units during an interval."""
+        result = Result()
+        if progress.phase is not Phase.PROGRESSING or not self._state.health or not self._ctx.scheduler.unwatched(self._state):
+            return result
+        unconfirmed = {unit: evidence.unconfirmed[unit] for unit in evidence.settles(progress, now)}
+        for unit, since in (unconfirmed | dict(progress.unhealthy)).items():
+            result.requeue_after(unit, min(max((now - since).total_seconds() / 2, SOON), POLL_PERIOD))
+        result.requeue_after(WHOLE, POLL_PERIOD if progress.waiting_for == WaitingFor.INTERVAL else None)
+        return result
 
 
 def progress_of(state: ParentState) -> Progress | None:

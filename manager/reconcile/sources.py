@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 
-from apis.intent import Engine, Group, Identity, Intent, Query
+from apis.intent import Engine, Group, Identity, Intent, Pace, Query
 from apis.kind import Parent
 from apis.meta import Manifest
 from apis.problems import Blocked, Forbidden, Invalid, Problem
@@ -55,7 +55,7 @@ class Inputs:
     _denials: Denials = field(default_factory=Denials)
     _reads: Reads = field(default_factory=dict)
     common: Reads | None = None  # the sources of all units, if several batches share them
-    readers: dict[Source, set[str]] = field(default_factory=dict)  # the units that have read each of the `common` sources
+    readers: dict[Source, set[tuple[str, str]]] = field(default_factory=dict)  # the units and places that read a `common` source
 
     async def jobs(self, pairs: Sequence[tuple[Unit, Group, int]]) -> list[Job | Problem]:
         """The render job for each unit and group, or a Problem if one of its sources could not be read."""
@@ -79,7 +79,7 @@ class Inputs:
         place = f"spec.resources[{index}].context.resources"
         queries = await self._resolved(group, group.context, variables, place)
         found = await asyncio.gather(
-            *(self._read(unit, query, unit.namespace, f"{place}[{at}]") for at, query in enumerate(queries))
+            *(self._read(unit, group, query, unit.namespace, f"{place}[{at}]") for at, query in enumerate(queries))
         )
         return {query.index: self._visible(items) for query, items in zip(queries, found, strict=True)}
 
@@ -94,7 +94,7 @@ class Inputs:
         queries = await self._resolved(group, group.copies, variables, place)
         copies: list[Copy] = []
         for at, query in enumerate(queries):
-            found = await self._read(unit, query, self.parent.namespace, f"{place}[{at}]", copied=True)
+            found = await self._read(unit, group, query, self.parent.namespace, f"{place}[{at}]", copied=True)
             # An object is never copied onto itself.
             others = [Copy(manifest=item, query=at) for item in found if item["metadata"].get("namespace") != unit.namespace]
             if found:
@@ -112,7 +112,9 @@ class Inputs:
                 raise query_problem(f"{place}[{at}]", answer) from answer
         return [answer for answer in answers if isinstance(answer, Query)]
 
-    async def _read(self, unit: Unit, query: Query, default: str, place: str, *, copied: bool = False) -> list[Manifest]:
+    async def _read(
+        self, unit: Unit, group: Group, query: Query, default: str, place: str, *, copied: bool = False
+    ) -> list[Manifest]:
         with _at(place):
             resource = await self.reader.resource(query.api_version, query.kind)
         if copied and not resource.namespaced:
@@ -127,10 +129,11 @@ class Inputs:
         # Queries in each unit's own namespace share one cluster-wide watch.
         follows = resource.namespaced and not query.namespace and namespace == unit.namespace and bool(unit.namespace)
         watched = replace(source, namespace="") if follows else source
-        if self.common is not None and not follows:
-            self.readers.setdefault(source, set()).add(unit.key)
+        newest = self.intent.rollout is not None and group.policy.rollout is Pace.IMMEDIATE  # a rollout pins the common ones
+        if self.common is not None and not follows and not newest:
+            self.readers.setdefault(source, set()).add((unit.key, place))
         with _at(place):
-            items = await self.read(source, unit.key if follows else "", watched)
+            items = await self.read(source, unit.key if follows else "", watched, newest=newest)
         if query.name and not items and not query.optional:
             message = f"{place}: {query.kind} {f'{namespace}/' if namespace else ''}{query.name} does not exist"
             raise Blocked(Reason.SOURCE_MISSING, f"{message}: create it, or set optional: true")
@@ -160,10 +163,12 @@ class Inputs:
         """Record a source of the unit. The unit "" means all units."""
         self.sources.setdefault(source, set()).add(unit)
 
-    async def read(self, source: Source, unit: str = "", watched: Source | None = None) -> list[Manifest]:
+    async def read(
+        self, source: Source, unit: str = "", watched: Source | None = None, *, newest: bool = False
+    ) -> list[Manifest]:
         """Read a source, and record it (or `watched`) as a source of the unit."""
         self.watch(watched or source, unit)
-        reads = self._reads if unit or self.common is None else self.common
+        reads = self._reads if unit or newest or self.common is None else self.common
         if source not in reads:
             reads[source] = asyncio.ensure_future(self._fetch(source))
         try:

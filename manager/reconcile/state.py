@@ -23,8 +23,8 @@ from policy.plan.decide import Decision, Verb
 from policy.plan.health import Health
 from policy.plan.hints import Finding, ScopeHints
 from policy.plan.order import Plan
+from policy.plan.progress import Progress
 from policy.plan.prune_budget import WINDOW, Pruned
-from policy.plan.rollout import Progress
 from policy.record_index import RecordIndex, indexed
 
 WHOLE = "*"
@@ -124,6 +124,9 @@ class Checked:
     version: str  # the resourceVersion that was judged; "" if the target must be read again
     expression: str | None
     health: Health
+    secret: bool = False  # the object's message could quote a Secret
+    applied: str = ""  # the resourceVersion after this replica's last apply
+    outdated: bool = False  # the status may be from before the last apply
 
 
 @dataclass(slots=True)

@@ -6,7 +6,7 @@ from typing import Any
 
 from apis.intent import Family, Identity, ScopeKind
 from apis.kind import Parent
-from apis.meta import CONFIRM_PRUNE, RESUME_ROLLOUT, Key, Manifest
+from apis.meta import CONFIRM_PRUNE, Key, Manifest
 from apis.problems import Invalid, Problem
 from apis.reasons import AUTHOR, Reason
 from apis.record import SHARED, Record
@@ -18,9 +18,10 @@ from policy.plan.confirmations import delays
 from policy.plan.failures import counted, located, some, summary, target_causes, unit_causes
 from policy.plan.failures import line as line
 from policy.plan.health import is_awaited
+from policy.plan.progress import Phase, Progress
 from policy.plan.prune_budget import Pruned
 from policy.plan.records import MESSAGE_LIMIT
-from policy.plan.rollout import Phase, Progress
+from policy.plan.rollout_messages import halt_remedy, missing_targets, next_step, position, user_step
 from policy.record_index import indexed
 from policy.ssa.payload import digest_of
 
@@ -125,6 +126,8 @@ def conditions(status_input: StatusInput, before: Iterable[Mapping[str, Any]]) -
     for word, text in delays(status_input.parent, indexed(status_input.records)):
         warnings[word] = f"{text}; {warnings[word]}" if word in warnings else text
         message += "" if status_input.cordoned else f"; {text}"
+    if status_input.rollout and (missing := missing_targets(indexed(status_input.records))):
+        warnings[Reason.TARGETS_MISSING] = missing
     if closed := warnings.get(Reason.CLOSED_SINCE_UPGRADE):
         message += "" if status_input.cordoned else f"; {closed}"
     told: list[tuple[str, str, Reason, str]] = [
@@ -165,7 +168,8 @@ def _ready(status_input: StatusInput) -> tuple[str, Reason, str]:
         return "Unknown", Reason.PROGRESSING, _waiting(status_input) if is_waiting(status_input) else "processing"
     texts, unhealthy = _failures(status_input), _unhealthy(status_input)
     if texts or unhealthy:
-        return "False", Reason.FAILED if texts else Reason.UNHEALTHY, "; ".join(texts + unhealthy)
+        steps = user_step(status_input.rollout, status_input.parent) if status_input.rollout else []
+        return "False", Reason.FAILED if texts else Reason.UNHEALTHY, "; ".join(texts + unhealthy + steps)
     if is_waiting(status_input):
         return "Unknown", Reason.PROGRESSING, _waiting(status_input)
     done = f"reconciled {counted(len(status_input.records), 'target')}"
@@ -183,8 +187,7 @@ def is_waiting(status_input: StatusInput) -> bool:
 def _waiting(status_input: StatusInput) -> str:
     texts = []
     if rollout := status_input.rollout_in(Phase.PROGRESSING):
-        texts += [f"wave {rollout.wave} of {rollout.waves}", *status_input.rollout_hints]
-        texts += ["waiting for spec.rollout.interval"] if rollout.healthy_since else []
+        texts += [position(rollout), *status_input.rollout_hints, *next_step(rollout, status_input.parent)]
     if records := list(filter(is_awaited, indexed(status_input.records).failed.values())):
         texts.append(summarize(f"waiting for {counted(len(records), 'target')}", target_causes(records)))
     return "; ".join(texts)
@@ -208,12 +211,11 @@ def _halted(status_input: StatusInput, rollout: Progress) -> str:
     failed = replace(
         status_input, records=indexed({key: records[key] for key in records.of(units | {SHARED})}), problems=problems
     )
-    causes = "; ".join(_failures(failed) + _unhealthy(failed)) or "the targets have recovered since"
+    present = status_input.units is None or units <= status_input.units
+    ended = "the targets have recovered since" if present else f"not every failed {status_input.noun} is still in the scope"
+    causes = cut("; ".join(_failures(failed) + _unhealthy(failed)) or ended, 3 * MESSAGE_LIMIT)
     names = f"{counted(len(units), status_input.noun)} failed ({some(sorted(units), MAX_FAILED_UNITS)})"
-    remedy = f"correct or revert the change, or continue with the annotation {RESUME_ROLLOUT}={rollout.token}"
-    if units <= rollout.forbidden:
-        remedy = "the rollout continues when the permission is granted"
-    return f"rollout halted in wave {rollout.wave} of {rollout.waves}: {names}: {cut(causes, 3 * MESSAGE_LIMIT)}; {remedy}"
+    return f"rollout halted in {position(rollout)}: {names}: {causes}; {halt_remedy(rollout)}"
 
 
 def _fails_still(status_input: StatusInput) -> bool:

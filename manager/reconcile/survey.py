@@ -1,36 +1,31 @@
-"""Finds the units that a change concerns, before a parent with `spec.rollout` writes anything."""
+"""Surveys all units before a parent with `spec.rollout` writes anything, and pins the inputs of its plans."""
 
-from collections import Counter
-from collections.abc import Collection, Iterable
-from dataclasses import asdict
+from collections import defaultdict
 
 from apis.intent import Intent, Rollout
 from apis.kind import Parent
 from apis.meta import GROUP
 from apis.problems import Problem
-from apis.record import SHARED
 from manager.reconcile.planner import Proposal
 from manager.reconcile.sources import Reads, Source
 from manager.render.documents import visible
-from policy.plan.rollout import Fleet, Progress, begin
-from policy.plan.rollout_targets import is_change, stays_unhealthy
+from policy.plan.findings import Findings, Planned
+from policy.plan.rollout_targets import group_of
+from policy.record_index import RecordIndex
 from policy.ssa.payload import digest_of
 from policy.tenancy import served_labels
 
 
-class Survey:
-    """Collects the plans of all units, which may come in batches."""
+class Survey(Findings):
+    """The findings from the planner's proposals. Call `add` for each batch, and then `conclude`."""
 
     def __init__(self, intent: Intent, spec: Rollout) -> None:
-        self._intent = intent
-        self._pinned: dict[Source | None, str] = {}  # the digests of the inputs; None stands for the parent
-        self.fleet = Fleet(spec, frozenset())
-        self.declared = digest_of([asdict(intent.scope), *map(asdict, intent.groups)])
+        super().__init__(intent, spec)
         self._account = ""
-        self._outdated: set[str] = set()
-        self._unhealthy: set[str] = set()
-        self._rendered: dict[str, str] = {}  # a digest for each unit
-        self._readers: Counter[Source] = Counter()
+        self._pinned: dict[Source | None, str] = {}  # the digests of the inputs; None stands for the parent
+        self._readers: dict[Source, set[tuple[str, str]]] = defaultdict(set)  # units and places
+        self.shared_sources: list[Source] = []  # those that several units read
+        self.kept: Reads = {}  # their content, while the rollout needs it to reach the overdue units
 
     async def admits(self, parent: Parent, proposal: Proposal, reads: Reads) -> bool:
         """Whether a plan has the inputs that the survey first saw. A plan from other inputs would bypass the waves."""
@@ -46,34 +41,22 @@ class Survey:
     async def add(self, parent: Parent, proposal: Proposal, reads: Reads) -> None:
         """Pin the inputs of a plan, and note what it would change."""
         await self.admits(parent, proposal, reads)
-        self.update(proposal, ())
+        self.note(self.planned(proposal))
         self._account = proposal.plan.owner.account
-        self._readers.update({source: len(units) for source, units in proposal.readers.items()})
-        self._outdated.update(each.unit for each in proposal.problems)
-        self._outdated.update(each.source.unit for each in proposal.plan.decisions if is_change(each))
-        self._unhealthy.update(each.source.unit for each in proposal.plan.decisions if stays_unhealthy(each))
+        for source, readers in proposal.readers.items():
+            self._readers[source] |= readers
 
-    def update(self, proposal: Proposal, planned: Collection[str] | None) -> None:
-        """Follow a plan of these units, or of all. Units join, leave and change without a new revision."""
+    def conclude(self, records: RecordIndex) -> None:
+        """All units are planned."""
+        self.shared_sources = [source for source, readers in self._readers.items() if len({unit for unit, _ in readers}) > 1]
+        sources: dict[str, set[tuple[str, str]]] = defaultdict(set)
+        for source in self.shared_sources:
+            for place in {place for _, place in self._readers[source]}:
+                sources[group_of(place)].add((str(source), self._pinned[source]))
+        self.identify(records, self._pinned[None], self._account, sources)
+        self._readers.clear()
+
+    def planned(self, proposal: Proposal) -> Planned:
+        """What a rollout needs of a proposal."""
         served = served_labels(self._intent, proposal.rendered, proposal.tenancy) if proposal.tenancy else {}
-        self.fleet = self.fleet.updated(self.fleet.units if planned is None else planned, served)
-        for unit in list(self._rendered) if planned is None else planned:
-            self._rendered.pop(unit, None)
-        digests: dict[str, list[str]] = {}
-        for desired in (each.item.desired for each in proposal.plan.decisions):
-            if desired is not None and not desired.policy.condition:  # with a condition, each rendering may differ
-                digests.setdefault(desired.unit, []).append(desired.digest)
-        self._rendered |= {unit: digest_of(sorted(found)) for unit, found in digests.items()}
-
-    def begin(self, before: Progress, previous: "Survey | None" = None) -> Progress:
-        """The rollout of what was planned. A unit that has joined the same scope since the `previous` survey does not wait."""
-        shared = sorted((str(source), self._pinned[source]) for source, count in self._readers.items() if count > 1)
-        revision = digest_of([self._pinned.get(None), self._account, shared])
-        outdated = frozenset(self._outdated & self.fleet.units)
-        if previous is not None and previous.declared == self.declared:
-            outdated &= previous.fleet.units
-        return begin(before, self.fleet, revision, outdated, self.digest, frozenset(self._unhealthy))
-
-    def digest(self, units: Iterable[str]) -> str:
-        """A digest of the groups, and of the targets of these units."""
-        return digest_of([self.declared, [self._rendered.get(unit) for unit in (SHARED, *sorted(units))]])
+        return Planned(proposal.plan, served, [(each.unit, group_of(each.source)) for each in proposal.problems])

@@ -10,7 +10,7 @@ from apis.problems import Problem
 from apis.reasons import Reason
 from apis.record import Record
 from policy.kube.conditions import cut
-from policy.plan.health_conventions import UNOBSERVED, is_behind, read_status
+from policy.plan.health_conventions import UNOBSERVED, is_behind, may_be_outdated, read_status
 from policy.plan.order import RBAC
 from policy.plan.records import MESSAGE_LIMIT
 from policy.record_index import UNJUDGED_NOTE
@@ -243,6 +243,11 @@ def judge(key: Key, live: Manifest | None, ready: bool | Problem | None = None) 
     if isinstance(ready, Problem):
         return Health(ready.reason, f"policy.readyExpr: {ready}")
     return Health(Reason.PROGRESSING, "policy.readyExpr is false")
+
+
+def predates_apply(key: Key, live: Manifest, applied_version: str) -> bool:
+    """Whether the status of a custom resource may describe its previous spec. The rules of built-in kinds notice that."""
+    return key.group not in BUILT_IN_GROUPS and may_be_outdated(live, applied_version)
 
 
 def needs_check(desired: Desired, record: Record) -> bool:

@@ -96,7 +96,7 @@ def read_status(live: Manifest) -> Signal | None:
                 signals.append(signal if settled else Signal(WAIT, UNOBSERVED))
     signals += _field_signals(status, ready=_is_true(lists[""], "Ready"))
     worst = min(signals, key=lambda signal: (BAD, WAIT, OK).index(signal.reason), default=None)
-    if worst and worst.reason == BAD and not observed and _precedes_apply(metadata):
+    if worst and worst.reason == BAD and not observed and "" < (times := _last_writes(metadata))[0] < times[1]:
         return worst._replace(reason=WAIT)
     return worst
 
@@ -179,12 +179,25 @@ def _field_signals(status: Manifest, *, ready: bool) -> Iterator[Signal]:
             yield Signal(OK) if flag else Signal(WAIT, f"status.{name} is false", _message(status))
 
 
-def _precedes_apply(metadata: Manifest) -> bool:
-    """Whether the status was last written before Copyhold's last apply, so that it may describe the previous spec."""
+def may_be_outdated(live: Manifest, applied_version: str) -> bool:
+    """Whether the status neither states the present generation, nor was written since Copyhold's last apply.
+
+    managedFields count whole seconds, so `applied_version`, the resourceVersion after that apply, decides within a second.
+    """
+    status, metadata = _mapping(live, "status"), _mapping(live, "metadata")
+    generation = metadata.get("generation")
+    if not generation or any(_age(one, generation) == 0 for one in (status, *_entries(status, "conditions"))):
+        return False
+    written, applied = _last_writes(metadata)
+    return metadata.get("resourceVersion") == applied_version or written < applied
+
+
+def _last_writes(metadata: Manifest) -> tuple[str, str]:
+    """When the status was last written, and when Copyhold last applied the object. "" stands for never."""
     entries = _entries(metadata, "managedFields")
     applied = [_text(one, "time") for one in entries if _text(one, "manager").startswith(MANAGER_PREFIX)]
     written = [_text(one, "time") for one in entries if "f:status" in _mapping(one, "fieldsV1")]
-    return "" < max(written, default="") < max(applied, default="")
+    return max(written, default=""), max(applied, default="")
 
 
 def _is_true(conditions: Mapping[str, Manifest], type_: str) -> bool:

@@ -1,33 +1,23 @@
-"""The state machine of `spec.rollout`: which units get a change next, and when the rollout halts.
+"""The state machine of `spec.rollout`: when the next wave starts, and when the rollout halts.
 
-`begin` handles a new revision, and `advance` handles health and time. The caller stores the result before it writes to a unit
-that has left `pending`.
+`advance` handles health, time and the user's requests. `revision.py` handles a new change. The caller stores the result before
+it writes to a unit that has left `pending`.
 """
 
-from collections.abc import Callable, Collection, Iterable, Mapping
-from dataclasses import dataclass, replace
-from datetime import datetime
-from enum import IntEnum, StrEnum
-from math import ceil
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+from datetime import datetime, timedelta
+from enum import IntEnum
 
 from apis.intent import Rollout
-from apis.meta import RESUME_ROLLOUT, Manifest
 from apis.record import SHARED
-from policy.kube.timestamps import parse_time
-from policy.ssa.payload import digest_of
+from policy.plan.progress import EVERY_STAGE, UNIT_LISTS, Phase, Progress, Requests, WaitingFor
+from policy.plan.waves import Fleet
 
-Units = frozenset[str]
+SETTLE = 15.0
+"""Seconds after an apply for which a wave waits for a new status. Many controllers write none if nothing has changed."""
 
-LONGEST_TOKEN = 64
-"""The status stores a longer value of the resume annotation as a digest."""
-
-
-class Phase(StrEnum):
-    """`status.rollout.phase`."""
-
-    PROGRESSING = "Progressing"
-    HALTED = "Halted"
-    COMPLETE = "Complete"
+_KEPT_AT_THE_END = ("wave", "failures", "accepted", "forbidden", "revision", "rendered", "declared", "resumed", "promoted")
 
 
 class Unready(IntEnum):
@@ -38,202 +28,169 @@ class Unready(IntEnum):
     FAILED = 3
 
 
-_PLAIN = ("revision", "rendered", "resumed", "wave", "waves", "updated", "total")
-_LISTS = ("earlier", "current", "pending", "failures", "accepted", "forbidden", "recovering")
-_TIMES = {"applied_at": "appliedAt", "healthy_since": "healthySince"}
-
-
 @dataclass(frozen=True, slots=True)
-class Progress:
-    """`status.rollout`. `apis.copyhold.rollout.RolloutStatus` describes the fields."""
+class Evidence:
+    """What the records and the health checks show."""
 
-    phase: Phase = Phase.COMPLETE
-    revision: str = ""
-    rendered: str = ""
-    resumed: str = ""
-    wave: int = 0
-    waves: int = 0
-    updated: int = 0
-    total: int = 0
-    earlier: Units = frozenset()
-    current: Units = frozenset()
-    pending: Units = frozenset()
-    failures: Units = frozenset()
-    accepted: Units = frozenset()
-    forbidden: Units = frozenset()
-    recovering: Units = frozenset()
-    applied_at: datetime | None = None
-    healthy_since: datetime | None = None
+    unready: Mapping[str, Unready] = field(default_factory=dict)
+    unconfirmed: Mapping[str, datetime] = field(default_factory=dict)  # the time of an apply that is newer than the status
 
-    @classmethod
-    def of(cls, status: Manifest) -> "Progress":
-        """Read it from the status of a parent."""
-        stored = status.get("rollout") or {}
-        fields = {name: stored[name] for name in _PLAIN if name in stored}
-        fields |= {name: frozenset(stored.get(name) or ()) for name in _LISTS}
-        fields |= {name: parse_time(stored[key]) for name, key in _TIMES.items() if key in stored}
-        return cls(Phase(stored.get("phase", Phase.COMPLETE)), **fields)
-
-    def stored(self) -> Manifest:
-        """The value for the status. Times keep their fraction of a second, so that an interval never ends early."""
-        fields = {name: getattr(self, name) for name in _PLAIN if getattr(self, name) != ""}
-        fields |= {name: sorted(units) for name in _LISTS if (units := getattr(self, name))}
-        fields |= {key: at.isoformat().replace("+00:00", "Z") for name, key in _TIMES.items() if (at := getattr(self, name))}
-        return {"phase": str(self.phase), "failed": len(self.failures), "summary": f"{self.updated}/{self.total}", **fields}
-
-    @property
-    def unproven(self) -> Units:
-        """The units that have been given the change, and have not passed their wave."""
-        return self.current | self.failures
-
-    @property
-    def due(self) -> Units:
-        """The units that must be applied before `advance` can judge them."""
-        return self.current if self.applied_at is None else frozenset()
-
-    @property
-    def token(self) -> str:
-        """A value for the resume annotation that has not been used yet."""
-        return digest_of([self.rendered, self.wave, self.resumed])[:8]
-
-    def is_resumed_by(self, request: str) -> bool:
-        """Whether this value of the resume annotation ends a halt."""
-        return self.phase is Phase.HALTED and request not in ("", self.resumed)
+    def settles(self, progress: Progress, now: datetime) -> dict[str, float]:
+        """For each unit of the current wave that may still report a new status: the seconds that it has left."""
+        units = (unit for unit in self.unconfirmed if unit == SHARED or unit in progress.current)
+        return {unit: left for unit in units if (left := SETTLE - (now - self.unconfirmed[unit]).total_seconds()) > 0}
 
 
-@dataclass(frozen=True, slots=True)
-class Fleet:
-    """The units that a group is rendered for, and how to divide them into waves."""
+def advance(before: Progress, fleet: Fleet, evidence: Evidence, requests: Requests, now: datetime) -> Progress:
+    """Judge the units that have received the change, and then halt, wait, or start the next wave.
 
-    spec: Rollout
-    units: Units
-    canaries: Units = frozenset()
-
-    def updated(self, planned: Collection[str], served: Mapping[str, Mapping[str, str]]) -> "Fleet":
-        """The fleet after a plan of some units. `served` has the labels of those that a group is rendered for."""
-        canaries = [unit for unit, labels in served.items() if self.spec.canary and self.spec.canary.matches(labels)]
-        return Fleet(self.spec, _replaced(self.units, planned, served), _replaced(self.canaries, planned, canaries))
-
-    @property
-    def hints(self) -> tuple[str, ...]:
-        """A warning if the canary selector has no effect."""
-        return ("spec.rollout.canary selects nothing",) if self.spec.canary and self.units and not self.canaries else ()
-
-    @property
-    def batch_size(self) -> int:
-        """The number of units in a wave after the canaries."""
-        size = self.spec.batch_size
-        return size if isinstance(size, int) else max(ceil(len(self.units) * int(size.removesuffix("%")) / 100), 1)
-
-    def waves(self, pending: Units) -> list[Units]:
-        """The canaries, and then the other units in batches by name."""
-        rest, size = sorted(pending - self.canaries), self.batch_size
-        batches = (frozenset(rest[at : at + size]) for at in range(0, len(rest), size))
-        return list(filter(None, (pending & self.canaries, *batches)))
-
-    def wave_count(self, pending: Units) -> int:
-        """The number of `waves`, without sorting the units."""
-        canaries = len(pending & self.canaries)
-        return bool(canaries) + ceil((len(pending) - canaries) / self.batch_size)
-
-
-def _replaced(units: Units, old: Collection[str], new: Collection[str]) -> Units:
-    """Copies the set only if a unit joins or leaves it."""
-    return units if units.intersection(old) == set(new) else units.difference(old).union(new)
-
-
-def resume_request(annotations: Mapping[str, str]) -> str:
-    """The value of the resume annotation, as the status stores it."""
-    value = annotations.get(RESUME_ROLLOUT, "")
-    return value if len(value) <= LONGEST_TOKEN else digest_of(value)
-
-
-def begin(
-    before: Progress,
-    fleet: Fleet,
-    revision: str,
-    outdated: Units,
-    rendered: Callable[[Iterable[str]], str],
-    unhealthy: Units = frozenset(),
-) -> Progress:
-    """Start a rollout for the `outdated` units if the revision is new. `rendered` gives a digest of the targets of some units.
-
-    The first wave has the units that failed before. It also has those of the interrupted wave that need no further change,
-    because they have not passed it yet. The `unhealthy` units get time to recover, because the change may be their fix.
+    If the result `passes`, the caller must read these units again, and repeat the call with the new evidence.
     """
-    same = rendered(before.unproven) == before.rendered and outdated <= before.unproven | before.pending
-    progress = _within(before, fleet)
-    if revision != before.revision and not same:
-        first = progress.failures | (progress.current - outdated)
-        progress = _next_wave(Progress(resumed=before.resumed, pending=outdated, recovering=unhealthy), fleet, first)
-        progress = _counted(progress, fleet, progress.current)
-    return replace(progress, revision=revision, rendered=rendered(progress.unproven))
+    known, spec = within(before, fleet), fleet.spec
+    progress = _judged(known, spec, evidence.unready, now)
+    if before.is_resumed_by(requests.resume):
+        progress = replace(progress, accepted=progress.failures, unhealthy=dict.fromkeys(progress.unhealthy, now))
+    elif before.is_lasting:  # a unit that fails and recovers in turns must not let the change through
+        lasting = known.failures - known.forbidden - known.accepted
+        progress = replace(progress, failures=progress.failures | lasting, forbidden=progress.forbidden - lasting)
+    progress = _promoted(_served(progress, fleet), before, fleet, requests.promote)
+    progress = replace(progress, resumed=requests.resume or before.resumed, promoted=requests.promote or before.promoted)
+    if len(progress.failures - progress.accepted) > spec.max_failures:
+        return counted(replace(progress, phase=Phase.HALTED, waiting_for="", healthy_since=None), fleet)
+    healthy_since = (progress.healthy_since or now) if progress.current.isdisjoint(progress.unhealthy) else None
+    progress = replace(progress, phase=Phase.PROGRESSING, halt=None, healthy_since=healthy_since)
+    if (waiting_for := _waiting_for(progress, fleet, evidence, requests, now)) is None:
+        return counted(next_wave(progress, fleet), fleet)
+    restarts = 0 if waiting_for is WaitingFor.PROMOTION and not progress.superseded else progress.restarts
+    return counted(replace(progress, waiting_for=str(waiting_for), restarts=restarts), fleet)
 
 
-def advance(before: Progress, fleet: Fleet, unready: Mapping[str, Unready], resume: str, now: datetime) -> Progress:
-    """Judge the applied waves, and then halt, wait, or start the next wave. `resume` is the value of the annotation."""
-    progress, spec = _within(before, fleet), fleet.spec
+def passes(before: Progress, after: Progress) -> bool:
+    """Whether `advance` has ended a wave. A full promotion needs no evidence."""
+    ended = after.wave != before.wave or (after.phase is Phase.COMPLETE and before.phase is not Phase.COMPLETE)
+    return ended and (EVERY_STAGE not in after.promoted_stages or not before.pending)
+
+
+def _judged(progress: Progress, spec: Rollout, unready: Mapping[str, Unready], now: datetime) -> Progress:
+    """A unit that has failed stays failed until it is healthy. One that has got its permission has the whole timeout again."""
     if shared := unready.get(SHARED):
         unready = {**unready, **{unit: max(shared, unready.get(unit, shared)) for unit in progress.current}}
-    progress = _with_failures(progress, spec, unready, now)
-    if progress.is_resumed_by(resume):
-        progress = replace(progress, accepted=progress.failures, applied_at=now)
-    elif progress.phase is Phase.HALTED and progress.pending:
-        # A unit that fails and recovers in turns must not let the change through.
-        lasting = (before.failures - before.forbidden - before.accepted) & fleet.units
-        progress = replace(progress, failures=progress.failures | lasting, forbidden=progress.forbidden - lasting)
-    awaited = progress.current.intersection(unready) - progress.failures
-    healthy_since = progress.healthy_since or now
-    progress = replace(progress, resumed=resume, healthy_since=None)
-    if len(progress.failures - progress.accepted) > spec.max_failures:
-        progress = replace(progress, phase=Phase.HALTED)
-    elif awaited:
-        progress = replace(progress, phase=Phase.PROGRESSING)
-    elif progress.pending and (now - healthy_since).total_seconds() < spec.interval:
-        progress = replace(progress, phase=Phase.PROGRESSING, healthy_since=healthy_since)
-    else:
-        progress = _next_wave(progress, fleet)
-    return _counted(progress, fleet, awaited | progress.due)
-
-
-def _with_failures(progress: Progress, spec: Rollout, unready: Mapping[str, Unready], now: datetime) -> Progress:
-    """A unit that has failed stays failed until it is healthy. One that has got its permission has the whole timeout again."""
-    judged = {unit: unready[unit] for unit in (progress.earlier | progress.unproven).intersection(unready)}
-    forbidden = frozenset(unit for unit, why in judged.items() if why is Unready.FORBIDDEN)
-    applied_at = now if progress.current & (progress.forbidden - forbidden) else progress.applied_at or now
-    late = progress.current if (now - applied_at).total_seconds() >= spec.timeout else frozenset()
-    overdue = late | (progress.failures - progress.forbidden)
-    failures = frozenset(unit for unit, why in judged.items() if why is not Unready.NOT_YET or unit in overdue)
-    return replace(progress, failures=failures, accepted=progress.accepted & failures, forbidden=forbidden, applied_at=applied_at)
-
-
-def next_check(progress: Progress, spec: Rollout, now: datetime) -> float | None:
-    """Seconds until time alone changes the result of `advance`."""
-    if progress.phase is not Phase.PROGRESSING:
-        return None
-    since, length = (progress.healthy_since, spec.interval) if progress.healthy_since else (progress.applied_at, spec.timeout)
-    return max(length - (now - since).total_seconds(), 0.0) if since else 0.0
-
-
-def _within(progress: Progress, fleet: Fleet) -> Progress:
-    """Without the units that have left the scope."""
-    return replace(progress, **{name: getattr(progress, name) & fleet.units for name in _LISTS})
-
-
-def _next_wave(progress: Progress, fleet: Fleet, chosen: Units = frozenset()) -> Progress:
-    units = chosen or next(iter(fleet.waves(progress.pending)), chosen)
+    judged = {unit: unready[unit] for unit in progress.changed.intersection(unready)}
+    failed = progress.failures - progress.forbidden
+    awaited = {unit: progress.unhealthy.get(unit, now) for unit, why in judged.items() if why is Unready.NOT_YET}
+    unhealthy = {unit: at for unit, at in awaited.items() if unit not in failed and (now - at).total_seconds() < spec.timeout}
+    failures = frozenset(judged.keys() - unhealthy.keys())
     return replace(
         progress,
-        phase=Phase.PROGRESSING if units else Phase.COMPLETE,
-        wave=progress.wave + bool(units),
-        earlier=progress.earlier | progress.current if units else frozenset(),
-        current=units,
-        pending=progress.pending - units,
-        recovering=progress.recovering & (progress.pending | units),
-        applied_at=None,
+        failures=failures,
+        accepted=progress.accepted & failures,
+        forbidden=frozenset(unit for unit, why in judged.items() if why is Unready.FORBIDDEN),
+        unhealthy=unhealthy,
+        applied_at=progress.applied_at or now,
     )
 
 
-def _counted(progress: Progress, fleet: Fleet, awaited: Units) -> Progress:
-    total, behind = len(fleet.units), len(progress.pending | progress.failures | awaited)
-    return replace(progress, total=total, updated=total - behind, waves=progress.wave + fleet.wave_count(progress.pending))
+def _served(progress: Progress, fleet: Fleet) -> Progress:
+    """Note that overdue units have had their turn. A promotion covers its whole stage, so a source must not interrupt that."""
+    if progress.overdue.isdisjoint(progress.current):
+        return progress
+    overdue = progress.overdue - progress.current
+    promoted = bool(overdue) and fleet.stage_of(overdue).name in progress.promoted_stages
+    return replace(progress, overdue=overdue, restarts=progress.restarts if promoted else 0)
+
+
+def _promoted(progress: Progress, before: Progress, fleet: Fleet, request: str) -> Progress:
+    if not before.is_promoted_by(request):
+        return progress
+    if request == before.promotion and before.healthy_since and before.waiting_for == WaitingFor.INTERVAL:
+        return replace(progress, healthy_since=before.healthy_since - timedelta(seconds=fleet.spec.interval))
+    stage = before.next_stage if request == before.promotion else EVERY_STAGE
+    return replace(progress, promoted_stages=progress.promoted_stages | {stage})
+
+
+def _waiting_for(progress: Progress, fleet: Fleet, evidence: Evidence, requests: Requests, now: datetime) -> WaitingFor | None:
+    """Only the current wave must stay healthy for the interval. Among many earlier units, one is always scaling up."""
+    if progress.pending and EVERY_STAGE in progress.promoted_stages:
+        return None
+    if progress.pending and requests.paused:
+        return WaitingFor.RESUME
+    if progress.healthy_since is None:
+        return WaitingFor.HEALTH
+    waits = {
+        WaitingFor.INTERVAL: progress.pending and progress.wave and _interval_left(progress, fleet.spec, now) > 0,
+        WaitingFor.STATUS: progress.current and evidence.settles(progress, now),
+        WaitingFor.PROMOTION: _needs_promotion(progress, fleet),
+        WaitingFor.HEALTH: progress.unhealthy,
+    }
+    return next((what for what, applies in waits.items() if applies), None)
+
+
+def _interval_left(progress: Progress, spec: Rollout, now: datetime) -> float:
+    return spec.interval - (now - (progress.healthy_since or now)).total_seconds()
+
+
+def _needs_promotion(progress: Progress, fleet: Fleet) -> bool:
+    stage = fleet.stage_of(progress.pending)
+    return stage.manual and stage.name not in progress.promoted_stages
+
+
+def may_start(progress: Progress, fleet: Fleet, requests: Requests) -> bool:
+    """Whether the first wave of a new change starts at once. It needs no evidence if it has only canaries or changed units."""
+    wave = next(fleet.waves(progress.pending, progress.first, progress.overdue), frozenset())
+    unproven = progress.earlier - progress.first
+    spreads = bool(unproven) and not wave <= progress.changed | progress.first and fleet.rank(wave) >= fleet.rank(unproven)
+    return not (spreads or _needs_promotion(progress, fleet) or (requests.paused and progress.pending))
+
+
+def next_check(progress: Progress, spec: Rollout, evidence: Evidence, now: datetime) -> float | None:
+    """Seconds until time alone changes the result of `advance`."""
+    if progress.phase is not Phase.PROGRESSING:
+        return None
+    waits = [spec.timeout - (now - since).total_seconds() for since in progress.unhealthy.values()]
+    waits += [_interval_left(progress, spec, now)] if progress.waiting_for == WaitingFor.INTERVAL else []
+    waits += evidence.settles(progress, now).values() if progress.waiting_for == WaitingFor.STATUS else ()
+    soon = progress.due or (progress.waiting_for == WaitingFor.STATUS and not waits)
+    return 0.0 if soon else max(min(waits), 0.0) if waits else None
+
+
+def within(progress: Progress, fleet: Fleet) -> Progress:
+    """Without the units that have left the scope. A halt outlasts the units that caused it."""
+    lists = {name: getattr(progress, name) & fleet.units for name in UNIT_LISTS}
+    lists["failures"] |= progress.failures - progress.accepted if progress.is_lasting else frozenset()
+    return replace(progress, **lists)
+
+
+def next_wave(progress: Progress, fleet: Fleet) -> Progress:
+    """Start the next wave, or complete the rollout if no unit waits."""
+    waves = fleet.waves(progress.pending, progress.first, progress.overdue)
+    units = progress.pending if EVERY_STAGE in progress.promoted_stages else next(waves, frozenset())
+    if not units:
+        kept = {name: getattr(progress, name) for name in _KEPT_AT_THE_END}
+        return Progress(settled=progress.settled | progress.changing, **kept)
+    return replace(
+        progress,
+        wave=progress.wave + 1,
+        stage=fleet.stage_of(units).name,
+        waiting_for="",
+        earlier=(progress.earlier | progress.current) - units,
+        current=units,
+        pending=progress.pending - units,
+        recovering=progress.recovering & (progress.pending | units),
+        unhealthy={unit: since for unit, since in progress.unhealthy.items() if unit not in units},
+        first=progress.first - units,
+        unstarted=False,
+        applied_at=None,
+        healthy_since=None,
+    )
+
+
+def counted(progress: Progress, fleet: Fleet) -> Progress:
+    """With the numbers and names for users."""
+    behind = progress.pending.union(progress.failures & fleet.units, progress.due, progress.unhealthy)
+    return replace(
+        progress,
+        total=len(fleet.units),
+        updated=len(fleet.units) - len(behind),
+        waves=progress.wave + fleet.wave_count(progress.pending, progress.first),
+        next_stage=fleet.stage_of(progress.pending).name,
+    )

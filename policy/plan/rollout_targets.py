@@ -1,14 +1,18 @@
 """What a rollout means for single targets: which decisions wait for a wave, and which records make a unit fail."""
 
-from collections.abc import Iterable, Set
-from dataclasses import replace
+from collections.abc import Callable, Container, Iterable, Set
+from dataclasses import dataclass, replace
 
-from apis.intent import Deletion
+from apis.intent import Deletion, Pace
 from apis.meta import Key
 from apis.reasons import Reason
-from apis.record import SHARED, Record
-from policy.plan.decide import Decision, Owner
+from apis.record import SHARED, Change, Record
+from policy.kube.contents import grants_access
+from policy.plan.changes import withdrawal
+from policy.plan.decide import PRUNES, Decision, Owner, Verb
+from policy.plan.progress import Progress
 from policy.plan.prune_budget import is_blocked
+from policy.plan.records import first_record
 from policy.plan.rollout import Unready
 from policy.record_index import RecordIndex
 
@@ -33,59 +37,115 @@ _PASSING = dict.fromkeys(
 """The reasons that often pass without an edit of the parent. Every other reason is a failure."""
 
 
+def group_of(source: str) -> str:
+    """The path of the group that a place in the spec belongs to."""
+    return source[: source.find("]") + 1]
+
+
 def is_change(decision: Decision) -> bool:
-    """Whether the parent wants something else for a target than it last applied. A drift repair is no change."""
+    """Whether the parent wants a manifest that it has neither applied nor attempted. A repair or a retry is no change."""
     desired, record = decision.item.desired, decision.item.record
-    if desired is None:
-        return decision.reason not in _PRUNED and not (record and record.reason == Reason.HANDOVER_PENDING)
+    if desired is None or (record is not None and record.change is not None and record.change.payload == desired.digest):
+        return False
     if decision.reason == Reason.CONDITION_NOT_MET:
         return decision.remark
     return record is None or record.payload != desired.digest or decision.reason == Reason.CHANGED
 
 
-def must_wait(decision: Decision, pending: Set[str], served: Set[str]) -> bool:
-    """Whether a write waits for a later wave. A shared target changes with the first wave, and is pruned with the last."""
-    unit = decision.source.unit
-    later = bool(pending) and decision.item.desired is None if unit == SHARED else unit in pending and unit in served
-    return later and decision.writes and is_change(decision)
+def is_withdrawn_in_waves(record: Record | None) -> bool:
+    """Whether a rollout has withdrawn this target."""
+    change = withdrawal(record)
+    return change is not None and change.waves
 
 
-def stays_unhealthy(decision: Decision) -> bool:
-    """Whether a target is Unhealthy, and can only recover through a change of another target."""
-    record = decision.item.record
-    return record is not None and record.reason == Reason.UNHEALTHY and not is_change(decision)
+def is_pruned(decision: Decision) -> bool:
+    """Whether a target that is no longer rendered needs no further write."""
+    return decision.reason in _PRUNED
 
 
-def pending_record(decision: Decision, owner: Owner) -> Record | None:
-    """The record of a target whose change waits. A change to Orphan counts at once, because pruning may not wait."""
+def withdrawn_in_waves(record: Record, number: int) -> list[Record]:
+    """The record of an unrendered target if the plan with this number has withdrawn it, marked to wait for its wave.
+
+    A record without a payload is from a restore. Its target may belong to a Tenant that has left, so access ends at once.
+    """
+    change = withdrawal(record) or Change(number)
+    prompt = record.policy.rollout is Pace.IMMEDIATE or (not record.payload and grants_access(record.key))
+    return [] if prompt or change.number != number else [replace(record, change=change._replace(waves=True))]
+
+
+@dataclass(frozen=True, slots=True)
+class Waiting:
+    """Decides whether a decision waits for a later wave. A shared target changes with the first wave, and is pruned last."""
+
+    progress: Progress
+    served: Container[str]  # units
+    tenants: Container[str]  # those that have not left
+    groups: Set[str]  # the paths of those that the rollout changes
+    creates: Container[tuple[str, str, str]] = ()  # unit, API group and kind of the targets whose creation waits
+
+    def __call__(self, decision: Decision) -> bool:
+        """Only the change waits, and nothing waits that belongs to a namespace or a Tenant that has left."""
+        desired, record, unit = decision.item.desired, decision.item.record, decision.source.unit
+        pending = self.progress.pending
+        if not (bool(pending) if unit == SHARED else unit in pending and unit in self.served):
+            return False
+        if desired is not None:
+            moved = record is not None and unit != SHARED and record.tenant not in ("", desired.tenant)
+            changing = not self.groups.isdisjoint(map(group_of, desired.sources))
+            return changing and not moved and (unit != SHARED or self.progress.unstarted) and is_change(decision)
+        if record is None or decision.verb not in PRUNES or (record.tenant and record.tenant not in self.tenants):
+            return False
+        renamed = (unit, record.key.group, record.key.kind) in self.creates and not grants_access(record.key)
+        return is_withdrawn_in_waves(record) or (renamed and record.policy.rollout is Pace.WAVES)
+
+
+def pending_record(decision: Decision, owner: Owner, *, restored: bool) -> Record | None:
+    """The record of a target whose change waits. A change to Orphan counts at once, because pruning may not wait.
+
+    A target that a restore has brought back, or may have, gets a record. It could otherwise not be pruned before its wave.
+    """
     desired, live, record = decision.item.desired, decision.item.live, decision.item.record
+    if record is None and desired is not None and (restored or decision.former):
+        record = replace(first_record(desired), account=owner.account, ok=True)
     if record is None or desired is None:
         return record
     mine = live.held_by(owner.manager) if live is not None else None
-    drifted = bool(record.uid) and (mine is None or mine.fields != record.fields)
-    message = "another client changed or deleted it, and the repair" if drifted else "the change"
+    missing = bool(record.uid) and decision.verb == Verb.CREATE
+    drifted = missing or (bool(record.uid) and live is not None and (mine is None or mine.fields != record.fields))
+    message = f"another client {'deleted' if missing else 'changed'} it, and the repair" if drifted else "the change"
     return replace(
         record.orphaning() if desired.policy.deletion is Deletion.ORPHAN else record,
         ok=(record.ok or is_blocked(record)) and not drifted,
         reason=Reason.ROLLOUT_PENDING,
         message=f"{message} waits for its wave",
+        seen=str(Reason.MISSING) if missing else "",
     )
 
 
+def counts(record: Record) -> bool:
+    """Whether an unfinished target counts against its unit. A namespace can stay cordoned for weeks."""
+    return record.policy.rollout is Pace.WAVES and record.reason not in (Reason.ROLLOUT_PENDING, Reason.NAMESPACE_CORDONED)
+
+
 def unready_units(
-    records: RecordIndex, leaving: Iterable[Key], problems: Iterable[tuple[str, Reason]], delayed: Set[Key], recovering: Set[str]
+    records: RecordIndex,
+    leaving: Iterable[Key],
+    problems: Iterable[tuple[str, Reason]],
+    delayed: Set[Key],
+    may_recover: Callable[[Record], bool],
 ) -> dict[str, Unready]:
     """The units that are not Ready, and why. `problems` are those of rendering, by unit.
 
-    The `delayed` targets are about to be removed. That may be the fix, so their earlier failures do not count. A namespace
-    can stay cordoned for weeks, so no wave waits for it, nor for another parent.
+    The `delayed` targets are about to be removed. That may be the fix, so their earlier failures do not count. No wave waits for
+    another parent. An Unhealthy target that `may_recover` has time until the timeout.
     """
-    done = _PRUNED | {Reason.NAMESPACE_CORDONED, Reason.HANDOVER_PENDING}
-    unready = {one.unit: Unready.NOT_YET for key in leaving if (one := records[key]).reason not in done and one.unit != SHARED}
+    done = _PRUNED | {Reason.HANDOVER_PENDING}
+    kept = (one for key in leaving if (one := records[key]).reason not in done and (counts(one) or key in delayed))
+    unready = {one.unit: Unready.NOT_YET for one in kept if one.unit != SHARED}
     failed = (
-        (one.unit, Reason.PROGRESSING if one.reason == Reason.UNHEALTHY and one.unit in recovering else one.reason)
+        (one.unit, Reason.PROGRESSING if one.reason == Reason.UNHEALTHY and may_recover(one) else one.reason)
         for key, one in records.failed.items()
-        if key not in delayed and one.reason not in (Reason.ROLLOUT_PENDING, Reason.NAMESPACE_CORDONED)
+        if key not in delayed and counts(one)
     )
     for unit, reason in (*failed, *problems):
         unready[unit] = max(unready.get(unit, Unready.NOT_YET), _PASSING.get(reason, Unready.FAILED))

@@ -5,11 +5,10 @@ import pytest
 from apis.meta import CONFIRM_PRUNE, TENANT_LABEL
 from manager.app.instrumentation import _share
 from tests.support.api import eventually, ref
-from tests.support.rollouts import CHECKED, Rollouts, later, version
+from tests.support.rollouts import CANARY, CHECKED, Rollouts, copy_of, later, running, version
 from tests.support.stage import RBAC, config_map, group
 from tests.support.workloads import deployment, report, shows
 
-CANARY = {"matchLabels": {"stage": "dev"}}
 REFUSED = group(config_map("app", {"v": "2", "not a key": "x"}), policy=CHECKED)
 OTHER = config_map("other", {"v": "1"})
 
@@ -19,19 +18,6 @@ def _both_planners(request):
     """Also take the path of a large parent."""
     if request.param == "in batches":
         request.getfixturevalue("small_batches")
-
-
-def running(stage, count, *groups, **rollout):
-    """A controller, and a parent that is Ready."""
-    fleet, manager = Rollouts(stage, count), stage.manager(patience=0.01)
-    stage.ready(fleet.create(*groups, **rollout))
-    manager.watches("", "ConfigMap")
-    return fleet, manager
-
-
-def copy_of(source):
-    """A group that copies this ConfigMap."""
-    return group(namespacedItems=[{"apiVersion": "v1", "kind": "ConfigMap", **source["metadata"]}], policy=CHECKED)
 
 
 @pytest.mark.essential

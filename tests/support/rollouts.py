@@ -1,10 +1,12 @@
 """A Tenant with numbered namespaces, for the tests of `spec.rollout`."""
 
 from apis.meta import RESUME_ROLLOUT
+from manager.reconcile.plan_context import NO_UNIT
 from tests.support.api import Manifest
 from tests.support.controller import RunningController
 from tests.support.stage import Stage, config_map, group
 
+CANARY = {"matchLabels": {"stage": "dev"}}
 CHECKED = {"readyExpr": "object.data.v != 'bad'", "protect": False}
 
 
@@ -37,9 +39,22 @@ class Rollouts:
         replies = (self.stage.api.get(config_map(name, namespace=space)) for space in self.spaces)
         return " ".join(reply.body["data"]["v"] if reply.status == 200 else "-" for reply in replies)
 
-    def annotate(self, value: str, key: str = RESUME_ROLLOUT) -> None:
+    def annotate(self, value: str | None, key: str = RESUME_ROLLOUT) -> None:
         """Set an annotation of the parent."""
         self.stage.api.merge_patch(self.parent, {"metadata": {"annotations": {key: value}}}).expect(200)
+
+
+def running(stage, count, *groups, **rollout):
+    """A controller, and a parent that is Ready."""
+    fleet, manager = Rollouts(stage, count), stage.manager(patience=0.01)
+    stage.ready(fleet.create(*groups, **rollout))
+    manager.watches("", "ConfigMap")
+    return fleet, manager
+
+
+def copy_of(source):
+    """A group that copies this ConfigMap."""
+    return group(namespacedItems=[{"apiVersion": "v1", "kind": "ConfigMap", **source["metadata"]}], policy=CHECKED)
 
 
 def later(manager: RunningController, **by: float) -> None:
@@ -51,4 +66,16 @@ def later(manager: RunningController, **by: float) -> None:
     manager.idle()
     manager.clock.forward(**by)
     manager.call(wake)
+    manager.idle()
+
+
+def tick(manager: RunningController, parent: Manifest, **by: float) -> None:
+    """Move the controller's clock, and fire only the timer of the rollout. Unlike `later`, it plans no namespace."""
+
+    async def fire(controller) -> None:
+        controller.queue.add(parent["metadata"]["uid"], (NO_UNIT,))
+
+    manager.idle()
+    manager.clock.forward(**by)
+    manager.call(fire)
     manager.idle()

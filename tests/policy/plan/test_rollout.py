@@ -1,65 +1,101 @@
-"""The state machine of `spec.rollout`."""
+"""The state machine of `spec.rollout`, case by case. `test_rollout_rules.py` checks its rules in random histories."""
 
 from dataclasses import replace
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 
 import pytest
-from hypothesis import given
-from hypothesis import strategies as st
 
-from apis.copyhold.rollout import RolloutStatus
-from apis.intent import Rollout
+from apis.intent import Stage
+from apis.meta import PAUSE_ROLLOUT, RESUME_ROLLOUT
 from apis.record import SHARED
-from policy.plan.rollout import Fleet, Phase, Progress, Unready, advance, begin, next_check, resume_request
+from policy.plan.progress import Phase, Progress, Requests
+from policy.plan.rollout import SETTLE, Evidence, Unready, advance, next_check
+from policy.plan.waves import Fleet
+from tests.policy.plan.rollout_world import CANARY, LABELS, PLAIN, STAGED, START, World, selecting
 
-START = datetime(2026, 1, 1, microsecond=900_000, tzinfo=UTC)
-SPEC = Rollout(None, 2, interval=30, timeout=600, max_failures=0)
-FLEET = Fleet(SPEC, frozenset("abcdefz"), frozenset("z"))
-
-
-def fleet(**spec):
-    """The seven units with another spec."""
-    return replace(FLEET, spec=replace(SPEC, **spec))
+ALL = "".join(LABELS)
 
 
-def change(before=None, revision="1", outdated=FLEET.units, content=None, of=FLEET):
-    """A survey. By default, each revision renders other targets."""
-    return begin(before or Progress(), of, revision, frozenset(outdated), lambda _units: content or revision)
+def fleet(spec=CANARY, **fields):
+    """The eight namespaces."""
+    return Fleet.empty(replace(spec, **fields)).updated((), {unit: {"stage": value} for unit, value in LABELS.items()})
 
 
-def step(before, seconds, *, failed="", awaited="", forbidden="", resume="", of=FLEET):
-    """A reconcile by a controller that knows only the stored status."""
-    RolloutStatus.model_validate(before.stored())
+def step(before, seconds, *, failed="", awaited="", forbidden="", resume="", of=None, unconfirmed=None):
+    """One `advance` by a controller that knows only the stored status."""
     unready = {unit: why for why, units in zip(Unready, (awaited, forbidden, failed), strict=True) for unit in units}
-    return advance(Progress.of({"rollout": before.stored()}), of, unready, resume, START + timedelta(seconds=seconds))
+    evidence, now = Evidence(unready, unconfirmed or {}), START + timedelta(seconds=seconds)
+    return advance(Progress.of({"rollout": before.stored()}), of or fleet(), evidence, Requests(resume), now)
+
+
+FIRST_WAVE = Progress(Phase.PROGRESSING, wave=1, current=frozenset("z"), pending=frozenset(ALL) - {"z"}, declared="1")
 
 
 def second_wave():
     """The canary has passed, and `a` and `b` are due."""
-    return step(step(change(), 0), 30)
+    return step(step(FIRST_WAVE, 0), 30)
 
 
-@pytest.mark.parametrize(("size", "waves"), [(2, "z ab cd ef"), (99, "z abcdef"), ("1%", "z a b c d e f"), ("50%", "z abcd ef")])
-def test_canaries_come_first_and_a_percentage_is_rounded_up(size, waves):
-    """The other units follow by name."""
-    assert fleet(batch_size=size).waves(FLEET.units) == list(map(frozenset, waves.split()))
+def halted(spec=CANARY):
+    """The image 1 has failed in the canary."""
+    world = World(spec).set(image=1, down="z").set(600)
+    assert world.progress.phase is Phase.HALTED
+    return world
+
+
+@pytest.mark.parametrize(
+    ("spec", "waves"),
+    [
+        (CANARY, "z ab cd os t"),
+        (replace(CANARY, batch_size=99), "z abcdost"),
+        (replace(CANARY, batch_size="1%"), "z a b c d o s t"),
+        (replace(PLAIN, batch_size="60%"), "abcdo stz"),
+        (STAGED, "z s t ab cd o"),
+        (replace(PLAIN, stages=(Stage("prod", selecting("prod"), "30%"), Stage("again", selecting("prod")))), "ab cd os tz"),
+        (replace(PLAIN, batch_size="10%", stages=(Stage("staging", selecting("staging")),)), "s t a b c d o z"),
+    ],
+)
+def test_the_waves_follow_the_stages_and_then_the_names(spec, waves):
+    """A percentage is rounded up. That of a stage refers to its own namespaces."""
+    assert list(fleet(spec).waves(frozenset(ALL))) == list(map(frozenset, waves.split()))
+    assert fleet(spec).wave_count(frozenset(ALL)) == len(waves.split())
+
+
+def test_preferred_units_never_overtake_an_earlier_stage():
+    """`first` is a wave of its own, and `overdue` only changes the order."""
+    waves = list(fleet(STAGED).waves(frozenset(ALL), first=frozenset("c"), overdue=frozenset("dot")))
+    assert waves == list(map(frozenset, ["z", "t", "s", "c", "da", "b", "o"]))
+    assert fleet(STAGED).wave_count(frozenset(ALL), frozenset("c")) == len(waves)
+
+
+def test_a_selector_without_effect_has_a_hint():
+    """Its namespaces would otherwise come last, and without the promotion."""
+    hints = fleet(canary=selecting("typo"), stages=(Stage("production", selecting("typo")),)).hints
+    assert [("canary" in hint, "production" in hint) for hint in hints] == [(True, False), (False, True)]
+
+
+def test_a_plan_copies_the_units_only_if_one_joins_or_leaves():
+    """The cost of a repair must not grow with the number of namespaces."""
+    before = fleet()
+    assert before.updated(["a"], {"a": {}}).units is before.units
+    assert before.updated(["a", "g"], {"g": {}}).units == frozenset("bcdgostz")
 
 
 def test_a_wave_must_stay_healthy_for_the_whole_interval():
     """A relapse starts the interval again."""
-    healthy = step(change(), 0)
-    assert next_check(healthy, SPEC, START) == 30
+    healthy = step(FIRST_WAVE, 0)
+    assert next_check(healthy, CANARY, Evidence(), START) == 30
     assert step(healthy, 29.9) == healthy
     assert step(step(step(healthy, 10, awaited="z"), 20), 49).wave == 1
-    assert (second_wave().due, second_wave().updated, second_wave().waves) == ({"a", "b"}, 1, 4)
+    assert (second_wave().due, second_wave().updated, second_wave().waves) == ({"a", "b"}, 1, 5)
 
 
 def test_the_last_wave_needs_no_interval():
     """A complete rollout lists no unit, and does not change with time."""
-    done = step(change(outdated="a"), 0)
-    assert (done.phase, done.updated, done.earlier | done.current, next_check(done, SPEC, START)) == (
+    done = step(replace(FIRST_WAVE, pending=frozenset()), 0)
+    assert (done.phase, done.updated, done.changed, next_check(done, CANARY, Evidence(), START)) == (
         Phase.COMPLETE,
-        7,
+        8,
         set(),
         None,
     )
@@ -68,12 +104,43 @@ def test_the_last_wave_needs_no_interval():
 
 def test_the_timeout_counts_from_the_apply():
     """The controller may be down between storing a wave and applying it."""
-    applied = step(change(), 5000, awaited="z")
+    applied = step(FIRST_WAVE, 5000, awaited="z")
     assert step(applied, 5599, awaited="z").phase is Phase.PROGRESSING
     assert step(applied, 5600, awaited="z").phase is Phase.HALTED
 
 
-@pytest.mark.parametrize(("failed", "counted"), [("a", "a"), ("z", "z"), ("f", ""), (SHARED, "ab")])
+def test_a_scale_up_during_a_long_interval_has_the_whole_timeout():
+    """The wave was applied long before."""
+    slow = fleet(interval=86400)
+    scaling = step(step(FIRST_WAVE, 0, of=slow), 5000, awaited="z", of=slow)
+    assert next_check(scaling, slow.spec, Evidence(), START + timedelta(seconds=5000)) == 600
+    assert step(scaling, 5599, awaited="z", of=slow).phase is Phase.PROGRESSING
+    assert step(scaling, 5600, awaited="z", of=slow).phase is Phase.HALTED
+
+
+def test_an_unhealthy_earlier_wave_delays_the_next_one_and_then_halts():
+    """It does not start the interval again."""
+    down = step(step(second_wave(), 30), 40, awaited="z")
+    assert (step(down, 639, awaited="z").wave, step(down, 60).wave) == (2, 3)
+    assert step(down, 640, awaited="z").failures == {"z"}
+
+
+def test_a_wave_waits_for_a_status_that_is_newer_than_the_apply():
+    """The wait is limited, and runs beside the interval. It applies to the last wave too."""
+    for before, of in ((FIRST_WAVE, fleet(interval=5)), (replace(FIRST_WAVE, pending=frozenset()), fleet())):
+        waiting = step(step(before, 0, of=of, unconfirmed={"z": START}), 5, of=of, unconfirmed={"z": START})
+        assert (waiting.waiting_for, next_check(waiting, of.spec, Evidence({}, {"z": START}), START)) == ("Status", SETTLE)
+        assert "z" not in step(waiting, 6, of=of).current | step(waiting, SETTLE, of=of, unconfirmed={"z": START}).current
+
+
+def test_the_timeout_of_a_wave_that_release_0_2_0_stored_goes_on():
+    """It has no `unhealthy`."""
+    stored = {"phase": "Progressing", "wave": 1, "current": ["z"], "pending": ["a"], "appliedAt": "2025-12-31T23:51:00.900Z"}
+    before = Progress.of({"rollout": stored})
+    assert [step(before, seconds, awaited="z").phase for seconds in (59, 60)] == [Phase.PROGRESSING, Phase.HALTED]
+
+
+@pytest.mark.parametrize(("failed", "counted"), [("a", "a"), ("z", "z"), ("t", ""), (SHARED, "ab")])
 def test_only_units_that_have_the_change_can_fail(failed, counted):
     """That includes earlier waves. A shared target counts for the current wave."""
     after = step(second_wave(), 31, failed=failed)
@@ -83,79 +150,127 @@ def test_only_units_that_have_the_change_can_fail(failed, counted):
 def test_failures_add_up_over_the_waves():
     """A unit that has timed out stays failed until it is healthy."""
     lenient = fleet(max_failures=1, interval=0)
-    second = step(step(change(), 0, awaited="z", of=lenient), 600, awaited="z", of=lenient)
+    second = step(step(FIRST_WAVE, 0, awaited="z", of=lenient), 600, awaited="z", of=lenient)
     assert (second.wave, second.failures) == (2, {"z"})
     assert step(second, 601, awaited="z", failed="a", of=lenient).phase is Phase.HALTED
     assert step(second, 601, failed="a", of=lenient).wave == 3
 
 
 def test_a_halt_outlasts_a_recovery_until_it_is_resumed():
-    """Each value of the annotation resumes once, and a value that was set before the halt does not."""
-    halted = step(step(second_wave(), 31, failed="a", resume="old"), 9000, resume="old")
-    assert (halted.phase, next_check(halted, SPEC, START)) == (Phase.HALTED, None)
-    resumed = step(halted, 9001, failed="a", resume=halted.token)
+    """Each value of the annotation resumes once. One from before the halt does not, even if it is set again."""
+    stopped = step(step(step(second_wave(), 31, failed="a", resume="old"), 8000), 9000, resume="old")
+    assert (stopped.phase, next_check(stopped, CANARY, Evidence(), START)) == (Phase.HALTED, None)
+    resumed = step(stopped, 9001, failed="a", resume=stopped.token)
     assert (resumed.phase, resumed.accepted) == (Phase.PROGRESSING, {"a"})
-    again = step(step(resumed, 9002, failed="ab", resume=halted.token), 9003, failed="ab", resume=halted.token)
+    again = step(step(resumed, 9002, failed="ab", resume=stopped.token), 9003, failed="ab", resume=stopped.token)
     assert again.phase is Phase.HALTED
-    assert again.token != halted.token
-    assert resume_request({"copyhold.dev/resume-rollout": "x" * 99}) != resume_request({"copyhold.dev/resume-rollout": "x" * 98})
+    assert again.token != stopped.token
+    assert Requests.of({RESUME_ROLLOUT: "x" * 99}) != Requests.of({RESUME_ROLLOUT: "x" * 98})
 
 
-@pytest.mark.parametrize("of", [fleet(max_failures=1), replace(FLEET, units=FLEET.units - {"a"})])
-def test_a_halt_ends_if_the_failure_is_allowed_or_leaves_the_scope(of):
+def test_raising_max_failures_resumes():
     """No annotation is needed."""
-    assert step(step(second_wave(), 31, failed="a"), 32, failed="a", of=of).phase is Phase.PROGRESSING
+    assert step(step(second_wave(), 31, failed="a"), 32, failed="a", of=fleet(max_failures=1)).phase is Phase.PROGRESSING
 
 
 def test_a_halt_for_a_missing_permission_ends_when_it_is_granted():
     """The timeout starts then. A missing permission does not erase an earlier failure."""
-    halted = step(change(), 0, forbidden="z")
-    granted = step(step(halted, 5000, forbidden="z"), 9000, awaited="z")
-    assert (halted.phase, granted.phase, granted.failures) == (Phase.HALTED, Phase.PROGRESSING, set())
+    stopped = step(FIRST_WAVE, 0, forbidden="z")
+    granted = step(step(stopped, 5000, forbidden="z"), 9000, awaited="z")
+    assert (stopped.phase, granted.phase, granted.failures) == (Phase.HALTED, Phase.PROGRESSING, set())
     assert step(step(step(granted, 9600, awaited="z"), 9601, forbidden="z"), 9602).phase is Phase.HALTED
 
 
-def test_a_further_change_starts_with_the_failed_units():
-    """A revision that renders the same targets is no further change."""
-    halted = step(second_wave(), 31, failed="b")
-    again = change(halted, "2")
-    assert (again.phase, again.wave, again.due, again.pending) == (Phase.PROGRESSING, 1, {"b"}, FLEET.units - {"b"})
-    assert change(halted, "2", "bcdef", content="1") == replace(halted, revision="2")
+def test_another_change_waits_for_the_halt_and_is_named():
+    """After a resume it starts with the canary, whose failure stays accepted."""
+    world = halted().set(down="").set(secret=1).restart().set(3600, secret=2)
+    assert (world.progress.phase, world.having(1), world.having(2, "pull")) == (Phase.HALTED, "z", "")
+    assert (world.progress.halt.targets, world.progress.halt.others) == ({"Deployment web"}, {"Secret pull"})
+    world.set(down="z").set(resume="go").set(30)
+    assert (world.having(1), world.having(2, "pull")) == ("z", "z")
+    assert world.set(30).having(2, "pull") == "abz"
 
 
-def test_a_change_of_waiting_units_does_not_skip_the_current_wave():
-    """`a` and `b` have not proven the first change yet."""
-    assert change(step(second_wave(), 31, awaited="a"), "2", "cdef").current == {"a", "b"}
+@pytest.mark.parametrize("down", ["", "z"])
+def test_a_source_that_changed_together_with_the_failed_image_is_no_fix(down):
+    """Only the image has failed."""
+    world = World(CANARY).set(image=1, secret=1, down="z").set(600).set(down=down).set(secret=2).set(down="").set(3600)
+    assert (world.progress.phase, world.having(1)) == (Phase.HALTED, "z")
 
 
-SOME = st.sets(st.sampled_from(sorted(FLEET.units)), max_size=2)
+@pytest.mark.parametrize(("image", "first"), [(2, "ab"), (0, "")])
+def test_a_halt_outlasts_the_failed_namespace_and_can_still_be_fixed(image, first):
+    """A revert has nothing left to do."""
+    world = halted().set(units=set(ALL) - {"z"}).set(3600, secret=1).set(secret=0)
+    assert (world.progress.phase, world.progress.failures, world.having(1)) == (Phase.HALTED, {"z"}, "")
+    assert world.set(image=image).progress.current == set(first)
 
 
-@given(st.lists(st.tuples(st.sampled_from([0, 29, 30, 600]), SOME, SOME), max_size=30))
-def test_units_leave_pending_only_after_a_healthy_wave(steps):
-    """A reconcile that is repeated changes nothing either."""
-    progress, now = change(), 0
-    for seconds, failed, awaited in steps:
-        now += seconds
-        before, progress = progress, step(progress, now, failed=failed, awaited=awaited)
-        if progress.pending == before.pending:
-            assert step(progress, now, failed=failed, awaited=awaited) == progress
-        else:
-            assert before.pending - progress.pending == FLEET.waves(before.pending)[0]
-            assert not before.current & (failed | awaited)
-            assert not before.earlier & failed
-            assert before.healthy_since <= START + timedelta(seconds=now - 30)
+def test_a_halt_in_the_last_wave_ends_with_the_recovery():
+    """No namespace waits for the failed change. Another change does not end it, and starts afterwards."""
+    world = World(replace(PLAIN, batch_size="100%")).set(image=1, down="a").set(600).set(secret=1)
+    assert (world.progress.phase, world.having(1, "pull")) == (Phase.HALTED, "")
+    assert world.set(down="").set(30).having(1, "pull") == ALL
 
 
-@pytest.mark.parametrize("size", [1, 2, 10, "1%", "50%"])
-@pytest.mark.parametrize("pending", ["", "z", "a", "abc", "abcdefz"])
-def test_the_wave_count_matches_the_waves(size, pending):
-    """With and without canaries, and with a partial last batch."""
-    sized = fleet(batch_size=size)
-    assert sized.wave_count(frozenset(pending)) == len(sized.waves(frozenset(pending)))
+def test_a_fix_starts_with_the_canary_and_then_the_failed_wave():
+    """The others follow by name."""
+    world = World(CANARY).set(image=1).set(30).set(30).set(down="d").set(600).set(image=2, down="")
+    assert [world.having(2), world.set(30).having(2), world.set(30).having(2)] == ["z", "cdz", "abcdz"]
 
 
-def test_a_plan_copies_the_units_only_if_one_joins_or_leaves():
-    """The cost of a repair must not grow with the number of namespaces."""
-    assert FLEET.updated(["a"], {"a": {}}).units is FLEET.units
-    assert FLEET.updated(["a", "g"], {"g": {}}).units == frozenset("bcdefgz")
+def test_a_tolerated_failure_does_not_overtake_the_canary():
+    """It has nothing to do with the next change."""
+    world = World(replace(CANARY, max_failures=1, interval=0)).set(image=1, down="d").set(600)
+    assert (world.progress.phase, world.progress.failures) == (Phase.COMPLETE, {"d"})
+    assert world.set(spec=replace(CANARY, max_failures=1), secret=1).having(1, "pull") == "z"
+
+
+def test_an_interrupted_rollout_continues_with_the_overdue_namespaces():
+    """The canary gets each version first."""
+    world = World(CANARY).set(secret=1).set(30).set(secret=2)
+    assert [world.having(2, "pull"), world.set(30).having(2, "pull")] == ["z", "cdz"]
+
+
+def test_a_source_that_keeps_changing_is_deferred_for_one_wave():
+    """A revert, a pause and a full promotion take the newest version at once."""
+
+    def churning():
+        return World(CANARY).set(secret=1).set(secret=2).set(secret=3).set(10, secret=4)
+
+    world = churning()
+    assert (world.progress.superseded, world.having(3, "pull")) == (True, "z")
+    assert (world.set(20).having(3, "pull"), world.having(4, "pull")) == ("ab", "z")
+    assert churning().set(secret=0).having(0, "pull") == ALL
+    assert churning().set(paused=True).set(paused=False).having(4, "pull") == "z"
+    world = churning()
+    assert (world.set(promote=world.progress.full_promotion).having(3, "pull"), world.having(4, "pull")) == ("", "z")
+
+
+def test_a_manual_stage_waits_for_the_promotion_of_this_change():
+    """The value that ends an interval does not start the stage. One promotion covers all waves of the stage."""
+    world = World(STAGED).set(image=1).set(30).set(30)
+    interval = world.progress.promotion
+    assert world.set(3600).set(promote=interval).progress.waiting_for == "Promotion"
+    seen = world.progress.promotion
+    world.set(image=2).set(30).set(30).set(30).set(promote=seen)
+    assert (world.having(2), world.progress.next_stage) == ("stz", "production")
+    assert world.set(spec=world.spec).set(promote=world.progress.promotion).having(2) == "abstz"
+    assert world.set(promote=world.progress.promotion).having(2) == "abcdstz"
+
+
+def test_a_full_promotion_overrides_a_pause_but_no_halt():
+    """It is valid for one change."""
+    world = World(STAGED).set(paused=True).set(image=1)
+    assert (world.having(1), world.progress.waiting_for) == ("", "Resume")
+    assert world.set(promote=world.progress.full_promotion).having(1) == ALL
+    assert world.set(paused=False).set(image=0).having(0) == "z"
+    world = World(CANARY).set(image=1, down="z")
+    full = world.progress.full_promotion
+    assert world.set(600).set(promote=full).having(1) == "z"
+
+
+@pytest.mark.parametrize(("value", "paused"), [("true", True), ("yes", True), ("False", False), ("", False)])
+def test_the_pause_annotation_errs_on_the_side_of_pausing(value, paused):
+    """Its author wants to stop something."""
+    assert Requests.of({PAUSE_ROLLOUT: value}).paused is paused

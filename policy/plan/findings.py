@@ -1,0 +1,209 @@
+"""Collects which groups and which units a change concerns, from the plans of all units. A group is named by its path."""
+
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Mapping
+from dataclasses import asdict, astuple, replace
+from functools import lru_cache
+from typing import NamedTuple
+
+from apis.intent import Engine, Group, Intent, Pace, Policy, Rollout
+from apis.meta import Key
+from apis.reasons import Reason
+from apis.record import SHARED, Record
+from policy.plan.decide import Decision
+from policy.plan.halt import Failure, Rendered, Target, halt_of
+from policy.plan.health import needs_check
+from policy.plan.order import Plan
+from policy.plan.progress import Phase, Progress
+from policy.plan.revision import Revision
+from policy.plan.rollout_targets import counts, group_of, is_change, is_pruned, is_withdrawn_in_waves, withdrawn_in_waves
+from policy.plan.waves import Fleet
+from policy.record_index import RecordIndex
+from policy.ssa.payload import digest_of
+
+
+class Planned(NamedTuple):
+    """The plan of some units."""
+
+    plan: Plan
+    served: Mapping[str, Mapping[str, str]]  # the labels of the units that a group is rendered for
+    problems: Collection[tuple[str, str]] = ()  # the units and the groups that could not be rendered
+
+
+class Findings:
+    """Call `note` for each batch, and then `identify`. Afterwards, `follow` keeps the findings up to date."""
+
+    def __init__(self, intent: Intent, spec: Rollout) -> None:
+        self._intent = intent
+        self._specs = {f"spec.resources[{at}]": one for at, one in enumerate(intent.groups) if one.policy.rollout is Pace.WAVES}
+        self._changes: dict[str, set[str]] = defaultdict(set)  # by group: the units that need its change
+        self._retries: dict[str, set[str]] = defaultdict(set)  # by group: `Revision.retried`
+        self._unready: set[str] = set()
+        self._recovering: set[str] = set()
+        self._unrendered: list[Record] = []  # the targets that this revision may have withdrawn
+        self._removing: set[str] = set()  # the units with a target that an earlier revision has withdrawn
+        self._shared: set[Key] = set()  # the targets that several units render
+        self._targets: dict[str, list[Target]] = {SHARED: []}  # by unit; empty when the rollout is complete
+        self._unclear: set[str] = set()  # the units with an error of rendering
+        self._groups: dict[str, str] = {}  # the digest of each group that follows the waves
+        self._digest = self._declared = ""
+        self.fleet = Fleet.empty(spec)
+
+    def note(self, planned: Planned) -> None:
+        """Note what a plan would change."""
+        self.follow(planned, ())
+        for unit, group in planned.problems:
+            for units in (self._changes[group], self._retries[group], self._unready):
+                units.add(unit)
+        for decision in planned.plan.decisions:
+            self._note(decision, planned.plan.number)
+
+    def _note(self, decision: Decision, number: int) -> None:
+        desired, record, unit = decision.item.desired, decision.item.record, decision.source.unit
+        if failing := record is not None and not record.ok and counts(record):
+            self._unready.add(unit)
+        if desired is None:
+            if record is not None and not is_pruned(decision):
+                self._removing.update([unit] if is_withdrawn_in_waves(record) else ())
+                self._unrendered += withdrawn_in_waves(record, number)
+            return
+        if unit == SHARED:
+            self._shared.add(decision.key)
+        if is_change(decision):
+            checked = record is not None and needs_check(desired, replace(record, reason=Reason.SUCCEEDED))
+            for group in map(group_of, desired.sources):
+                self._changes[group].add(unit)
+                self._retries[group].update([unit] if failing or checked else ())
+        elif record is not None and record.reason == Reason.UNHEALTHY:
+            self._recovering.add(unit)
+
+    def identify(self, records: RecordIndex, parent: str, account: str, sources: Mapping[str, set[tuple[str, str]]]) -> None:
+        """After the last plan. `parent` is a digest, and `sources` has the names and digests of each group's shared sources."""
+        for key in set(records.of((SHARED,))) - self._shared:
+            self._unrendered += withdrawn_in_waves(records[key], records.latest + 1)
+        common = [asdict(self._intent.scope), account]
+        specs = {path: digest_of(asdict(group) | {"name": ""}) for path, group in self._specs.items()}
+        self._digest = digest_of([parent, account, sorted(set().union(*sources.values()))])
+        self._declared = digest_of([common, sorted(specs.values())])
+        for path, group in self._specs.items():
+            inputs = [parent if _may_read_parent(group) else "", sorted(sources.get(path, ()))]
+            self._groups[path] = digest_of([common, specs[path], inputs])
+
+    def follow(self, planned: Planned, units: Collection[str] | None) -> None:
+        """Follow a plan of these units, or of all. Units join, leave and change without a new revision."""
+        units = self.fleet.units if units is None else units
+        self.fleet = self.fleet.updated(units, planned.served)
+        if not self._targets:
+            return
+        self._unclear = self._unclear.difference(units).union(unit for unit, _ in planned.problems)
+        found: dict[str, list[Target]] = {unit: [] for unit in planned.served}
+        for each in planned.plan.decisions:
+            if ((unit := each.source.unit) in found or unit == SHARED) and each.source.policy.rollout is Pace.WAVES:
+                found.setdefault(unit, []).append(_target(each))
+        for unit in set(units) - {SHARED}:
+            self._targets.pop(unit, None)
+        self._targets |= found
+
+    def finish(self) -> None:
+        """Free the memory when the rollout is complete. The next one has findings of its own."""
+        self._targets, self._changes, self._retries, self._unrendered = {}, {}, {}, []
+
+    def revision(self, before: Progress, previous: "Findings | None" = None) -> Revision:
+        """What was planned. A unit that has joined the same scope since the `previous` findings does not wait."""
+        changing = {
+            path
+            for path, digest in self._groups.items()
+            if digest not in before.settled
+            and (digest in before.changing or self._changes.get(path) or self._specs[path].policy.condition)
+        }
+        removing = {record.unit for record in self.withdrawn(before)} | (self._removing & before.pending)
+        outdated = self.fleet.units & removing.union(*(self._changes.get(path, ()) for path in changing))
+        if previous is not None and previous._declared == self._declared:
+            outdated &= previous.fleet.units
+        same = previous is not None and previous._digest == before.revision and outdated == before.pending & self.fleet.units
+        return Revision(
+            self._digest,
+            self._declared,
+            frozenset(self._groups.values()),
+            frozenset(self._groups[path] for path in changing),
+            outdated,
+            self._rendered,
+            unready=self.fleet.units if SHARED in self._unready else frozenset(self._unready),
+            retried=frozenset().union(*(self._retries.get(path, ()) for path in changing)),
+            recovering=frozenset(self._recovering),
+            same_output=same and previous is not None and previous._wanted(outdated) == self._wanted(outdated),
+        )
+
+    def withdrawn(self, before: Progress) -> list[Record]:
+        """The records of the targets that this revision withdraws. If no group has changed, their unit has."""
+        changed = self._digest != before.revision and not (before.changing | before.settled) <= set(self._groups.values())
+        return self._unrendered if changed or not before.declared else []
+
+    def changing(self, progress: Progress) -> frozenset[str]:
+        """The groups that the rollout changes."""
+        return frozenset(path for path, digest in self._groups.items() if digest not in progress.settled)
+
+    def is_immediate(self, group: str) -> bool:
+        """Whether this group has `policy.rollout: Immediate`."""
+        return bool(group) and group not in self._specs
+
+    def with_halt(self, progress: Progress, records: RecordIndex, problems: Iterable[tuple[str, str]]) -> Progress:
+        """Record what has failed when the rollout halts. `problems` has the units and groups that cannot be rendered."""
+        if progress.halt is not None:
+            return replace(progress, halt=progress.halt.within(self._rendered))
+        if progress.phase is not Phase.HALTED:
+            return progress
+        units = (progress.failures - progress.accepted) | {SHARED}
+        failures = [Failure(None, group) for unit, group in problems if unit in units]
+        for record in (one for key in records.of(sorted(units)) if not (one := records[key]).ok and counts(one)):
+            own = (one for one in self._targets.get(record.unit, ()) if one.name == _name(record.key))
+            failures += [Failure(one, refused=record.reason not in (Reason.PROGRESSING, Reason.UNHEALTHY)) for one in own]
+        stages = [sorted((members & progress.pending) - self._unclear) for members in self.fleet.members.values()]
+        samples = dict.fromkeys(unit for members in reversed(stages) for unit in members[-1:] + members[:1])
+        halt = halt_of(failures, self._waiting(progress, samples), self._groups, progress.changing)
+        return self.with_others(replace(progress, halt=replace(halt, lasting=bool(progress.pending))))
+
+    def with_others(self, progress: Progress) -> Progress:
+        """Name the other changes that wait for a halt. Names may differ between units, so places are compared too."""
+        if progress.halt is None:
+            return progress
+        waiting = self._waiting(progress, progress.pending)
+        newer = {one.place for one in self._waiting(progress, progress.pending & progress.changed)}
+        failed = {one.place for one in waiting if one.name in progress.halt.targets} - newer
+        return replace(progress, halt=progress.halt.naming(one.name for one in waiting if one.place not in failed))
+
+    def _waiting(self, progress: Progress, units: Iterable[str]) -> list[Target]:
+        groups = {"", *self.changing(progress)}
+        return [one for unit in units for one in self._targets.get(unit, ()) if one.is_new and one.group in groups]
+
+    def _wanted(self, units: Iterable[str]) -> set[str]:
+        return {one.whole for unit in (*units, SHARED) for one in self._targets.get(unit, ())}
+
+    @property
+    def _rendered(self) -> Rendered:
+        return Rendered(set(self._groups.values()), self._targets, self._unclear)
+
+
+def _may_read_parent(group: Group) -> bool:
+    return group.engine is Engine.GOTEMPLATE or "parent" in repr(group)
+
+
+def _name(key: Key) -> str:
+    return f"{key.kind} {key.name}"
+
+
+def _target(decision: Decision) -> Target:
+    desired, key, unit = decision.item.desired, decision.key, decision.source.unit
+    if desired is None:
+        digest = f"{unit}/{digest_of(list(key))}"
+        return Target(_name(key), key.kind, "", digest, digest, decision.writes)
+    content = digest_of([list(key), desired.manifest | {"metadata": None}])
+    whole, source = digest_of([desired.digest, _policy(desired.policy)]), desired.sources[0]
+    return Target(
+        _name(key), f"{key.kind} {source}", group_of(source), f"{unit}/{content}", f"{unit}/{whole}", is_change(decision)
+    )
+
+
+@lru_cache(maxsize=256)
+def _policy(policy: Policy) -> str:
+    return digest_of(astuple(policy))

@@ -1,0 +1,98 @@
+"""The words in which the status and the Events describe a rollout."""
+
+from collections.abc import Iterator
+
+from apis.kind import Parent
+from apis.meta import PAUSE_ROLLOUT, PROMOTE_ROLLOUT, RESUME_ROLLOUT
+from apis.reasons import Reason
+from policy.plan.failures import counted, some
+from policy.plan.progress import EVERY_STAGE, Phase, Progress, Requests, WaitingFor
+from policy.plan.rollout import SETTLE
+from policy.plan.waves import CANARY
+from policy.record_index import RecordIndex
+
+MAX_NAMES = 10
+"""How many targets a message names."""
+
+Event = tuple[str, Reason, str]
+"""The type, the reason and the note of an Event."""
+
+_MISSING = (Reason.ROLLOUT_PENDING, Reason.MISSING)
+
+
+def position(progress: Progress) -> str:
+    """The current wave, with its stage if that is one of `spec.rollout.stages`."""
+    stage = f" (stage {progress.stage})" if progress.stage not in ("", CANARY) else ""
+    return f"wave {progress.wave} of {progress.waves}{stage}"
+
+
+def next_step(progress: Progress, parent: Parent) -> list[str]:
+    """What a progressing rollout waits for, apart from the health of targets."""
+    waits: dict[str, str] = {
+        WaitingFor.INTERVAL: "waiting for spec.rollout.interval",
+        WaitingFor.STATUS: f"waiting up to {SETTLE:.0f} s for a status that is newer than the apply",
+    }
+    newer = (
+        "a source has changed again, and its newest version follows the next overdue wave: "
+        f"to start with it now, run `{_command('pause', parent)}` and then `{_command('resume', parent)}`"
+    )
+    return [*filter(None, (waits.get(progress.waiting_for), newer if progress.superseded else "")), *user_step(progress, parent)]
+
+
+def user_step(progress: Progress, parent: Parent) -> list[str]:
+    """What a user must do before the next wave, if anything."""
+    if progress.waiting_for == WaitingFor.RESUME:
+        return [f"the rollout is paused: run `{_command('resume', parent)}`, or remove the annotation {PAUSE_ROLLOUT}"]
+    if progress.waiting_for == WaitingFor.PROMOTION:
+        remedy = f"run `{_command('promote', parent)}`, or set the annotation {PROMOTE_ROLLOUT}={progress.promotion}"
+        return [f"the stage {progress.next_stage} waits for its promotion: {remedy}"]
+    return []
+
+
+def _command(verb: str, parent: Parent) -> str:
+    return f"copyhold rollout {verb} {parent.name}" + (f" -n {parent.namespace}" if parent.namespace else "")
+
+
+def halt_remedy(progress: Progress) -> str:
+    """The other changes that wait, and how to end the halt."""
+    others = sorted(progress.halt.others) if progress.halt else []
+    waiting = f"other changes wait too ({some(others, MAX_NAMES)}), unless their group has policy.rollout: Immediate; "
+    remedy = f"correct or revert the change, or continue with the annotation {RESUME_ROLLOUT}={progress.token}"
+    if progress.failures - progress.accepted <= progress.forbidden:
+        remedy = "the rollout continues when the permission is granted"
+    return f"{waiting if others else ''}{remedy}"
+
+
+def missing_targets(records: RecordIndex) -> str:
+    """The message about the deleted targets that cannot be repaired before their wave, or "" if there are none."""
+    names = sorted(str(key) for key, one in records.failed.items() if (one.reason, one.seen) == _MISSING)
+    remedy = "to create them sooner, revert the change, or resume or promote the rollout"
+    return (
+        f"{counted(len(names), 'target')} deleted while waiting for a wave ({some(names, MAX_NAMES)}): {remedy}" if names else ""
+    )
+
+
+def wave_event(progress: Progress) -> Event:
+    """The Event about a wave that has just started."""
+    return "Normal", Reason.WAVE_STARTED, f"{position(progress)}: {some(sorted(progress.current))}"
+
+
+def events(before: Progress, after: Progress, requests: Requests, parent: Parent) -> Iterator[Event]:
+    """The Events about one `advance`. The Ready condition causes that about a halt."""
+    unpaused = before.waiting_for == WaitingFor.RESUME and not requests.paused
+    if unpaused or (before.phase is Phase.HALTED and after.phase is Phase.PROGRESSING):
+        yield "Normal", Reason.ROLLOUT_RESUMED, f"resumed in wave {before.wave}"
+    if before.is_promoted_by(requests.promote):
+        stage = f"the stage {before.next_stage} may start" if before.waiting_for == WaitingFor.PROMOTION else "the interval ends"
+        yield "Normal", Reason.ROLLOUT_PROMOTED, "all waiting ends" if EVERY_STAGE in after.promoted_stages else stage
+    elif after.promoted != before.promoted:
+        note = f"{PROMOTE_ROLLOUT} is not for the present change and step: check the rollout, and promote it again"
+        yield "Warning", Reason.PROMOTION_IGNORED, note
+    for note in (
+        user_step(after, parent) if (after.waiting_for, after.promotion) != (before.waiting_for, before.promotion) else ()
+    ):
+        yield "Normal", Reason.ROLLOUT_PAUSED if after.waiting_for == WaitingFor.RESUME else Reason.PROMOTION_NEEDED, note
+    if after.due:
+        yield wave_event(after)
+    elif before.phase is not Phase.COMPLETE and after.phase is Phase.COMPLETE:
+        yield "Normal", Reason.ROLLOUT_COMPLETED, f"{after.updated} of {after.total} updated, {len(after.failures)} failed"
