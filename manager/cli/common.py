@@ -30,6 +30,8 @@ T = TypeVar("T")
 
 ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 NAMESPACE = "copyhold-system"
+MANAGER = "copyhold-cli"
+"""The field manager of the commands' patches."""
 PATIENCE = 120.0
 """Seconds in which a command retries a request that the server has asked it to repeat."""
 PROGRESS_DELAY = 1.0

@@ -7,11 +7,12 @@ from manager.cli.common import Group, connect, context_option, failing_plainly, 
 
 @click.group(cls=Group)
 def rollout() -> None:
-    """Follow the rollout of a GlobalTenantResource or TenantResource.
+    """Follow, promote, pause or resume the rollout of a GlobalTenantResource or TenantResource.
 
     \b
     Examples:
       copyhold rollout status baseline
+      copyhold rollout promote baseline
     """
 
 
@@ -21,9 +22,16 @@ def _duration(text: str) -> float:
     return seconds(f"{text}s" if text[-1:].isdigit() else text)
 
 
+_name = click.argument("name", metavar="[KIND/]NAME")
+_namespace = click.option("-n", "--namespace", default="", metavar="NAMESPACE", help="The namespace of a TenantResource.")
+_patience = click.option(
+    "--timeout", type=_duration, default="30s", show_default=True, metavar="DURATION", help="How long to wait for the controller."
+)
+
+
 @rollout.command()
-@click.argument("name", metavar="[KIND/]NAME")
-@click.option("-n", "--namespace", default="", metavar="NAMESPACE", help="The namespace of a TenantResource.")
+@_name
+@_namespace
 @click.option(
     "--timeout", type=_duration, metavar="DURATION", help="How long to wait, such as 90 (seconds) or 15m. Default: no limit."
 )
@@ -35,6 +43,9 @@ def status(name: str, namespace: str, timeout: float | None, kubeconfig: str | N
 
     NAME is a GlobalTenantResource, or a TenantResource if you use -n. For a parent without spec.rollout, the command waits for
     the Ready condition. You need the permissions get, list and watch on the parent.
+
+    The command keeps waiting during a pause and at a manual stage. While namespaces wait, it prints the ID of the change, for
+    `copyhold rollout promote --change`.
 
     \b
     Examples:
@@ -52,5 +63,119 @@ def status(name: str, namespace: str, timeout: float | None, kubeconfig: str | N
     async def work() -> int:
         async with connect(kubeconfig, context, allow_as=True) as cluster:
             return await follow_rollout(cluster, await find_parent(cluster, name, namespace), timeout or None)
+
+    return in_loop(work())
+
+
+@rollout.command()
+@_name
+@_namespace
+@click.option("--full", is_flag=True, help="Update all waiting namespaces at once, in spite of stages, health and a pause.")
+@click.option("--change", metavar="ID", help="Promote only this change. `copyhold rollout status` shows the ID.")
+@_patience
+@kubeconfig_option
+@context_option
+@failing_plainly
+def promote(
+    *, name: str, namespace: str, full: bool, change: str | None, timeout: float, kubeconfig: str | None, context: str | None
+) -> int:
+    """Start the stage that waits for its promotion, or end the current interval.
+
+    NAME is a GlobalTenantResource, or a TenantResource if you use -n. A promotion is valid only for the change that the command
+    reads, and it never ends a halt. The command sets the annotation copyhold.dev/promote-rollout. You need the permissions get,
+    list, watch and patch on the parent.
+
+    \b
+    Examples:
+      copyhold rollout promote baseline
+      copyhold rollout promote baseline --change 5f1d0c7be2a94c36
+      copyhold rollout promote tr/settings -n solar-dev --full
+
+    \b
+    Exit codes:
+      0  the controller has accepted the promotion, or with --full no namespace waits
+      1  nothing was promoted, the controller has not answered in time, or an error
+      2  wrong usage
+    """
+    from manager.cli.rollout_status import find_parent
+    from manager.cli.rollout_steer import caught_up, perform
+    from policy.plan import steering
+
+    async def work() -> int:
+        async with connect(kubeconfig, context, allow_as=True) as cluster:
+            parent = await caught_up(cluster, await find_parent(cluster, name, namespace), timeout)
+            return await perform(cluster, parent, steering.promote(parent, full=full, change=change), timeout)
+
+    return in_loop(work())
+
+
+@rollout.command()
+@_name
+@_namespace
+@_patience
+@kubeconfig_option
+@context_option
+@failing_plainly
+def pause(name: str, namespace: str, timeout: float, kubeconfig: str | None, context: str | None) -> int:
+    """Start no further wave until the rollout is resumed.
+
+    NAME is a GlobalTenantResource, or a TenantResource if you use -n. Repairs and new namespaces go on. A pause also applies to
+    later changes. The command sets the annotation copyhold.dev/pause-rollout. You need the permissions get, list, watch and patch
+    on the parent.
+
+    \b
+    Examples:
+      copyhold rollout pause baseline
+
+    \b
+    Exit codes:
+      0  the rollout is paused
+      1  the parent has no spec.rollout or is being deleted, the controller has not answered in time, or an error
+      2  wrong usage
+    """
+    from manager.cli.rollout_status import find_parent
+    from manager.cli.rollout_steer import perform
+    from policy.plan import steering
+
+    async def work() -> int:
+        async with connect(kubeconfig, context, allow_as=True) as cluster:
+            parent = await find_parent(cluster, name, namespace)
+            return await perform(cluster, parent, steering.pause(parent), timeout)
+
+    return in_loop(work())
+
+
+@rollout.command()
+@_name
+@_namespace
+@_patience
+@kubeconfig_option
+@context_option
+@failing_plainly
+def resume(name: str, namespace: str, timeout: float, kubeconfig: str | None, context: str | None) -> int:
+    """End a pause, or continue a halted rollout in spite of its failures.
+
+    NAME is a GlobalTenantResource, or a TenantResource if you use -n. If the rollout is both paused and halted, the command ends
+    only the pause. It removes the annotation copyhold.dev/pause-rollout, or sets copyhold.dev/resume-rollout. You need the
+    permissions get, list, watch and patch on the parent.
+
+    \b
+    Examples:
+      copyhold rollout resume baseline
+
+    \b
+    Exit codes:
+      0  the pause or the halt has ended, or there was neither
+      1  the rollout cannot be resumed, the controller has not answered in time, or an error
+      2  wrong usage
+    """
+    from manager.cli.rollout_status import find_parent
+    from manager.cli.rollout_steer import caught_up, perform
+    from policy.plan import steering
+
+    async def work() -> int:
+        async with connect(kubeconfig, context, allow_as=True) as cluster:
+            parent = await caught_up(cluster, await find_parent(cluster, name, namespace), timeout)
+            return await perform(cluster, parent, steering.resume(parent), timeout)
 
     return in_loop(work())

@@ -17,7 +17,10 @@ from manager.cli.common import plain
 from manager.cli.watching import first_version
 from manager.kube.client import ApiCluster
 from policy.kube.conditions import ready_of
-from policy.plan.progress import Phase, Progress, Requests
+from policy.plan.progress import Phase, Progress
+from policy.plan.rollout_messages import user_step
+from policy.plan.steering import is_current
+from policy.plan.waves import CANARY
 
 BAR = 20
 """The width of the progress bar, in characters."""
@@ -47,10 +50,9 @@ def outcome(parent: Parent) -> tuple[int | None, str]:
         return 1, f"{parent} is being deleted"
     if parent.cordoned:
         return 1, f"{parent} is cordoned: set spec.cordoned to false to continue"
-    resuming = ready.get("reason") == Reason.ROLLOUT_HALTED and progress.is_resumed_by(Requests.of(parent.annotations).resume)
-    if not ready or parent.status.get("observedGeneration") != parent.generation or resuming:
+    if not is_current(parent):
         return None, "waiting for the controller to observe the change"
-    line = f"{_bar(progress)}: {ready['message']}" if "rollout" in parent.status else ready["message"]
+    line = f"{_bar(progress)}{_stage(parent, progress)}: {ready['message']}" if "rollout" in parent.status else ready["message"]
     tolerated = progress.phase is Phase.PROGRESSING and ready["reason"] in (Reason.FAILED, Reason.UNHEALTHY)
     if ready["status"] == "Unknown" or tolerated or ready["reason"] in (Reason.DEPENDENCY_NOT_READY, Reason.UNAVAILABLE):
         return None, line
@@ -63,26 +65,39 @@ def _bar(progress: Progress) -> str:
     return f"[{'#' * filled:-<{BAR}}] {progress.updated}/{progress.total} updated{failed}"
 
 
+def _stage(parent: Parent, progress: Progress) -> str:
+    """The current stage of a parent that has stages, unless the Ready message names it."""
+    staged = ((parent.object.get("spec") or {}).get("rollout") or {}).get("stages")
+    named = ready_of(parent.status)["reason"] in (Reason.PROGRESSING, Reason.ROLLOUT_HALTED) and progress.stage != CANARY
+    return f", stage {progress.stage}" if staged and progress.stage and not named else ""
+
+
 def _step(parent: Parent) -> tuple[object, ...]:
     """The facts whose change is worth a new line. The Ready message changes with every Pod."""
     status, progress = parent.status, Progress.of(parent.status)
-    return status.get("observedGeneration"), ready_of(status).get("reason"), progress.wave, _bar(progress)
+    if not is_current(parent):
+        return ()
+    position = progress.rendered, progress.wave, progress.stage, progress.next_stage, progress.waiting_for
+    return status.get("observedGeneration"), ready_of(status).get("reason"), *position, _bar(progress)
 
 
 async def follow_rollout(cluster: ApiCluster, parent: Parent, seconds: float | None) -> int:
     """Show the progress until the rollout ends, and return the exit code. Raises Gone, Forbidden and Unavailable."""
-    console, shown, step = Console(highlight=False), "", None
+    console, latest, step, change = Console(highlight=False), parent, None, ""
     live = Live(console=console, auto_refresh=False) if console.is_terminal else None
 
     def ended(version: Manifest) -> bool:
-        nonlocal shown, step
-        current = Parent(parent.kind, version)
-        code, line = outcome(current)
+        nonlocal latest, step, change
+        latest = Parent(parent.kind, version)
+        (code, line), progress = outcome(latest), Progress.of(latest.status)
+        if progress.full_promotion and progress.rendered != change and is_current(latest):
+            change = progress.rendered
+            console.print(Text(plain(f"change {change}")))
         if live is not None:
             live.update(Text(plain(line), style=STYLES[code]), refresh=True)
-        elif code is not None or _step(current) != step:
+        elif code is not None or _step(latest) != step:
             click.echo(plain(line))
-        shown, step = line, _step(current)
+        step = _step(latest)
         return code is not None
 
     resource = await cluster.resource(parent.kind.api_version, parent.kind.kind)
@@ -92,8 +107,10 @@ async def follow_rollout(cluster: ApiCluster, parent: Parent, seconds: float | N
                 last = await first_version(cluster, resource, parent.object, ended)
     except TimeoutError:
         if live is None:
-            click.echo(plain(shown))
-        raise Unavailable(f"{parent}: the rollout has not ended within {seconds:g}s, and goes on: raise --timeout") from None
+            click.echo(plain(outcome(latest)[1]))
+        steps = user_step(Progress.of(latest.status), parent) if is_current(latest) else []
+        remedy = steps[0] if steps else "goes on: raise --timeout"
+        raise Unavailable(f"{parent}: the rollout has not ended within {seconds:g}s, and {remedy}") from None
     if last is None:
         raise Gone(f"{parent} was deleted before its rollout ended")
     return outcome(Parent(parent.kind, last))[0] or 0

@@ -1,15 +1,20 @@
-"""`copyhold rollout status`, and the waves in `copyhold plan`."""
+"""The commands of `copyhold rollout`, and the waves in `copyhold plan`."""
 
 import json
+import re
 
 import pytest
 from click.testing import CliRunner
 
 from apis.copyhold.globaltenantresource import KIND
 from apis.kind import Parent
-from apis.meta import RESUME_ROLLOUT
+from apis.meta import PAUSE_ROLLOUT, RESUME_ROLLOUT
+from apis.problems import Gone
 from manager.cli.commands import main
+from manager.cli.common import connect
 from manager.cli.rollout_status import outcome
+from manager.cli.rollout_steer import perform
+from policy.plan.steering import pause
 from tests.support.rollouts import Rollouts, later, version
 from tests.support.workloads import shows
 
@@ -41,6 +46,89 @@ def test_the_commands_follow_a_rollout(stage, run):
 
     assert f"TenantResource shop/{name} does not exist" in run("rollout", "status", name, "-n", "shop").stderr
     assert run("rollout", "status", "deployment/web").exit_code == 2
+
+
+@pytest.mark.essential
+def test_the_commands_steer_a_rollout(stage, run):
+    """Each refusal is followed by its remedy."""
+    fleet, manager, name = Rollouts(stage, 3), stage.manager(), stage.name("app")
+
+    def says(words: str, code: int, text: str) -> str:
+        result = run("rollout", *words.split(), name)
+        assert (result.exit_code, text in result.output) == (code, True), result.output
+        return result.output
+
+    staging = {"name": "staging", "selector": {"matchLabels": {"stage": "dev"}}}
+    production = {"name": "production", "selector": {"matchLabels": {"stage": "prod"}}, "promotion": "Manual"}
+    fleet.create(version("1"), stages=[staging, production], batchSize=1, interval="1h")
+    shows(stage, fleet.parent, "Progressing", "spec.rollout.interval")
+    says("pause", 0, "2 namespaces will wait, starting with the stage production")
+    says("promote", 1, "is paused")
+    change = re.findall(r"^change (\w+)$", says("status --timeout 50ms", 1, "is paused"), re.MULTILINE)[0]
+    says("resume", 0, "ended the pause")
+    says("promote", 0, "the stage production waits for its promotion")
+    says("promote --change other", 1, f"the present change is {change}")
+    assert fleet.values() == "- - 1"
+    says(f"promote --change {change}", 0, "1 namespace of the stage production")
+    says("promote --full", 0, "fully promoted")
+    says("status", 0, "3/3 updated")
+
+    fleet.change(version("bad"))
+    says("promote", 1, "not healthy yet")
+    later(manager, minutes=10)
+    says("promote --full", 1, "is halted")
+    says("pause", 0, "also halted")
+    says("resume", 0, "the halt remains")
+    says("resume", 0, f"1 failed namespace ({fleet.spaces[2]})")
+    says("pause", 0, "paused")
+    fleet.change(version("2"))
+    says("promote --full", 0, "the pause remains")
+    says("status", 0, "3/3 updated")
+    assert fleet.values() == "2 2 2"
+
+    manager.stop()
+    says("resume", 0, "no wave is waiting")
+    fleet.change(version("3"))
+    says("promote --timeout 50ms", 1, "has not observed")
+    says("pause --timeout 50ms", 1, "is set and will take effect")
+    manager.start()
+    shows(stage, fleet.parent, "Progressing", "is paused")
+    assert fleet.values() == "2 2 2"
+
+
+@pytest.mark.essential
+async def test_a_command_does_not_annotate_another_parent_of_the_same_name(stage, server, tmp_path):
+    """The UID is a precondition of the patch."""
+    stored = Rollouts(stage, 1).create(version("1"))
+    earlier = Parent(KIND, stored | {"metadata": stored["metadata"] | {"uid": "earlier"}})
+    async with connect(str(server.kubeconfig(tmp_path / "kubeconfig")), None) as cluster:
+        with pytest.raises(Gone, match="was deleted or replaced"):
+            await perform(cluster, earlier, pause(earlier), 0)
+    assert not Parent(KIND, stage.read(stored)).annotations
+
+
+@pytest.mark.parametrize(
+    ("rollout", "annotations", "line"),
+    [
+        ({"stage": "staging"}, {}, "0/2 updated, stage staging: the cause"),
+        ({"stage": "canary"}, {}, "0/2 updated, stage canary: the cause"),
+        ({}, {}, "0/2 updated: the cause"),
+        ({"waitingFor": "Resume"}, {PAUSE_ROLLOUT: "true"}, "0/2 updated: the cause"),
+        ({"waitingFor": "Resume"}, {}, "waiting for the controller to observe the change"),
+        ({"waitingFor": "Interval"}, {PAUSE_ROLLOUT: "true"}, "waiting for the controller to observe the change"),
+    ],
+)
+def test_the_status_shows_the_stage_and_no_outdated_state(rollout, annotations, line):
+    """The Ready message about a tolerated failure does not name the stage."""
+    condition = {"type": "Ready", "status": "False", "reason": "Failed", "message": "the cause"}
+    progress = {"phase": "Progressing", "wave": 1, "total": 2, "pending": ["b"]} | rollout
+    manifest = {
+        "metadata": {"name": "app", "generation": 1, "annotations": annotations},
+        "spec": {"rollout": {"stages": [{"name": "staging"}]}},
+        "status": {"observedGeneration": 1, "conditions": [condition], "rollout": progress},
+    }
+    code, shown = outcome(Parent(KIND, manifest))
+    assert (code, shown.split("] ")[-1]) == (None, line)
 
 
 @pytest.mark.parametrize(

@@ -10,12 +10,12 @@ from apis.kind import Kind
 from apis.meta import Manifest
 from apis.problems import Blocked, Gone, Problem
 from apis.reasons import Reason
+from manager.cli.common import MANAGER
 from manager.cli.permit.options import Session
 from manager.kube.interfaces import Resource
 from manager.permits.status import digest_of, phase_of, place_of, status_of
 from policy.permits.schedule import UNDECIDED
 
-MANAGER = "copyhold-cli"
 PERMIT = resourcepermit.KIND
 TEMPLATES: Mapping[bool, Kind] = {False: resourcepermittemplate.KIND, True: globalresourcepermittemplate.KIND}
 """The kinds of templates; the key says whether they are global."""

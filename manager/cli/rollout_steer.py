@@ -1,0 +1,71 @@
+"""Sends the annotation of `copyhold rollout promote`, `pause` or `resume`, and waits for the controller's answer."""
+
+import asyncio
+from collections.abc import Callable
+from contextlib import suppress
+
+import click
+
+from apis.kind import Parent
+from apis.meta import PROMOTE_ROLLOUT, Manifest
+from apis.problems import Gone, Rejected, Stale, Unavailable
+from manager.cli.common import MANAGER, plain
+from manager.cli.watching import first_version
+from manager.kube.client import ApiCluster
+from policy.plan.progress import Progress
+from policy.plan.steering import Action, command, is_current, promotion_result
+
+
+async def caught_up(cluster: ApiCluster, parent: Parent, seconds: float) -> Parent:
+    """The parent once its status is current, or its latest version after `seconds`. Raises Gone and Forbidden."""
+    return (await _until(cluster, parent, lambda one: one.deleting or is_current(one), seconds))[-1]
+
+
+async def perform(cluster: ApiCluster, parent: Parent, action: Action, seconds: float) -> int:
+    """Patch the annotation, print the result, and return the exit code. Raises Blocked, Stale and Unavailable."""
+    promotion, message = action.annotations.get(PROMOTE_ROLLOUT), action.message
+
+    def is_answered(one: Parent) -> bool:
+        return Progress.of(one.status).promoted == promotion if promotion else is_current(one)
+
+    if action.annotations:
+        before, after = await _until(cluster, await _annotate(cluster, parent, action), is_answered, seconds)
+        if not is_answered(after):
+            ((key, value),) = action.annotations.items()
+            effect = f"the annotation {key} is {'set' if value else 'removed'} and will take effect"
+            unless = ", unless the change or its step is another one by then" if promotion else ""
+            late = f"the controller has not answered within {seconds:g}s"
+            raise Unavailable(f"{parent}: {late}; {effect}{unless}: follow it with `{command('status', parent)}`")
+        if promotion:  # if the response has the answer already, an earlier command has set the same value
+            message += f": {promotion_result(parent if before is after else before, after, promotion)}"
+    click.echo(plain(f"{parent}: {message}"))
+    return 0
+
+
+async def _annotate(cluster: ApiCluster, parent: Parent, action: Action) -> Parent:
+    resource = await cluster.resource(parent.kind.api_version, parent.kind.kind)
+    patch = {"metadata": {"uid": parent.uid, "annotations": dict(action.annotations)}}
+    try:
+        return Parent(parent.kind, await cluster.merge_patch(resource, parent.namespace, parent.name, patch, manager=MANAGER))
+    except (Stale, Rejected) as problem:
+        if isinstance(problem, Rejected) and "metadata.uid" not in problem.fields:
+            raise
+        raise Gone(f"{parent} was deleted or replaced, so nothing was changed: check it, and run this command again") from None
+
+
+async def _until(cluster: ApiCluster, parent: Parent, done: Callable[[Parent], bool], seconds: float) -> tuple[Parent, Parent]:
+    """The last two versions of the parent, when `done` is true or after `seconds`."""
+    versions = parent, parent
+
+    def ended(version: Manifest) -> bool:
+        nonlocal versions
+        versions = versions[1], Parent(parent.kind, version)
+        return done(versions[1])
+
+    if not done(parent):
+        resource = await cluster.resource(parent.kind.api_version, parent.kind.kind)
+        with suppress(TimeoutError):  # the caller judges the latest version
+            async with asyncio.timeout(seconds):
+                if await first_version(cluster, resource, parent.object, ended) is None:
+                    raise Gone(f"{parent} was deleted")
+    return versions

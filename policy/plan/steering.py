@@ -1,0 +1,176 @@
+"""Decides what `copyhold rollout promote`, `pause` and `resume` do with a parent. Each raises Blocked if it cannot act."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+from apis.intent import ScopeKind
+from apis.kind import Parent
+from apis.meta import PAUSE_ROLLOUT, PROMOTE_ROLLOUT, RESUME_ROLLOUT
+from apis.problems import Blocked
+from apis.reasons import Reason
+from policy.kube.conditions import ready_of
+from policy.plan.failures import counted, some
+from policy.plan.progress import Phase, Progress, Requests, WaitingFor
+
+_NOT_BLOCKING = (Reason.FAILED, Reason.UNHEALTHY, Reason.ROLLOUT_HALTED)
+_UNOBSERVED = "the controller has not observed the latest change: check that it runs, and run this command again"
+_AFTER_AN_EDIT = "if you have just edited a source, run this command again"
+
+
+@dataclass(frozen=True, slots=True)
+class Action:
+    """The line for the user, and the annotations to patch. None removes an annotation."""
+
+    message: str
+    annotations: Mapping[str, str | None] = field(default_factory=dict)
+
+
+def command(verb: str, parent: Parent) -> str:
+    """The command line of a `copyhold rollout` command for this parent."""
+    return f"copyhold rollout {verb} {parent.name}" + (f" -n {parent.namespace}" if parent.namespace else "")
+
+
+def is_current(parent: Parent) -> bool:
+    """Whether the status reflects the spec and the annotations, as far as the controller will act on them."""
+    progress, requests = Progress.of(parent.status), Requests.of(parent.annotations)
+    pausable = progress.phase is Phase.PROGRESSING and bool(progress.pending)
+    unanswered = (
+        progress.is_resumed_by(requests.resume)
+        or progress.is_promoted_by(requests.promote)
+        or (pausable and requests.paused != (progress.waiting_for == WaitingFor.RESUME))
+        or (pausable and not progress.wave and not progress.waiting_for)  # a new change that the controller has not judged yet
+    )
+    return _is_observed(parent) and (not unanswered or bool(_obstacle(parent)))
+
+
+def promote(parent: Parent, *, full: bool = False, change: str | None = None) -> Action:
+    """Start the waiting stage, or end the interval. `full` skips all waiting. `change` is the only change to promote."""
+    progress, requests = _active(parent), Requests.of(parent.annotations)
+    if change not in (None, progress.rendered):
+        review = f"review it with `{command('status', parent)}`, and pass its ID"
+        raise _refusal(parent, f"nothing was promoted: the present change is {progress.rendered}, not {change!r}: {review}")
+    _check_not_halted(parent)
+    if not progress.full_promotion:
+        state = "the rollout is complete" if progress.phase is Phase.COMPLETE else "the last wave has started"
+        message = f"{state}, so there is nothing to promote: {_AFTER_AN_EDIT}"
+        if full:
+            return Action(message)
+        raise _refusal(parent, message)
+    if full or requests.promote == progress.full_promotion:  # a plain promotion must not replace an unanswered full one
+        return Action(f"fully promoted the change {progress.rendered}", {PROMOTE_ROLLOUT: progress.full_promotion})
+    skip = f"add --full to update {_units(parent, len(progress.pending))} at once"
+    if requests.paused:
+        raise _refusal(parent, f"the rollout is paused: run `{command('resume', parent)}` first, or {skip}")
+    if progress.waiting_for == WaitingFor.RESUME:
+        raise _refusal(parent, _UNOBSERVED)
+    if not progress.promotion:
+        wait = f"follow them with `{command('status', parent)}` and promote later"
+        raise _refusal(parent, f"the updated targets are not healthy yet: {wait}, or {skip}")
+    did = "ended the interval for" if progress.waiting_for == WaitingFor.INTERVAL else "promoted"
+    return Action(f"{did} the change {progress.rendered}", {PROMOTE_ROLLOUT: progress.promotion})
+
+
+def promotion_result(before: Parent, after: Parent, value: str) -> str:
+    """What a promotion has started. `after` is the first version that has handled `value`, and `before` precedes it."""
+    old, new = Progress.of(before.status), Progress.of(after.status)
+    if old.rendered != new.rendered or not old.is_promoted_by(value):
+        moved = f"the change ID has changed from {old.rendered} to {new.rendered}"
+        cause = moved if old.rendered != new.rendered else "the rollout has reached another change or step"
+        remedy = f"check `{command('status', after)}`, and run this command again"
+        raise _refusal(after, f"nothing was promoted, because {cause}: {remedy}")
+    _check_not_halted(after)
+    if value == old.full_promotion:
+        paused = "; the pause remains for the next change" if Requests.of(after.annotations).paused else ""
+        return f"Copyhold updates {_units(after, len(old.pending))} at once{paused}"
+    if new.wave == old.wave:
+        return _promotion_hint(after) or "the next wave starts when the earlier ones are healthy"
+    stage = f" of the stage {new.stage}" if new.stage else ""
+    rest = f", and {len(new.pending)} more will follow" if new.pending else ""
+    return f"wave {new.wave} starts with {_units(after, len(new.current))}{stage}{rest}"
+
+
+def pause(parent: Parent) -> Action:
+    """Start no further wave. A parent that is cordoned or blocked accepts it too, so that it does not continue later."""
+    progress = _stored(parent)
+    remedy = f"run `{command('resume', parent)}` to end the pause"
+    if Requests.of(parent.annotations).paused:
+        return Action(f"already paused: {remedy}")
+    effect = f"{_units(parent, len(progress.pending))} will wait{_next_stage(progress)}"
+    halted = "the rollout is also halted" if progress.phase is Phase.HALTED else ""
+    texts = (f"paused: {effect if progress.pending else 'the next change starts no wave'}", remedy, _obstacle(parent) or halted)
+    return Action("; ".join(filter(None, texts)), {PAUSE_ROLLOUT: "true"})
+
+
+def resume(parent: Parent) -> Action:
+    """End the pause, or else the halt. One command never ends both, because the user may not know of the halt."""
+    progress = _stored(parent)
+    left = f"{_units(parent, len(progress.pending))} left to update{_next_stage(progress)}"
+    waiting = left if progress.pending else "no wave is waiting"
+    if Requests.of(parent.annotations).paused:
+        halt = f"the halt remains: a second `{command('resume', parent)}` continues in spite of {_failed(parent)}"
+        rest = _obstacle(parent) or (halt if progress.phase is Phase.HALTED else "")
+        return Action(f"ended the pause, but {rest}" if rest else f"ended the pause: {waiting}", {PAUSE_ROLLOUT: None})
+    if _active(parent).phase is Phase.HALTED:
+        return Action(f"resumed in spite of {_failed(parent)}: {waiting}", {RESUME_ROLLOUT: progress.token})
+    return Action("; ".join(filter(None, ("the rollout is neither paused nor halted", _promotion_hint(parent)))))
+
+
+def _stored(parent: Parent) -> Progress:
+    if parent.deleting:
+        raise Blocked(Reason.DELETING, f"{parent} is being deleted, and a deletion has no waves")
+    if "rollout" not in (parent.object.get("spec") or {}):
+        raise Blocked(Reason.INVALID, f"{parent} has no spec.rollout, so every change is applied at once: set it to get waves")
+    return Progress.of(parent.status)
+
+
+def _active(parent: Parent) -> Progress:
+    """The rollout, if the controller works on it and has observed the spec."""
+    progress = _stored(parent)
+    if cause := _obstacle(parent) or ("" if _is_observed(parent) else _UNOBSERVED):
+        raise _refusal(parent, cause)
+    return progress
+
+
+def _is_observed(parent: Parent) -> bool:
+    return bool(ready_of(parent.status)) and parent.status.get("observedGeneration") == parent.generation
+
+
+def _obstacle(parent: Parent) -> str:
+    """Why the controller handles no annotation, with the remedy."""
+    ready = ready_of(parent.status)
+    if parent.cordoned:
+        return "the parent is cordoned: set spec.cordoned to false to continue"
+    if _is_observed(parent) and ready["status"] == "False" and ready["reason"] not in _NOT_BLOCKING:
+        return f"the parent is blocked ({ready['reason']}): {ready['message']}"
+    return ""
+
+
+def _check_not_halted(parent: Parent) -> None:
+    if Progress.of(parent.status).phase is Phase.HALTED:
+        twice = " twice (the first ends the pause)" if Requests.of(parent.annotations).paused else ""
+        remedy = f"correct or revert the change and run this command again, or run `{command('resume', parent)}`{twice}"
+        raise _refusal(parent, f"the rollout is halted by {_failed(parent)}, and a promotion ends no halt: {remedy}")
+
+
+def _promotion_hint(parent: Parent) -> str:
+    progress = Progress.of(parent.status)
+    hint = f"the stage {progress.next_stage} waits for its promotion: run `{command('promote', parent)}`"
+    return hint if progress.waiting_for == WaitingFor.PROMOTION else ""
+
+
+def _next_stage(progress: Progress) -> str:
+    return f", starting with the stage {progress.next_stage}" if progress.next_stage else ""
+
+
+def _failed(parent: Parent) -> str:
+    progress = Progress.of(parent.status)
+    names = sorted(progress.failures - progress.accepted)
+    return f"{_units(parent, len(names), 'failed ')} ({some(names)})"
+
+
+def _units(parent: Parent, count: int, adjective: str = "") -> str:
+    return counted(count, adjective + ("tenant" if parent.object["spec"].get("scope") == ScopeKind.TENANT else "namespace"))
+
+
+def _refusal(parent: Parent, text: str) -> Blocked:
+    return Blocked(Reason.WAITING, f"{parent}: {text}")
