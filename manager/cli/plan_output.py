@@ -14,7 +14,10 @@ Within `plan.copyhold.dev/v1`, fields are only ever added. Empty fields are omit
       account: NAMESPACE/NAME          # the impersonated ServiceAccount
       problem: {reason, message}       # what blocks the parent
       notes: [text]
-      waves: [{wave, units}]           # with spec.rollout: the number and the namespaces or tenants of each wave
+      waves:                           # with spec.rollout
+      - wave, units                    # the number, and the namespaces or tenants
+        stage: text                    # only with spec.rollout.stages
+        promotion: true                # the wave starts only after a promotion
       troubles: [{unit, source, reason, message}]
       targets:                         # in execution order
       - verb: Create | Adopt | Apply | Skip | Conflict | Remove | Release | Orphan
@@ -91,8 +94,9 @@ def lines(reports: Sequence[PlanReport]) -> Iterator[PlanLine]:
             yield PlanLine(f"  failed    {unit}{_titled(unit_problem)} ({unit_problem.problem.reason})", "bold red")
         for target in shown:
             yield from _target_lines(target)
-        for number, units in report.waves:
-            yield PlanLine(f"  wave {number:<4} {some(units, WAVE_NAMES)}", "cyan")
+        for wave in report.waves:
+            stage = f" (stage {wave.stage}{', needs a promotion' if wave.promotion else ''})" if wave.stage else ""
+            yield PlanLine(f"  wave {wave.number:<4} {some(wave.units, WAVE_NAMES)}{stage}", "cyan")
         for note in report.notes:
             yield PlanLine(f"  note      {note}", "dim")
         if not shown and not report.problem and not report.problems and not report.notes and not report.waves:
@@ -184,7 +188,7 @@ def _parent(report: PlanReport) -> Manifest:
         account=report.account,
         problem=_problem(report.problem),
         notes=list(report.notes),
-        waves=[{"wave": number, "units": list(units)} for number, units in report.waves],
+        waves=[_filled(wave=one.number, units=list(one.units), stage=one.stage, promotion=one.promotion) for one in report.waves],
         troubles=[
             _filled(unit=one.unit, source=one.source, reason=str(one.problem.reason), message=str(one.problem))
             for one in report.problems

@@ -18,6 +18,7 @@ from manager.controller.inventories import Inventories
 from manager.dryrun.folder import is_unapplied
 from manager.dryrun.preview import Previewer
 from manager.inspect.plan_report import PlannedTarget, PlanReport, PlanState
+from manager.inspect.plan_waves import planned_waves, rollout_notes
 from manager.inspect.prediction import Prediction
 from manager.inspect.unknown_fields import unknown_fields, unknown_template_fields
 from manager.kube.interfaces import ClusterReader
@@ -36,7 +37,7 @@ from manager.stakater.rendering import TemplateSource
 from policy.account import Accounts, with_recorded
 from policy.plan.decide import Decision
 from policy.plan.hints import source_hints
-from policy.plan.progress import Phase, Progress, Requests
+from policy.plan.progress import Progress, Requests
 from policy.plan.revision import begin
 from policy.record_index import indexed
 from policy.stakater.v1deletion import leave
@@ -192,12 +193,8 @@ async def _report(planner: Planner, cache: Cache, inventory: Inventories, parent
 def _with_waves(report: PlanReport, survey: Survey) -> PlanReport:
     stored = Progress.of(report.parent.status)
     progress = begin(stored, survey.fleet, survey.revision(stored), Requests.of(report.parent.annotations))
-    waves = enumerate((progress.current, *survey.fleet.waves(progress.pending, progress.first, progress.overdue)), progress.wave)
-    halted = (
-        (f"the rollout is halted in wave {progress.wave}: see the Ready condition",) if progress.phase is Phase.HALTED else ()
-    )
-    notes = (*report.notes, *survey.fleet.hints, *halted)
-    return replace(report, notes=notes, waves=tuple((number, tuple(sorted(units))) for number, units in waves if units))
+    notes = (*report.notes, *survey.fleet.hints, *rollout_notes(progress, report.parent))
+    return replace(report, notes=notes, waves=tuple(planned_waves(progress, survey.fleet)))
 
 
 def acting(planner: Planner, parent: Parent, records: Mapping[Key, Record]) -> Planner:

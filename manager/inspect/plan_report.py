@@ -78,6 +78,16 @@ class PlannedTarget:
 
 
 @dataclass(frozen=True, slots=True)
+class PlannedWave:
+    """A wave that has not ended."""
+
+    number: int
+    units: tuple[str, ...]
+    stage: str = ""  # only for a parent with spec.rollout.stages
+    promotion: bool = False  # it starts only after a promotion
+
+
+@dataclass(frozen=True, slots=True)
 class PlanReport:
     """The plan of one parent."""
 
@@ -89,7 +99,7 @@ class PlanReport:
     problems: tuple[UnitProblem, ...] = ()
     targets: tuple[PlannedTarget, ...] = ()
     reads_secrets: bool = False
-    waves: tuple[tuple[int, tuple[str, ...]], ...] = ()  # the number and the units of each wave that has not ended
+    waves: tuple[PlannedWave, ...] = ()
 
 
 COUNTS = ("create", "adopt", "apply", "remove", "release", "orphan", "conflict", "failed", "unchanged", "skipped")

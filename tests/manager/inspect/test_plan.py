@@ -11,7 +11,7 @@ import yaml
 from click.testing import CliRunner, Result
 
 from apis.intent import Identity
-from apis.meta import GROUP, Manifest
+from apis.meta import GROUP, PAUSE_ROLLOUT, Manifest
 from apis.problems import Blocked, Forbidden, Invalid, Problem
 from apis.reasons import Reason
 from manager.cli.commands import main
@@ -71,6 +71,31 @@ def text(sheets: tuple[PlanReport, ...]) -> str:
 
 
 # Offline.
+
+
+async def test_the_waves_show_their_stages_and_promotions(renderer: Renderer) -> None:
+    """Only the first wave of a manual stage needs a promotion. A pause changes no wave."""
+    spaces = [space(name, stage=name[:-1]) for name in ("dev1", "prod1", "prod2", "rest1")]
+    production = {"name": "production", "selector": {"matchLabels": {"stage": "prod"}}, "promotion": "Manual"}
+    staged = gtr(rollout={"canary": {"matchLabels": {"stage": "dev"}}, "stages": [production], "batchSize": 1})
+    waves = [
+        {"wave": 1, "units": ["dev1"], "stage": "canary"},
+        {"wave": 2, "units": ["prod1"], "stage": "production", "promotion": True},
+        {"wave": 3, "units": ["prod2"], "stage": "production"},
+        {"wave": 4, "units": ["rest1"]},
+    ]
+    reports = await planned(renderer, SOLAR, *spaces, staged)
+    assert (document(reports)["parents"][0]["waves"], reports[0].notes) == (waves, ())
+    assert "  wave 2    prod1 (stage production, needs a promotion)\n  wave 3    prod2 (stage production)\n" in text(reports)
+
+    staged["metadata"]["annotations"] = {PAUSE_ROLLOUT: "true"}
+    reports = await planned(renderer, SOLAR, *spaces, staged)
+    assert document(reports)["parents"][0]["waves"] == waves
+    assert "`copyhold rollout resume baseline`" in reports[0].notes[0]
+
+    del staged["spec"]["rollout"]["stages"]
+    reports = await planned(renderer, SOLAR, *spaces, staged)
+    assert document(reports)["parents"][0]["waves"][0] == {"wave": 1, "units": ["dev1"]}
 
 
 async def test_case_110_files_alone_are_enough(renderer: Renderer) -> None:
