@@ -53,7 +53,10 @@ _REASONS: Mapping[Reason, tuple[State, str]] = {
     Reason.TAKEN_OVER: (State.FAILED, "Use another name, because another instance manages the object."),
     Reason.WAITING: (State.WAITING, "Wait. Copyhold has not applied the target yet."),
     Reason.PROGRESSING: (State.WAITING, "Wait. If the target does not become healthy, run kubectl describe on it."),
-    Reason.ROLLOUT_PENDING: (State.WAITING, "Wait for its wave. If the rollout is halted, correct, revert or resume it."),
+    Reason.ROLLOUT_PENDING: (
+        State.WAITING,
+        "Wait for its wave. Promote a manual stage, and resume a paused rollout. If it is halted, correct, revert or resume it.",
+    ),
     Reason.NAMESPACE_CORDONED: (State.WAITING, "Set spec.cordoned: false on the Capsule Tenant."),
     Reason.AWAITING_RESTORE: (State.WAITING, "Wait. A restore from a backup may still create the target."),
     Reason.UNAVAILABLE: _RETRIED,

@@ -17,7 +17,9 @@ from manager.reconcile.inventory import Inventory
 from policy.inventory import records_of
 from policy.plan.failures import counted, target_causes
 from policy.plan.grid import Row, columns_of, matching, rows_of
+from policy.plan.progress import Requests
 from policy.plan.states import State, parent_standing, unit_standings
+from policy.plan.steering import command
 
 KINDS = {kind.crd_name: kind for kind in parents(EVERY) if not kind.gated}
 COLUMNS = 25
@@ -61,8 +63,8 @@ async def show_parent(page: Page) -> web.Response:
     state = State.__members__.get(page.query("state").upper())
     rows = page.slice(matching(targets.rows, page.query("q"), state))
     columns = page.slice(columns_of(rows.shown), "columns", COLUMNS)
-    standing = parent_standing(parent)
-    return page.render("parent", parent=parent, standing=standing, targets=targets, rows=rows, columns=columns, state=state)
+    about = {"standing": parent_standing(parent), "paused": Requests.of(parent.annotations).paused, "command": command}
+    return page.render("parent", parent=parent, targets=targets, rows=rows, columns=columns, state=state, **about)
 
 
 async def _read(viewer: Viewer, parent: Parent) -> Targets:

@@ -7,6 +7,7 @@ from unittest.mock import AsyncMock
 
 import pytest
 
+from apis.meta import PAUSE_ROLLOUT
 from apis.problems import Forbidden, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
@@ -71,6 +72,27 @@ async def test_a_page_of_10000_targets_is_small_and_starts_with_the_failure(serv
     serve_objects(served, {"wide": parent})
     assert await targets("") == first[:1]
     assert re.search("may not read TargetRecords.*only 1 of 10000 targets", (await served.client.get(GRID)).text)
+
+
+@pytest.mark.parametrize(
+    ("rollout", "paused", "texts"),
+    [
+        ({"wave": 1, "stage": "staging"}, "", ["wave 1 of 3 · stage staging"]),
+        ({"wave": 0}, "", ["no wave has started"]),
+        ({"waitingFor": "Promotion", "nextStage": "prod"}, "", ["stage prod waits", "copyhold rollout promote wide --change c1"]),
+        ({"waitingFor": "Promotion", "nextStage": MARKUP, "stage": MARKUP}, "", ["&lt;img", "rollout promote"]),
+        ({"waitingFor": "Promotion"}, "true", ["Paused", "copyhold rollout resume wide"]),
+        ({"phase": "Complete"}, "true", ["Paused", "copyhold rollout resume wide"]),
+    ],
+)
+async def test_a_rollout_shows_its_stage_and_the_command_that_it_waits_for(served, rollout, paused, texts) -> None:
+    """A pause also shows before the next change."""
+    metadata = {"name": "wide", "uid": "uid", "resourceVersion": "1", "annotations": {PAUSE_ROLLOUT: paused}}
+    status = {"rollout": {"phase": "Progressing", "waves": 3, "rendered": "c1"} | rollout}
+    serve_objects(served, {"wide": {"metadata": metadata, "status": status}})
+    page = " ".join((await served.client.get(GRID)).raise_for_status().text.split())
+    assert [text for text in texts if text not in page] == []
+    assert ("<img src=x" in page, page.count("copyhold rollout")) == (False, len(texts) - 1)
 
 
 @pytest.mark.parametrize(
