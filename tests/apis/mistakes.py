@@ -40,6 +40,11 @@ def _context(*resources: Manifest) -> Manifest:
     return _group("context", {"resources": list(resources)})
 
 
+def _stages(*changes: Manifest) -> Manifest:
+    stages = ({"name": "staging", "selector": {}} | change for change in changes)
+    return gtr(rollout={"stages": [{key: value for key, value in one.items() if value is not None} for one in stages]})
+
+
 def _selector(**expression: Any) -> Manifest:
     return _group("namespaceSelector", {"matchExpressions": [{"key": "stage"} | expression]})
 
@@ -65,6 +70,16 @@ MISTAKES = (
     Mistake("no time for a wave", gtr(rollout={"timeout": "0s"}), "spec.rollout.timeout", "at least 1s"),
     Mistake("negative failures", gtr(rollout={"maxFailures": -1}), "spec.rollout.maxFailures", "0 or more"),
     Mistake("a rollout without units", gtr(scope="None", rollout={}), "spec.rollout", "change the scope"),
+    Mistake("a stage twice", _stages({}, {}), "spec.rollout.stages", "rename one", "spec.rollout.stages[1]"),
+    Mistake("a stage without name", _stages({"name": None}), "spec.rollout.stages[0].name", "required: add it"),
+    Mistake("a stage in capitals", _stages({"name": "Prod"}), "spec.rollout.stages[0].name", "a-z"),
+    Mistake("a stage without selector", _stages({"selector": None}), "spec.rollout.stages[0].selector", "required: add it"),
+    *(
+        Mistake(f"a stage's batch size {size!r}", _stages({"batchSize": size}), "spec.rollout.stages[0].batchSize", "1% to 100%")
+        for size in (0, "101%", "5")
+    ),
+    Mistake("an unknown promotion", _stages({"promotion": "manual"}), "spec.rollout.stages[0].promotion", "or 'Manual'"),
+    Mistake("an unknown policy.rollout", _policy("rollout", "Now"), "spec.resources[0].policy.rollout", "or 'Immediate'"),
     Mistake("a blank readyExpr", _policy("readyExpr", " "), "spec.resources[0].policy.readyExpr", "omit the field"),
     Mistake("a dependency without name", gtr(dependsOn=[{}]), "spec.dependsOn[0].name", "required: add it"),
     Mistake(
