@@ -11,7 +11,7 @@ from apis.copyhold.group import ResourceGroup
 from apis.copyhold.query import Context
 from apis.copyhold.status import Status
 from apis.copyhold.subject import SubjectKind
-from apis.intent import Engine
+from apis.intent import Engine, Pace
 from apis.kind import AGE, MESSAGE, Column, condition_column
 from apis.rule import Rule, Ruled
 
@@ -114,6 +114,13 @@ class PermitTemplateSpec(Ruled):
             lambda self: all(
                 replace(group.policy.lower(), condition=None) == group.policy.lower().kept for group in self.resources
             ),
+            ("resources",),
+            "FieldValueForbidden",
+        ),
+        Rule(
+            "self.resources.all(one, !has(one.policy.rollout) || one.policy.rollout == 'Waves')",
+            "a permit template cannot use policy.rollout: Immediate, because a permit has no waves: remove it",
+            lambda self: all(group.policy.rollout is Pace.WAVES for group in self.resources),
             ("resources",),
             "FieldValueForbidden",
         ),

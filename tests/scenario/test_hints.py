@@ -6,6 +6,8 @@ from typing import Any
 import pytest
 from click.testing import CliRunner
 
+from apis.copyhold import resourcepermittemplate
+from apis.problems import Invalid
 from manager.cli.commands import main
 from policy.plan.failures import counted
 from tests.realserver.access import Access
@@ -101,6 +103,15 @@ def test_a_permit_template_refuses_a_policy_that_its_snapshot_cannot_record(stag
     template = ref(VERSION, "ResourcePermitTemplate", "reader", stage.home)
     reply = stage.api.create(template | {"spec": {"resources": [group(config_map("x"), policy=policy)]}})
     assert "cannot use protection: Fields, recreate or mergeLists" in reply.expect(422).body["message"]
+
+
+def test_a_permit_template_refuses_an_immediate_group(stage: Stage) -> None:
+    """A permit has no waves. The model and the API server give the same message."""
+    template = ref(VERSION, "ResourcePermitTemplate", "reader", stage.home)
+    template["spec"] = {"resources": [group(config_map("x"), policy={"rollout": "Immediate"})]}
+    assert "cannot use policy.rollout: Immediate" in stage.api.create(template).expect(422).body["message"]
+    with pytest.raises(Invalid, match=r"cannot use policy\.rollout: Immediate"):
+        resourcepermittemplate.KIND.parse(template)
 
 
 def test_the_message_leads_from_an_empty_selection_to_the_first_target(stage: Stage) -> None:

@@ -866,6 +866,10 @@ spec:
                 || !one.policy.recreate) && !has(one.policy.mergeLists) && (!has(one.policy.wait) || !one.policy.wait) &&
                 !has(one.policy.readyExpr))
             - fieldPath: .resources
+              message: 'a permit template cannot use policy.rollout: Immediate, because a permit has no waves: remove it'
+              reason: FieldValueForbidden
+              rule: self.resources.all(one, !has(one.policy.rollout) || one.policy.rollout == 'Waves')
+            - fieldPath: .resources
               message: 'a permit template cannot use namespaceSelector in a group, because a permit is rendered once: remove
                 it'
               reason: FieldValueForbidden
