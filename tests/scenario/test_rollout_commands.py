@@ -9,13 +9,14 @@ from click.testing import CliRunner
 from apis.copyhold.globaltenantresource import KIND
 from apis.kind import Parent
 from apis.meta import PAUSE_ROLLOUT, RESUME_ROLLOUT
-from apis.problems import Gone
+from apis.problems import Blocked, Gone
 from manager.cli.commands import main
 from manager.cli.common import connect
 from manager.cli.rollout_status import outcome
-from manager.cli.rollout_steer import perform
-from policy.plan.steering import pause
+from manager.cli.rollout_steer import caught_up, perform
+from policy.plan.steering import pause, promote
 from tests.support.rollouts import Rollouts, later, version
+from tests.support.timeouts import scaled
 from tests.support.workloads import shows
 
 
@@ -105,6 +106,26 @@ async def test_a_command_does_not_annotate_another_parent_of_the_same_name(stage
         with pytest.raises(Gone, match="was deleted or replaced"):
             await perform(cluster, earlier, pause(earlier), 0)
     assert not Parent(KIND, stage.read(stored)).annotations
+
+
+async def test_a_promotion_of_an_earlier_change_fails_and_a_revert_can_skip_the_waves(stage, server, tmp_path):
+    """The change is replaced between the command's read and its patch. The new one halts."""
+    fleet, manager = Rollouts(stage, 3), stage.manager()
+    fleet.create(version("1"), batchSize=1, interval="1h")
+    shows(stage, fleet.parent, "Progressing", "spec.rollout.interval")
+    seen = Parent(KIND, stage.read(fleet.parent))
+    fleet.change(version("bad"))
+    async with connect(str(server.kubeconfig(tmp_path / "kubeconfig")), None) as cluster:
+        with pytest.raises(Blocked, match="nothing was promoted"):
+            await perform(cluster, seen, promote(seen, full=True), scaled(20))
+        later(manager, minutes=10)
+        shows(stage, fleet.parent, "RolloutHalted")
+        assert fleet.values() == "bad - -"
+        fleet.change(version("1"))
+        reverted = await caught_up(cluster, Parent(KIND, stage.read(fleet.parent)), scaled(20))
+        assert await perform(cluster, reverted, promote(reverted, full=True), scaled(20)) == 0
+    stage.ready(fleet.parent)
+    assert fleet.values() == "1 1 1"
 
 
 @pytest.mark.parametrize(
