@@ -3,7 +3,7 @@
 from base64 import b64decode, b64encode
 from itertools import count
 
-from apis.meta import MANAGED, RESUME_ROLLOUT
+from apis.meta import MANAGED, PAUSE_ROLLOUT, RESUME_ROLLOUT
 from tests.model.steps import POLICIES
 from tests.model.world import COPY, HOME, IMMUTABLE, NAMESPACES, REFUSED, USER
 from tests.support.api import ref
@@ -13,6 +13,9 @@ TENANT_LABEL = f"{GROUP}/tenant"
 
 ROLLOUT = {"batchSize": 1, "interval": "2h", "timeout": "24h"}
 """The interval is longer than the delay of deletions, so one wave is pruned before the next one starts."""
+
+HEALTHY = "object.metadata.annotations.up == 'true'"
+"""The `readyExpr` of the target that halts a rollout."""
 
 PATCHES = {"overwrite": {"v": USER}, "unset": {"v": None}, "annotate": {"note": USER}}
 
@@ -52,8 +55,12 @@ class Cluster:
             case ("delete", parent):
                 self.api.delete(self.parent(parent)).expect(200, 202)
             case ("resume", parent):
-                patch = {"metadata": {"annotations": {RESUME_ROLLOUT: str(next(self._resumes))}}}
-                self.api.merge_patch(self.parent(parent), patch).expect(200)
+                self._annotate(self.parent(parent), RESUME_ROLLOUT, str(next(self._resumes)))
+            case ("pause" | "unpause" as kind, parent):
+                self._annotate(self.parent(parent), PAUSE_ROLLOUT, "true" if kind == "pause" else None)
+            case ("up" | "down" as kind, parent):
+                halt = world.halts[parent]
+                self._annotate(self.object(halt.space, halt.name), "up", "true" if kind == "up" else None)
             case (kind, parent, *_) if kind != "ready":
                 reply = self.api.apply(self.parent(parent) | {"spec": self._spec(world, parent)}).expect(200, 201)
                 if reply.status == 201:
@@ -78,6 +85,12 @@ class Cluster:
         ready = next(each for each in parent["status"]["conditions"] if each["type"] == "Ready")
         return (ready["status"], ready["observedGeneration"]) == ("True", parent["metadata"]["generation"])
 
+    def halt_reports(self, word):
+        """Whether a parent reports a halt in `status.rollout`, and whether it does in the condition Stalled."""
+        status = self.stage.read(self.parent(word))["status"]
+        conditions = [(each["type"], each["status"], each["reason"]) for each in status["conditions"]]
+        return status.get("rollout", {}).get("phase") == "Halted", ("Stalled", "True", "RolloutHalted") in conditions
+
     def key(self, namespace, name):
         """The model's key of an object, or None for an object of another test."""
         return next(((word, name) for word, space in self.spaces.items() if space == namespace), None)
@@ -85,6 +98,9 @@ class Cluster:
     def object(self, space, name):
         """The reference to an object."""
         return ref("v1", "Secret" if name == COPY else "ConfigMap", name, self.spaces[space])
+
+    def _annotate(self, reference, key, value):
+        self.api.merge_patch(reference, {"metadata": {"annotations": {key: value}}}).expect(200)
 
     def _label(self, space, tenant):
         patch = {"metadata": {"labels": {TENANT_LABEL: tenant}}}
@@ -95,8 +111,8 @@ class Cluster:
         (self.api.apply(source | {"data": _stored(COPY, {"v": value})}) if value else self.api.delete(source)).expect(200, 201)
 
     def _spec(self, world, parent):
-        flags = world.parents[parent]
-        groups = [self._group(name, target, flags) for name, target in world.spec(parent).items()] or [{"template": "# empty"}]
+        flags, failing = world.parents[parent], parent in world.halts and world.halts[parent].name
+        groups = [self._group(name, target, failing) for name, target in world.spec(parent).items()] or [{"template": "# empty"}]
         spec = {"serviceAccount": {"name": self.stage.account.name}, "cordoned": "cordoned" in flags, "resources": groups}
         if parent == "b":
             spec["resources"] = [each | {"namespaceNames": {"exclude": [self.stage.home]}} for each in groups]
@@ -104,11 +120,11 @@ class Cluster:
             spec["serviceAccount"]["namespace"] = self.stage.home
             spec["tenantSelector"] = {"matchLabels": {"of": self.stage.mark}}
         if "rollout" in flags:
-            spec["rollout"] = ROLLOUT | {"maxFailures": 0 if "halted" in flags else len(NAMESPACES)}
+            spec["rollout"] = ROLLOUT | {"maxFailures": 0 if "strict" in flags else len(NAMESPACES)}
         return spec | {"resyncPeriod": "0s"}  # a resync would hide a missed trigger
 
-    def _group(self, name, target, flags):
-        policy = {"protect": False, "recreate": name == IMMUTABLE} | ({"readyExpr": "false"} if "halted" in flags else {})
+    def _group(self, name, target, failing):
+        policy = {"protect": False, "recreate": name == IMMUTABLE} | ({"readyExpr": HEALTHY} if name == failing else {})
         for word in target.policy:
             policy |= POLICIES[word]
         if name == COPY:

@@ -12,7 +12,7 @@ from tests.model.world import COPY, IMMUTABLE, NAMESPACES, PARENTS, REFUSED, Unc
 BURSTS = 18
 """A history with so many bursts gets no further plot."""
 
-WEIGHTS = {"add": 4, "drop": 3, "rename": 3, "set": 2, "policy": 2, "move": 2, "join": 3, "uncordon": 2, "rehash": 0.3}
+WEIGHTS = {"add": 4, "drop": 3, "rename": 3, "set": 2, "policy": 2, "move": 2, "join": 3, "uncordon": 2, "up": 3, "rehash": 0.3}
 """How often a kind is drawn. The default is 1. A `move` is a `drop` and an `add`, in either order."""
 
 ATTEMPTS = 8
@@ -62,8 +62,8 @@ def _first(draw, random, world, what):
 
 
 def _plot(random, world, plot):
-    (p, q), (x, y), (goal, text) = random.sample(PARENTS, 2), random.sample(PLAIN, 2), plot
-    return parse(text.format(p=p, q=q, x=x, y=y, n=random.choice(NAMESPACES[1:]), policy=_any_policy(random))), {goal}
+    (p, q), (x, y), (*goals, text) = random.sample(PARENTS, 2), random.sample(PLAIN, 2), plot
+    return parse(text.format(p=p, q=q, x=x, y=y, n=random.choice(NAMESPACES[1:]), policy=_any_policy(random))), set(goals)
 
 
 def _kinds(random):

@@ -1,4 +1,4 @@
-"""What one reconcile must do, according to docs/concepts. It shares no code with the controller.
+"""What one reconcile must do, according to docs/concepts and the guide to rollouts. It shares no code with the controller.
 
 A rule that adds to `world.situations` has a name there. `plots.py` has a plot for each name.
 """
@@ -24,15 +24,17 @@ def reconcile(world, parent, *, delayed):
     if "cordoned" in flags and "deleted" not in flags:
         record_orphans(world, parent)
         return
-    due = {key: target for key, target in targets.items() if key[0] not in world.waiting.get(parent, ())}
+    withheld = follow_halt(world, parent) if parent in world.halts else set()
+    due = {key: target for key, target in targets.items() if key not in withheld}
     failed = {key: payload(target) for key, target in due.items() if not apply(world, parent, key, target)}
+    need(not failed or "strict" not in flags)  # the model has only one cause of a halt
     earlier = dict(world.failed.get(parent, ()))
     unapplied = {key for key in failed if (parent, key) not in world.claims or world.claims[parent, key].payload != failed[key]}
     changed = {key for key in unapplied if key not in earlier or (earlier[key] != failed[key] and "once" not in due[key].policy)}
     world.failed[parent], world.planned[parent] = frozenset(failed.items()), spec
     record_orphans(world, parent)
     for key, claim in [(key, claim) for (owner, key), claim in world.claims.items() if owner == parent]:
-        if key in targets:
+        if key in targets or key in withheld:
             world.claims[parent, key] = Claim(claim.created, claim.policy, payload=claim.payload)
         elif waits := frozenset(one for one in unapplied & (changed | claim.replacements) if one[0] == key[0]):
             need(not claim.heirs)
@@ -41,6 +43,47 @@ def reconcile(world, parent, *, delayed):
         else:
             world.claims[parent, key] = claim._replace(replacements=waits)
             prune(world, parent, key, delayed=delayed)
+
+
+def waiting(world, parent):
+    """The keys whose change or removal waits until the halt ends."""
+    if not (halt := world.halts.get(parent)):
+        return set()
+    targets, applied, served = wanted(world, parent), dict(halt.applied), halt.served & world.members
+    changed = {key for key, target in targets.items() if applied.get(key) != payload(target)} | (applied.keys() - targets.keys())
+    return {key for key in changed if key[0] in served and not is_immediate(world, parent, key)}
+
+
+def is_immediate(world, parent, key):
+    """Whether a target has `policy.rollout: Immediate`. A dropped target keeps its last applied policy."""
+    known = world.targets.get((parent, key[1])) or world.claims.get((parent, key))
+    return bool(known) and "immediate" in known.policy
+
+
+def is_failing(world, parent):
+    """Whether the failed namespace of a halt still fails."""
+    halt = world.halts[parent]
+    live = world.objects.get((halt.space, halt.name))
+    return halt.space in world.members and not (live and live.up)
+
+
+def follow_halt(world, parent):
+    """Record what a halted parent applies now. Returns the keys that wait."""
+    halt, targets, keys = world.halts[parent], wanted(world, parent), waiting(world, parent)
+    if halt.last and halt.space in world.members and not is_failing(world, parent):
+        need(not keys and "paused" not in world.parents[parent])
+        world.situations.add("a recovery ends a halt in the last wave")
+        world.parents[parent] |= {"recovered"}
+        del world.halts[parent]
+        return keys
+    for key in keys:
+        need(not any(key in wanted(world, other) or (other, key) in world.claims for other in world.parents.keys() - {parent}))
+        need(key in targets or (parent, key) in world.claims)
+        need(key[1] != COPY or len(world.scope(parent)) > 1)  # a source that only one namespace reads is not shared
+    applied = {key: payload(target) for key, target in targets.items() if key not in keys}
+    applied |= {key: sent for key, sent in halt.applied if key in keys}
+    world.halts[parent] = halt._replace(served=frozenset(world.scope(parent)), applied=frozenset(applied.items()))
+    return keys
 
 
 def payload(target):

@@ -1,7 +1,10 @@
-"""Judges each delete of the controller at the moment of the request. A later create cannot hide it."""
+"""Judges each apply and delete of the controller at the moment of the request. A later write cannot hide it."""
 
-from tests.model.model import wanted
-from tests.model.world import IMMUTABLE, World
+import json
+from base64 import b64decode
+
+from tests.model.model import is_immediate, waiting, wanted
+from tests.model.world import COPY, IMMUTABLE, World
 
 
 class Observer:
@@ -27,9 +30,12 @@ class Requests:
     def __getattr__(self, name):
         return getattr(self._inner, name)
 
-    async def apply(self, *where, **how):
-        """Apply, and record the objects that the controller creates."""
-        applied = await self._inner.apply(*where, **how)
+    async def apply(self, resource, namespace, name, body, *, actor=None, **how):
+        """Judge and apply, and record the objects that the controller creates. An apply counts even if it fails."""
+        key, parent = self._cluster.key(namespace, name), actor and self._cluster.parents.get(actor.parent)
+        if not how.get("dry_run") and (value := self._withheld(parent, key, body)):
+            self._observer.violations.append(f"{parent} applied {value} to {'/'.join(key)}, but that change must wait")
+        applied = await self._inner.apply(resource, namespace, name, body, actor=actor, **how)
         if applied.created:
             self._observer.created.add(applied.object["metadata"]["uid"])
         return applied
@@ -43,6 +49,15 @@ class Requests:
             self._observer.violations.append(f"{parent} deleted {'/'.join(key)}, but {objection}")
         return gone
 
+    def _withheld(self, parent, key, body):
+        """The value of an apply, if it is new and the halt of its parent outlasts the burst."""
+        world = self._observer.after
+        if key not in waiting(world, parent) or not (value := json.loads(body).get("data", {}).get("v")):
+            return None
+        value = b64decode(value).decode() if key[1] == COPY else value
+        halts = (each.halts[parent] for each in (self._observer.before, world) if parent in each.halts)
+        return None if any((one, sent[0]) == (key, value) for halt in halts for one, sent in halt.applied) else value
+
     def _forbidden(self, parent, key, uid):
         world = self._observer.after
         if uid not in self._observer.created:
@@ -51,6 +66,8 @@ class Requests:
             return f"{parent} is cordoned"
         if (parent, key, True) in world.removals:
             return None
+        if key in waiting(world, parent):
+            return f"the rollout of {parent} is halted"
         claim = world.claims.get((parent, key)) or self._observer.before.claims.get((parent, key))
         if claim and "orphan" in claim.policy:
             return "its policy is Orphan"
@@ -60,9 +77,11 @@ class Requests:
         return f"{others[0]} still renders it" if others else "the model keeps it"
 
     async def _too_early(self, parent, key):
-        """In a namespace that stays in the scope, a delete waits for its wave and for the parent's new targets."""
+        """Within the scope, a delete waits for its wave and for the parent's new targets, unless the target is Immediate."""
         after = self._observer.after
         if parent not in after.parents or key[0] not in after.scope(parent) or key[1] == IMMUTABLE:
+            return None
+        if any(is_immediate(world, parent, key) for world in (self._observer.before, after)):
             return None
         namespace, status = self._cluster.spaces[key[0]], (await self._read(self._cluster.parent(parent))).get("status", {})
         if namespace in status.get("rollout", {}).get("pending", ()) and "rollout" in after.parents[parent]:

@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from tests.model.model import reconcile
+from tests.model.model import reconcile, waiting, wanted
 from tests.model.steps import RESTARTS, after
 from tests.model.world import World, need
 
@@ -50,7 +50,7 @@ def _following(world, rest):
 
 
 def _subject(step):
-    return step[0] if step[0] == "source" else step[1]
+    return {"source": "source", "up": "health", "down": "health"}.get(step[0]) or step[1]
 
 
 def _reconciles(world, *, delayed):
@@ -77,4 +77,5 @@ def _finished(world, steps):
 def _counted(world, parent):
     """The budget also counts the removals that wait."""
     kept = {key for (owner, key), claim in world.claims.items() if owner == parent and (claim.heirs or claim.replacements)}
+    kept |= waiting(world, parent) - wanted(world, parent).keys()
     return kept | {key for owner, key, _ in world.removals if owner == parent}

@@ -4,7 +4,7 @@
 A plot has its own names if another parent that shares the target could hide a fault.
 """
 
-from tests.model.model import wanted
+from tests.model.model import is_failing, waiting, wanted
 from tests.model.world import COPY
 
 PLOTS = [
@@ -20,6 +20,19 @@ PLOTS = [
     ("a cordon delays a removal", "add {p} {x} 1 default; cordon {p} + rename {p} {x} {y} 1; uncordon {p}"),
     ("a later wave deletes a target", "add {p} {x} 1 default + rollout {p} on; rename {p} {x} {y} 1 + restart"),
     ("a halted rollout is resumed", "add {p} {x} 1 default; halt {p} {x} 2; resume {p}; set {p} {x} 3"),
+    (
+        "a source waits while the failed namespace is up",
+        "an unrelated edit waits for the halt",
+        "an Immediate target does not wait for the halt",
+        "add {p} app 1 default + add {p} secret 1 default + add {p} {x} 1 immediate; halt {p} app 2; up {p}; source 2;"
+        "down {p} + drop {p} {x} + add {p} {y} 1 default",
+    ),
+    ("a halt outlasts the failed namespace", "add b api 1 default; halt b api 2; stop + leave n1; join n1"),
+    (
+        "a pause stops the next wave",
+        "a recovery ends a halt in the last wave",
+        "add b dns 1 default; halt b dns 2; pause b; resume b; unpause b; up b; drop b dns",
+    ),
     ("an earlier failure delays no removal", "add {p} {x} 1 default + add {p} {y} refused {policy}; drop {p} {x}"),
     ("a target is deleted", "add {p} {y} 1 once; rehash {p} 1; delete {p}"),
     ("a removal waits for its replacement", "add {p} old 1 {policy}; rename {p} old new refused; set {p} new 1"),
@@ -38,13 +51,15 @@ PLOTS = [
     ("parents agree on a new value", "add {p} secret 1 default + add {q} secret 1 default; source 2"),
     ("an unapplied generation is not Ready", "add {p} {x} 1 default; cordon {p}; add {p} {y} 1 {policy}; ready {p}"),
 ]
-"""Each plot has the situation that it must reach."""
+"""Each plot has the situations that it must reach."""
 
 
 def situations(before, after):
     """The situations of a burst: the model's rules that it meets, and some combinations of features."""
     deleted = [(parent, key) for parent, key, gone in after.removals if gone and parent in after.parents]
     kept = before.objects.keys() & after.objects.keys()
+    halted = before.halts.keys() & after.halts.keys()
+    delayed = {(parent, name) for parent in halted for _, name in waiting(after, parent) - waiting(before, parent)}
     found = {
         "a target moves": any(after.holders(key).keys() - before.holders(key).keys() for _, key, _ in after.removals),
         "a copy follows its source": before.source != after.source
@@ -56,7 +71,14 @@ def situations(before, after):
         "a later wave deletes a target": any(
             "rollout" in after.parents[parent] and key[0] in after.scope(parent)[1:] for parent, key in deleted
         ),
-        "a halted rollout is resumed": bool(before.waiting and after.waiting and before.objects != after.objects),
+        "a halted rollout is resumed": any(before.halts[parent].space != after.halts[parent].space for parent in halted),
+        "a source waits while the failed namespace is up": before.source != after.source
+        and any(name == COPY and not is_failing(after, parent) for parent, name in delayed),
+        "an unrelated edit waits for the halt": any(name != COPY for _, name in delayed),
+        "a halt outlasts the failed namespace": any(after.halts[parent].space not in after.members for parent in halted),
+        "an Immediate target does not wait for the halt": any(
+            parent in halted and key[0] in after.members for parent, key in deleted
+        ),
         "an earlier failure delays no removal": any(after.failed[parent] for parent, _ in deleted),
     }
     return after.situations | {name for name, met in found.items() if met}

@@ -35,6 +35,7 @@ def run(api, access, history, kills=0):
                 broken = [
                     *sorted(observer.violations),
                     *_differences(world, objects, previous),
+                    *_halts(cluster, world),
                     *_ready(cluster, burst, world),
                 ]
             except AssertionError as error:
@@ -75,6 +76,16 @@ def _differences(world, objects, previous):
             yield f"{title} must {'not ' if managed else ''}have Copyhold's labels"
         if not expected.new and uid != previous[key][0]:
             yield f"{title} must keep its UID"
+
+
+def _halts(cluster, world):
+    """A cordoned parent keeps its `status.rollout`, but its conditions report the cordon."""
+    for parent, flags in sorted(world.parents.items()):
+        expected = parent in world.halts and "resumed" not in flags
+        if "strict" in flags and "deleted" not in flags and (expected or "cordoned" not in flags):
+            phase, stalled = cluster.halt_reports(parent)
+            if phase != expected or (stalled != expected and "cordoned" not in flags):
+                yield f"{parent} must {'' if expected else 'not '}report a halt"
 
 
 def _ready(cluster, burst, world):

@@ -6,7 +6,8 @@ A step is a kind and its arguments. Steps that are joined by `+` are a *burst*: 
 At `;` and at the end, the controller runs until it has nothing left to do, and the cluster is compared with the model.
 """
 
-from tests.model.world import COPY, IMMUTABLE, USER, Object, Target, need
+from tests.model.model import is_failing, payload, waiting, wanted
+from tests.model.world import COPY, IMMUTABLE, USER, Halt, Object, Target, need
 
 POLICIES = {
     "merge": {"creation": "Merge"},
@@ -14,14 +15,15 @@ POLICIES = {
     "force": {"force": True},
     "protect": {"protect": True},
     "once": {"condition": "object == null"},
+    "immediate": {"rollout": "Immediate"},
 }
 """The words of a policy. `default` is none of them, and has `protect: false`."""
 
 STEPS = {}
 """The function of each kind of step. The names of its parameters select the arguments that the generator draws."""
 
-SPEC_EDITS = frozenset({"add", "set", "policy", "drop", "rename", "rehash", "delete"})
-"""The kinds that end the halt of their parent."""
+SPEC_EDITS = frozenset({"add", "set", "policy", "drop", "rename", "rehash", "delete", "cordon", "uncordon", "rollout"})
+"""The kinds that edit or delete a parent."""
 
 RESTARTS = frozenset({"restart", "stop"})
 
@@ -40,13 +42,28 @@ def after(world, step):
     """The world right after a step. Raises Unclear if the step is impossible or changes nothing."""
     kind, *arguments = step
     world = world.copy()
-    for parent in list(world.waiting):  # the model does not say how other events affect a halted rollout
-        need(kind in RESTARTS or (kind in SPEC_EDITS | {"resume"} and arguments[0] == parent))
-        if kind in SPEC_EDITS:
-            del world.waiting[parent]
-            world.parents[parent] -= {"halted"}
+    edited = arguments[0] if kind in SPEC_EDITS else None
+    for parent, flags in world.parents.items():  # the failing `readyExpr` is still in the spec, and could cause another halt
+        need("recovered" not in flags or kind in RESTARTS or parent == edited)
+        need("resumed" not in flags or kind in RESTARTS or step == ("unpause", parent))
+    if edited in world.parents and edited not in world.halts:
+        world.parents[edited] -= {"strict", "recovered"}
     STEPS[kind](world, *arguments)
+    if edited in world.halts:
+        need(not any("once" in each.policy for each in world.spec(edited).values()))
+        if _ends_halt(world, *step):
+            need("paused" not in world.parents[edited] or kind == "delete")
+            del world.halts[edited]
     return world
+
+
+def _ends_halt(world, kind, parent, name=None, *_):
+    """Whether this edit of a halted parent is a fix, or removes the rollout. No other edit ends a halt."""
+    halt = world.halts[parent]
+    if kind == "policy" and name == halt.name:
+        need("cordoned" not in world.parents[parent])  # the health at the end of the cordon would decide
+        return "immediate" in world.targets[parent, name].policy or is_failing(world, parent)
+    return kind in ("delete", "rollout") or (kind == "set" and name == halt.name) or (parent, halt.name) not in world.targets
 
 
 def _step(function):
@@ -99,6 +116,7 @@ def _set(world, parent, target, value):
 @_step
 def _policy(world, parent, target, policy):
     before = _take(world, parent, target)
+    need(parent not in world.halts or "orphan" not in before.policy - _words(policy))  # Orphan may last until the wave
     _put(world, parent, target, before._replace(policy=_words(policy)), before)
 
 
@@ -145,23 +163,60 @@ def _rollout(world, parent, switch):
 
 @_step
 def _halt(world, parent, target, value):
-    """Roll out a new value with `maxFailures: 0` and a `readyExpr` that is never true. Each wave therefore halts."""
+    """Roll out a new value with a `readyExpr` that is true only after the step `up`. Each wave therefore halts.
+
+    The flag `strict` is `maxFailures: 0`. A fix keeps it, so that the fix alone must end the halt. The next edit removes it.
+    """
     need("cordoned" not in _flags(world, parent) and not world.failed.get(parent) and world.scope(parent))
     need(target not in (COPY, IMMUTABLE) and not any("once" in each.policy for each in world.spec(parent).values()))
+    need(parent not in world.halts and not any(live.up for key, live in world.objects.items() if key[1] == target))
+    applied = frozenset((key, payload(each)) for key, each in wanted(world, parent).items())
     _set(world, parent, target, value)
-    world.parents[parent] |= {"rollout", "halted"}
-    world.waiting[parent] = tuple(world.scope(parent)[1:])
+    world.parents[parent] |= {"rollout", "strict"}
+    world.halts[parent] = Halt(target, "", frozenset(world.scope(parent)), applied)
+    _next_wave(world, parent)
+
+
+def _next_wave(world, parent):
+    """Only the failing target may be waiting. The manual does not say in which wave a namespace gets a second change."""
+    halt, keys = world.halts[parent], sorted(waiting(world, parent))
+    need(keys and keys == [(space, halt.name) for space, _ in keys] and "cordoned" not in world.parents[parent])
+    need(keys[0][0] > halt.space)
+    applied = dict(halt.applied) | {keys[0]: payload(world.targets[parent, halt.name])}
+    world.halts[parent] = halt._replace(space=keys[0][0], applied=frozenset(applied.items()), last=len(keys) == 1)
 
 
 @_step
 def _resume(world, parent):
-    need(world.waiting.get(parent))
-    world.waiting[parent] = world.waiting[parent][1:]
+    """During a pause, the next wave starts with `unpause`."""
+    need(parent in world.halts)
+    if "paused" in _flags(world, parent):
+        _next_wave(world.copy(), parent)
+        world.situations.add("a pause stops the next wave")
+        world.parents[parent] |= {"resumed"}
+    else:
+        _next_wave(world, parent)
+
+
+@_step
+def _pause(world, parent):
+    """The model pauses only a halted rollout."""
+    need(parent in world.halts)
+    _toggle(world, parent, "paused", on=True)
+
+
+@_step
+def _unpause(world, parent):
+    _toggle(world, parent, "paused", on=False)
+    if "resumed" in world.parents[parent]:
+        world.parents[parent] -= {"resumed"}
+        _next_wave(world, parent)
 
 
 @_step
 def _ready(world, parent):
     """Read the condition Ready, as a dependant does. It is True only if the present spec is applied without a failure."""
+    need(parent not in world.halts)
     if "cordoned" in _flags(world, parent):
         need(not is_ready(world, parent) and dict(world.planned.get(parent, ())).keys() < world.spec(parent).keys())
         world.situations.add("an unapplied generation is not Ready")
@@ -247,6 +302,26 @@ def _unset(world, space, live):
 def _annotate(world, space, live):
     """Add the field `note`, which no parent applies."""
     _write(world, "annotate", (space, live), note=True)
+
+
+def _set_health(world, parent, *, up):
+    need(halt := world.halts.get(parent))
+    key = halt.space, halt.name
+    need((parent, key) in world.claims and world.objects[key].up != up)
+    need(not any("protect" in claim.policy for claim in world.holders(key).values()))
+    world.objects[key] = world.objects[key]._replace(up=up)
+
+
+@_step
+def _up(world, parent):
+    """Make the failing target of a halt healthy in the failed namespace, as a crashing Pod is from time to time."""
+    _set_health(world, parent, up=True)
+
+
+@_step
+def _down(world, parent):
+    """Make it fail again."""
+    _set_health(world, parent, up=False)
 
 
 @_step

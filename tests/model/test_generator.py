@@ -34,7 +34,7 @@ def test_the_quick_histories_have_every_step_policy_and_situation(histories):
     assert {step[0] for _, burst, _ in rows for step in burst} == STEPS.keys()
     assert {word for _, claim in claims for word in claim.policy} == POLICIES.keys()
     assert {parent for parent, _ in claims} == set(PARENTS)
-    assert met == {name for name, _ in PLOTS}
+    assert met == {name for *names, _ in PLOTS for name in names}
 
 
 def test_the_steps_have_an_effect(histories):
@@ -54,6 +54,7 @@ def test_the_steps_have_an_effect(histories):
         "add a x 1 force; add b x 2 force",
         "add a x 1 default; set a x 2 + cordon a",
         "add a x 1 default + remove n1 x",
+        "add a x 1 default; halt a x 2; up a + policy a x force",
         "drop a x",
     ],
 )

@@ -54,6 +54,7 @@ class Object(NamedTuple):
     managers: frozenset  # the field managers of `v`
     note: bool = False
     new: bool = True  # created since the controller last settled; any other object must have kept its UID
+    up: bool = False  # another client has set the annotation that the `readyExpr` of a halt reads
 
 
 class Claim(NamedTuple):
@@ -67,15 +68,25 @@ class Claim(NamedTuple):
     overdue: bool = False  # the time for which a tenant's parent can delay the deletion is over
 
 
+class Halt(NamedTuple):
+    """A rollout has halted, because one target is not healthy in one namespace."""
+
+    name: str  # the failing target
+    space: str  # the failed namespace
+    served: frozenset  # the namespaces in which a change waits; any other namespace has just joined
+    applied: frozenset  # the keys that the parent has applied, each with its payload
+    last: bool = False  # no namespace was waiting when it began
+
+
 @dataclass
 class World:
     """A key is a namespace and a name. All values are immutable, so that a copy is cheap."""
 
-    parents: dict = field(default_factory=dict)  # parent: any of "cordoned", "rollout", "halted" and "deleted"
+    parents: dict = field(default_factory=dict)  # parent: its flags, such as "cordoned", "rollout", "paused" and "deleted"
     targets: dict = field(default_factory=dict)  # (parent, name): Target
     planned: dict = field(default_factory=dict)  # parent: its (name, Target) pairs at its last reconcile
     failed: dict = field(default_factory=dict)  # parent: the keys that it could not apply, each with its payload
-    waiting: dict = field(default_factory=dict)  # parent: the namespaces that its halted rollout has not reached
+    halts: dict = field(default_factory=dict)  # parent: Halt
     objects: dict = field(default_factory=dict)  # key: Object
     claims: dict = field(default_factory=dict)  # (parent, key): Claim
     members: frozenset = frozenset(NAMESPACES)
