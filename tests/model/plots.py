@@ -24,8 +24,9 @@ PLOTS = [
         "a source waits while the failed namespace is up",
         "an unrelated edit waits for the halt",
         "an Immediate target does not wait for the halt",
-        "add {p} app 1 default + add {p} secret 1 default + add {p} {x} 1 immediate; halt {p} app 2; up {p}; source 2;"
-        "down {p} + drop {p} {x} + add {p} {y} 1 default",
+        # The first wave of the other parents is the namespace of the source, which gets no copy.
+        "add b app 1 default + add b secret 1 default + add b {x} 1 immediate; halt b app 2; up b; source 2;"
+        "down b + drop b {x} + add b {y} 1 default",
     ),
     ("a halt outlasts the failed namespace", "add b api 1 default; halt b api 2; stop + leave n1; join n1"),
     (

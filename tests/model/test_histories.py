@@ -22,7 +22,7 @@ REGRESSIONS = [
     "add a x 1 default; rehash a 1; rehash a 2",
     "add a secret 1 default; add b secret 1 default; source 2",
     "add a x 1 default; cordon a; add a y 1 default; ready a",
-    "add a x 1 default + add a secret 1 default; halt a x 2; up a; source 2",
+    "add b x 1 default + add b secret 1 default; halt b x 2; up b; source 2",
     "add a x 1 default; halt a x 2; up a; add a y 1 default; set a x 3",
 ]
 """When a fault is fixed, add its histories here."""
