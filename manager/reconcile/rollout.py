@@ -105,7 +105,8 @@ class Waves:
             return
         survey, tenants = rollout.survey, proposal.selection.tenants or (proposal.tenancy.tenants if proposal.tenancy else ())
         survey.follow(survey.planned(proposal), units)
-        self._waiting = Waiting(rollout.progress, survey.fleet.units, tenants, survey.changing(rollout.progress), self._creates)
+        groups = survey.changing(rollout.progress)
+        self._waiting = Waiting(rollout.progress, survey.fleet.units, tenants, groups, self._creates, survey.immediate_copies)
 
     def postpones(self, decision: Decision) -> bool:
         """Whether a decision waits for a later wave."""

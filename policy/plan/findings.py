@@ -48,6 +48,8 @@ class Findings:
         self._groups: dict[str, str] = {}  # the digest of each group that follows the waves
         self._digest = self._declared = ""
         self.fleet = Fleet.empty(spec)
+        copies = (query for one in intent.groups if one.policy.rollout is Pace.IMMEDIATE for query in one.copies)
+        self.immediate_copies = {(query.kind, query.name) for query in copies}  # the record may be older than the policy
 
     def note(self, planned: Planned) -> None:
         """Note what a plan would change."""
@@ -63,7 +65,7 @@ class Findings:
         if failing := record is not None and not record.ok and counts(record):
             self._unready.add(unit)
         if desired is None:
-            if record is not None and not is_pruned(decision):
+            if record is not None and not is_pruned(decision) and (record.key.kind, record.key.name) not in self.immediate_copies:
                 self._removing.update([unit] if is_withdrawn_in_waves(record) else ())
                 self._unrendered += withdrawn_in_waves(record, number)
             return
@@ -118,7 +120,7 @@ class Findings:
         }
         removing = {record.unit for record in self.withdrawn(before)} | (self._removing & before.pending)
         outdated = self.fleet.units & removing.union(*(self._changes.get(path, ()) for path in changing))
-        if previous is not None and previous._declared == self._declared:
+        if previous is not None and not _selects_more(self._intent, previous._intent):
             outdated &= previous.fleet.units
         same = previous is not None and previous._digest == before.revision and outdated == before.pending & self.fleet.units
         return Revision(
@@ -182,6 +184,13 @@ class Findings:
     @property
     def _rendered(self) -> Rendered:
         return Rendered(set(self._groups.values()), self._targets, self._unclear)
+
+
+def _selects_more(intent: Intent, earlier: Intent) -> bool:
+    known = [(group.namespace_selector, group.namespace_names) for group in earlier.groups]
+    return intent.scope != earlier.scope or any(
+        (one.namespace_selector, one.namespace_names) not in known for one in intent.groups
+    )
 
 
 def _may_read_parent(group: Group) -> bool:

@@ -73,9 +73,13 @@ class Halt:
         return {"lasting": self.lasting} | {name: sorted(values) for name in _LISTS if (values := getattr(self, name))}
 
     def within(self, rendered: Rendered) -> "Halt":
-        """Without the digests that have disappeared without a fix. A later change must not get the credit for that."""
+        """Without the digests that have disappeared without a fix. A later change must not get the credit for that.
+
+        The policy or the metadata of a failed target can still be the fix after an earlier edit of them was not.
+        """
         failed, related = (frozenset(one for one in digests if one in rendered) for digests in (self.failed, self.related))
-        return replace(self, failed=failed, related=related)
+        samples = (one for digest in failed for one in rendered.targets.get(digest.rpartition("/")[0], ()))
+        return replace(self, failed=failed, related=related.union(one.whole for one in samples if one.content in failed))
 
     def naming(self, waiting: Iterable[str]) -> "Halt":
         """With the names of the other changes among these waiting ones."""
@@ -88,8 +92,8 @@ class Halt:
         up for a moment would prove it.
         """
         new_inputs = any(group not in rendered for group in self.groups)
-        if not self.lasting:
-            return edited or new_inputs
+        if not self.lasting:  # every unit has the failed change, so any change of its groups may be the fix
+            return new_inputs or (edited and not self.groups)
         gone, related = ([one not in rendered for one in each if rendered.knows(one)] for each in (self.failed, self.related))
         if (edited or new_inputs) and any(gone) and (failing or all(gone)):
             return True

@@ -82,6 +82,7 @@ class Waiting:
     tenants: Container[str]  # those that have not left
     groups: Set[str]  # the paths of those that the rollout changes
     creates: Container[tuple[str, str, str]] = ()  # unit, API group and kind of the targets whose creation waits
+    immediate: Container[tuple[str, str]] = ()  # kind and name of the copies whose removal never waits
 
     def __call__(self, decision: Decision) -> bool:
         """Only the change waits, and nothing waits that belongs to a namespace or a Tenant that has left."""
@@ -96,7 +97,8 @@ class Waiting:
         if record is None or decision.verb not in PRUNES or (record.tenant and record.tenant not in self.tenants):
             return False
         renamed = (unit, record.key.group, record.key.kind) in self.creates and not grants_access(record.key)
-        return is_withdrawn_in_waves(record) or (renamed and record.policy.rollout is Pace.WAVES)
+        waits = is_withdrawn_in_waves(record) or (renamed and record.policy.rollout is Pace.WAVES)
+        return waits and (record.key.kind, record.key.name) not in self.immediate
 
 
 def pending_record(decision: Decision, owner: Owner, *, restored: bool) -> Record | None:

@@ -70,7 +70,7 @@ def is_failing(world, parent):
 def follow_halt(world, parent):
     """Record what a halted parent applies now. Returns the keys that wait."""
     halt, targets, keys = world.halts[parent], wanted(world, parent), waiting(world, parent)
-    if halt.last and halt.space in world.members and not is_failing(world, parent):
+    if halt.last and not is_failing(world, parent):
         need(not keys and "paused" not in world.parents[parent])
         world.situations.add("a recovery ends a halt in the last wave")
         world.parents[parent] |= {"recovered"}

@@ -24,6 +24,10 @@ REGRESSIONS = [
     "add a x 1 default; cordon a; add a y 1 default; ready a",
     "add b x 1 default + add b secret 1 default; halt b x 2; up b; source 2",
     "add a x 1 default; halt a x 2; up a; add a y 1 default; set a x 3",
+    "add b x 1 default; halt b x 2; resume b; add b y 1 default",
+    "add a x 1 default + add a secret 1 default; halt a x 2; source none; policy a secret immediate",
+    "add a x 1 default; halt a x 2; up a; policy a x force; down a; policy a x default",
+    "add a x 1 default; leave n2; halt a x 2; cordon a; join n2; add a y 1 default; uncordon a",
 ]
 """When a fault is fixed, add its histories here."""
 
