@@ -18,9 +18,8 @@ from manager.cli.watching import first_version
 from manager.kube.client import ApiCluster
 from policy.kube.conditions import ready_of
 from policy.plan.progress import Phase, Progress
-from policy.plan.rollout_messages import user_step
+from policy.plan.rollout_messages import stage_name, user_step
 from policy.plan.steering import is_current
-from policy.plan.waves import CANARY
 
 BAR = 20
 """The width of the progress bar, in characters."""
@@ -67,9 +66,8 @@ def _bar(progress: Progress) -> str:
 
 def _stage(parent: Parent, progress: Progress) -> str:
     """The current stage of a parent that has stages, unless the Ready message names it."""
-    staged = ((parent.object.get("spec") or {}).get("rollout") or {}).get("stages")
-    named = ready_of(parent.status)["reason"] in (Reason.PROGRESSING, Reason.ROLLOUT_HALTED) and progress.stage != CANARY
-    return f", stage {progress.stage}" if staged and progress.stage and not named else ""
+    named = ready_of(parent.status)["reason"] in (Reason.PROGRESSING, Reason.ROLLOUT_HALTED)
+    return f", stage {progress.stage}" if stage_name(progress, parent) and not named else ""
 
 
 def _step(parent: Parent) -> tuple[object, ...]:

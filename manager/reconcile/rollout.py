@@ -76,7 +76,7 @@ class Waves:
         state.rollout = RolloutState(progress, survey)
         if progress.due and progress.revision != stored.revision:
             await save()
-            self._ctx.observer.event(state.parent, *wave_event(progress))
+            self._ctx.observer.event(state.parent, *wave_event(progress, state.parent))
 
     async def _survey(self, intent: Intent, spec: Rollout, reads: Reads) -> Survey:
         ctx, state, survey = self._ctx, self._state, Survey(intent, spec)

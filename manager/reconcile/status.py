@@ -187,7 +187,7 @@ def is_waiting(status_input: StatusInput) -> bool:
 def _waiting(status_input: StatusInput) -> str:
     texts = []
     if rollout := status_input.rollout_in(Phase.PROGRESSING):
-        texts += [position(rollout), *status_input.rollout_hints, *next_step(rollout, status_input.parent)]
+        texts += [position(rollout, status_input.parent), *status_input.rollout_hints, *next_step(rollout, status_input.parent)]
     if records := list(filter(is_awaited, indexed(status_input.records).failed.values())):
         texts.append(summarize(f"waiting for {counted(len(records), 'target')}", target_causes(records)))
     return "; ".join(texts)
@@ -215,7 +215,8 @@ def _halted(status_input: StatusInput, rollout: Progress) -> str:
     ended = "the targets have recovered since" if present else f"not every failed {status_input.noun} is still in the scope"
     causes = cut("; ".join(_failures(failed) + _unhealthy(failed)) or ended, 3 * MESSAGE_LIMIT)
     names = f"{counted(len(units), status_input.noun)} failed ({some(sorted(units), MAX_FAILED_UNITS)})"
-    return f"rollout halted in {position(rollout)}: {names}: {causes}; {halt_remedy(rollout)}"
+    where = f"{'in ' if rollout.wave else ''}{position(rollout, status_input.parent)}"
+    return f"rollout halted {where}: {names}: {causes}; {halt_remedy(rollout)}"
 
 
 def _fails_still(status_input: StatusInput) -> bool:

@@ -8,7 +8,7 @@ from apis.reasons import Reason
 from policy.plan.failures import counted, some
 from policy.plan.progress import EVERY_STAGE, Phase, Progress, Requests, WaitingFor
 from policy.plan.rollout import SETTLE
-from policy.plan.waves import CANARY
+from policy.plan.steering import command
 from policy.record_index import RecordIndex
 
 MAX_NAMES = 10
@@ -20,10 +20,15 @@ Event = tuple[str, Reason, str]
 _MISSING = (Reason.ROLLOUT_PENDING, Reason.MISSING)
 
 
-def position(progress: Progress) -> str:
-    """The current wave, with its stage if that is one of `spec.rollout.stages`."""
-    stage = f" (stage {progress.stage})" if progress.stage not in ("", CANARY) else ""
-    return f"wave {progress.wave} of {progress.waves}{stage}"
+def position(progress: Progress, parent: Parent) -> str:
+    """The current wave, with its stage."""
+    stage = f" (stage {name})" if (name := stage_name(progress, parent)) else ""
+    return f"wave {progress.wave} of {progress.waves}{stage}" if progress.wave else f"before wave 1 of {progress.waves}"
+
+
+def stage_name(progress: Progress, parent: Parent) -> str:
+    """The current stage, if the parent has `spec.rollout.stages`."""
+    return progress.stage if ((parent.object.get("spec") or {}).get("rollout") or {}).get("stages") else ""
 
 
 def next_step(progress: Progress, parent: Parent) -> list[str]:
@@ -34,7 +39,7 @@ def next_step(progress: Progress, parent: Parent) -> list[str]:
     }
     newer = (
         "a source has changed again, and its newest version follows the next overdue wave: "
-        f"to start with it now, run `{_command('pause', parent)}` and then `{_command('resume', parent)}`"
+        f"to start with it now, run `{command('pause', parent)}` and then `{command('resume', parent)}`"
     )
     return [*filter(None, (waits.get(progress.waiting_for), newer if progress.superseded else "")), *user_step(progress, parent)]
 
@@ -42,15 +47,11 @@ def next_step(progress: Progress, parent: Parent) -> list[str]:
 def user_step(progress: Progress, parent: Parent) -> list[str]:
     """What a user must do before the next wave, if anything."""
     if progress.waiting_for == WaitingFor.RESUME:
-        return [f"the rollout is paused: run `{_command('resume', parent)}`, or remove the annotation {PAUSE_ROLLOUT}"]
+        return [f"the rollout is paused: run `{command('resume', parent)}`, or remove the annotation {PAUSE_ROLLOUT}"]
     if progress.waiting_for == WaitingFor.PROMOTION:
-        remedy = f"run `{_command('promote', parent)}`, or set the annotation {PROMOTE_ROLLOUT}={progress.promotion}"
+        remedy = f"run `{command('promote', parent)}`, or set the annotation {PROMOTE_ROLLOUT}={progress.promotion}"
         return [f"the stage {progress.next_stage} waits for its promotion: {remedy}"]
     return []
-
-
-def _command(verb: str, parent: Parent) -> str:
-    return f"copyhold rollout {verb} {parent.name}" + (f" -n {parent.namespace}" if parent.namespace else "")
 
 
 def halt_remedy(progress: Progress) -> str:
@@ -72,9 +73,9 @@ def missing_targets(records: RecordIndex) -> str:
     )
 
 
-def wave_event(progress: Progress) -> Event:
+def wave_event(progress: Progress, parent: Parent) -> Event:
     """The Event about a wave that has just started."""
-    return "Normal", Reason.WAVE_STARTED, f"{position(progress)}: {some(sorted(progress.current))}"
+    return "Normal", Reason.WAVE_STARTED, f"{position(progress, parent)}: {some(sorted(progress.current))}"
 
 
 def events(before: Progress, after: Progress, requests: Requests, parent: Parent) -> Iterator[Event]:
@@ -93,6 +94,6 @@ def events(before: Progress, after: Progress, requests: Requests, parent: Parent
     ):
         yield "Normal", Reason.ROLLOUT_PAUSED if after.waiting_for == WaitingFor.RESUME else Reason.PROMOTION_NEEDED, note
     if after.due:
-        yield wave_event(after)
+        yield wave_event(after, parent)
     elif before.phase is not Phase.COMPLETE and after.phase is Phase.COMPLETE:
         yield "Normal", Reason.ROLLOUT_COMPLETED, f"{after.updated} of {after.total} updated, {len(after.failures)} failed"

@@ -154,7 +154,7 @@ def test_stages_a_pause_and_a_promotion_with_annotations(stage):
     eventually(lambda: (fleet.values(), fleet.values("other")) == ("1 1 2 2", "1 1 1 1"))
 
     fleet.change(version("3"), groups[1])
-    shows(stage, fleet.parent, "Progressing", "wave 0 of 4; the rollout is paused")
+    shows(stage, fleet.parent, "Progressing", "before wave 1 of 4; the rollout is paused")
     fleet.annotate(None, PAUSE_ROLLOUT)
     shows(stage, fleet.parent, "Progressing", "waits for its promotion")
     fleet.annotate(status["rollout"]["promotion"], PROMOTE_ROLLOUT)
