@@ -107,7 +107,7 @@ SITUATIONS = {
     "The parent is cordoned": _cordoned,
     "A template fails": _unrendered,
     "The removals exceed": _budget,
-    "The namespace waits": _wave,
+    "The removal is part": _wave,
     "A new or changed target": _replacement,
     "Another parent manages": _shared,
     "Another parent renders": _handover,
