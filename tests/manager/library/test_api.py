@@ -57,8 +57,8 @@ def test_the_api_loads_no_cli_web_server_or_embedded_cluster() -> None:
 
 
 def test_a_policy_has_the_fields_and_defaults_of_the_crd() -> None:
-    """A new field of the CRD must be added to the library. Health checks need watches, which the library does not have."""
-    assert dataclasses.asdict(copyhold.Policy()) == ResourcePolicy().model_dump(exclude={"wait", "ready_expr"})
+    """A new field of the CRD must be added to the library. The library has no watches for health checks, and no waves."""
+    assert dataclasses.asdict(copyhold.Policy()) == ResourcePolicy().model_dump(exclude={"wait", "ready_expr", "rollout"})
 
 
 @pytest.mark.parametrize(
