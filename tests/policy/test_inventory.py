@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from apis.intent import Creation, Deletion, Policy
+from apis.intent import Creation, Deletion, Pace, Policy
 from apis.meta import Key, Ref
 from apis.problems import Blocked
 from apis.reasons import Reason
@@ -43,7 +43,9 @@ RECORDS = st.builds(
     cluster_scoped=st.booleans(),
     unit=TEXT,
     tenant=TEXT,
-    policy=st.builds(Policy, st.sampled_from(Creation), st.booleans(), st.booleans(), st.sampled_from(Deletion)),
+    policy=st.builds(
+        Policy, st.sampled_from(Creation), st.booleans(), st.booleans(), st.sampled_from(Deletion), rollout=st.sampled_from(Pace)
+    ),
     account=TEXT,
     uid=TEXT,
     created=st.booleans(),

@@ -6,7 +6,7 @@ from hypothesis import strategies as st
 
 from apis.meta import Key
 from apis.reasons import Reason
-from policy.plan.health import HEALTHY, UNJUDGED, judge
+from policy.plan.health import HEALTHY, UNJUDGED, judge, predates_apply
 
 OK, WAIT, BAD = Reason.SUCCEEDED, Reason.PROGRESSING, Reason.UNHEALTHY
 WIDGET = Key("example.com", "Widget", "shop", "web")
@@ -203,3 +203,22 @@ def test_a_field_of_any_type_gives_a_verdict(status, conditions, spec):
     """A CRD may define its status in any way."""
     for each in (status, status | {"conditions": conditions}, {"parents": [{"conditions": conditions}]}):
         assert verdict(each, spec).reason in (OK, WAIT, BAD)
+
+
+@pytest.mark.parametrize(
+    ("status", "written", "version", "outdated"),
+    [
+        ({}, EARLY, "8", True),
+        ({}, None, "8", True),
+        ({}, LATE, "7", True),
+        ({}, LATE, "8", False),
+        ({"observedGeneration": 2}, EARLY, "7", False),
+        ({"conditions": [{"type": "Ready", "observedGeneration": 2}]}, EARLY, "7", False),
+    ],
+)
+def test_a_status_is_outdated_unless_it_is_newer_than_the_apply(status, written, version, outdated):
+    """The apply has returned the resourceVersion 7. That decides if the status was written in the same second."""
+    entries = [{"manager": "copyhold.dev/globaltenantresource/1", "time": LATE, "fieldsV1": {"f:spec": {}}}]
+    entries += [{"manager": "operator", "time": written, "fieldsV1": {"f:status": {}}}] if written else []
+    live = {"metadata": {"generation": 2, "resourceVersion": version, "managedFields": entries}, "status": status}
+    assert predates_apply(WIDGET, live, "7") is outdated
