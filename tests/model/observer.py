@@ -84,7 +84,8 @@ class Requests:
         if any(is_immediate(world, parent, key) for world in (self._observer.before, after)):
             return None
         namespace, status = self._cluster.spaces[key[0]], (await self._read(self._cluster.parent(parent))).get("status", {})
-        if namespace in status.get("rollout", {}).get("pending", ()) and "rollout" in after.parents[parent]:
+        waves = "rollout" in after.parents[parent] and "deleted" not in after.parents[parent]
+        if waves and namespace in status.get("rollout", {}).get("pending", ()):
             return "its wave has not started"
         for owner, (space, name) in sorted(after.claims):
             if (owner, space) == (parent, key[0]) and not await self._read(self._cluster.object(space, name)):
