@@ -170,3 +170,19 @@ def test_the_status_decides_whether_the_command_ends(ready, phase, other, code):
     status = {"observedGeneration": 1, "conditions": [condition], "rollout": {"phase": phase}}
     manifest = {"metadata": {"generation": 1}, "status": status} | other
     assert outcome(Parent(KIND, manifest | {"metadata": manifest["metadata"] | {"name": "app"}}))[0] == code
+
+
+@pytest.mark.e2e
+def test_the_command_in_the_status_promotes_a_tenant_resource(stage, run):
+    """The command names the namespace. A manual first stage applies nothing before its promotion."""
+    fleet = Rollouts(stage, 2)
+    stage.service_account("default", fleet.spaces[0], cluster_admin=True)
+    stage.manager()
+    stages = [{"name": "canary", "selector": {"matchLabels": {"stage": "dev"}}, "promotion": "Manual"}]
+    parent = stage.tenant_resource("app", fleet.spaces[0], version("1"), rollout={"stages": stages, "interval": "1h"})
+    shows(stage, parent, "Progressing", "before wave 1 of 2; the stage canary waits for its promotion")
+    assert fleet.values() == "- -"
+    command = re.findall(r"`copyhold (.*)`", stage.condition(parent)["message"])[0]
+    assert run(*command.split()).exit_code == 0
+    shows(stage, parent, "Progressing", "wave 1 of 2 (stage canary); waiting for spec.rollout.interval")
+    assert fleet.values() == "- 1"
