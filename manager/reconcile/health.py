@@ -6,7 +6,7 @@ from functools import cached_property
 from itertools import islice
 
 from apis.meta import Key, Manifest, older
-from apis.problems import Forbidden, Problem
+from apis.problems import Forbidden, Problem, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
 from manager.pacing import gathered
@@ -59,7 +59,10 @@ class HealthChecks:
         self._put(record, known)
 
     def repeat(self, keys: Iterable[Key], *, trust_watch: bool) -> None:
-        """Have `run` read the healthy ones of these targets again, unless a trusted watch shows that they are unchanged."""
+        """Have `run` read the healthy ones of these targets again, unless a trusted watch shows that they are unchanged.
+
+        After one transient failure of such a read, the target keeps its health. Its wave would otherwise need another interval.
+        """
         for key in keys:
             known, record = self._state.health.get(key), self._state.records[key]
             if known is not None and record.ok and not (trust_watch and self._is_current(key, known)):
@@ -89,6 +92,9 @@ class HealthChecks:
                     body = ready
                 if isinstance(body, Problem):
                     failures.append((record.unit, body))
+                    if isinstance(body, Unavailable) and known.version:
+                        self._put(record, replace(known, version=""))
+                        continue
                     version, health = "", Health(body.reason, f"{body} (policy.wait reads the target)")
                 else:
                     version, health = body["metadata"]["resourceVersion"] if body else "", judge(record.key, body, ready)

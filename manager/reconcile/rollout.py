@@ -5,7 +5,7 @@ from datetime import datetime
 
 from apis.intent import Intent, Rollout
 from apis.meta import Key
-from apis.problems import Unavailable
+from apis.problems import Problem, Unavailable
 from apis.record import SHARED, Record
 from manager.reconcile.apply import Save, retry
 from manager.reconcile.context import ReconcileContext, Result
@@ -138,8 +138,11 @@ class Waves:
         before, survey = rollout.progress, rollout.survey
         after = advance(before, survey.fleet, evidence := self._evidence(rollout), self._requests, ctx.clock.now())
         if passes(before, after):
-            result.merge(await self._read_again(before))
-            after = advance(before, survey.fleet, evidence := self._evidence(rollout), self._requests, ctx.clock.now())
+            failures = await self._read_again(before)
+            for unit, problem in failures.items():
+                result.merge(retry(state, unit, [problem]))
+            evidence = replace(self._evidence(rollout), unread=bool(failures))
+            after = advance(before, survey.fleet, evidence, self._requests, ctx.clock.now())
         problems = ((each.unit, group_of(each.source)) for each in self._problems(rollout))
         rollout.progress = after = survey.with_halt(after, state.records, problems)
         await save()
@@ -181,15 +184,13 @@ class Waves:
         applies = sorted((one.last_apply, one.unit) for key in keys if counts(one := state.records[key]) and one.last_apply)
         return Evidence(unready, {unit: parse_time(time) for time, unit in applies})
 
-    async def _read_again(self, progress: Progress) -> Result:
-        """Read the current wave. For the earlier ones, a watch is enough."""
-        ctx, state, result = self._ctx, self._state, Result()
-        checks = HealthChecks(ctx, state, owner_of(state.parent, state.last_plan.identity))
+    async def _read_again(self, progress: Progress) -> dict[str, Problem]:
+        """Read the current wave. For the earlier ones, a watch is enough. Returns the problems by unit."""
+        state = self._state
+        checks = HealthChecks(self._ctx, state, owner_of(state.parent, state.last_plan.identity))
         checks.repeat(state.records.of((*progress.current, SHARED)), trust_watch=False)
         checks.repeat(state.records.of(progress.earlier - progress.current), trust_watch=True)
-        for unit, problem in dict(await checks.run()).items():
-            result.merge(retry(state, unit, [problem]))
-        return result
+        return dict(await checks.run())
 
     def _polls(self, progress: Progress, evidence: Evidence, now: datetime) -> Result:
         """Without a watch, read the awaited units often at first, and all changed units during an interval."""

@@ -162,7 +162,11 @@ class Findings:
             failures += [Failure(one, refused=record.reason not in (Reason.PROGRESSING, Reason.UNHEALTHY)) for one in own]
         stages = [sorted((members & progress.pending) - self._unclear) for members in self.fleet.members.values()]
         samples = dict.fromkeys(unit for members in reversed(stages) for unit in members[-1:] + members[:1])
-        halt = halt_of(failures, self._waiting(progress, samples), self._groups, progress.changing)
+        # After an interrupted rollout, some changes wait only in other units.
+        by_place = {one.place: unit for members in stages for unit in members for one in self._waiting(progress, [unit])}
+        halt = halt_of(
+            failures, self._waiting(progress, samples | dict.fromkeys(by_place.values())), self._groups, progress.changing
+        )
         return self.with_others(replace(progress, halt=replace(halt, lasting=bool(progress.pending))))
 
     def with_others(self, progress: Progress) -> Progress:

@@ -28,10 +28,12 @@ class Revision:
 
 
 def is_deferred(before: Progress, found: Revision, requests: Requests) -> bool:
-    """Whether the rollout continues with the previous version of its sources. A revert or an edit is never deferred."""
-    urgent = (
-        before.is_promoted_by(requests.promote) and requests.promote != before.promotion
-    ) or found.declared != before.declared
+    """Whether the rollout continues with the previous version of its sources.
+
+    A revert or an edit is never deferred. Neither is a version that arrives at a manual stage, so that the user promotes it.
+    """
+    full = before.is_promoted_by(requests.promote) and requests.promote != before.promotion
+    urgent = full or found.declared != before.declared or (before.waiting_for == WaitingFor.PROMOTION and not before.superseded)
     return is_starving(before, requests) and not urgent and found.digest != before.revision and before.overdue <= found.outdated
 
 
@@ -98,7 +100,7 @@ def _restarted(progress: Progress, fleet: Fleet, found: Revision, *, fixed: bool
         unhealthy={unit: since for unit, since in progress.unhealthy.items() if unit in earlier},
         first=first,
         overdue=overdue,
-        restarts=progress.restarts + 1 if overdue and not edited and not waited else 0,
+        restarts=progress.restarts + (0 if waited else 1) if overdue and not edited else 0,
         halt=None,
         healthy_since=None,
         promoted_stages=progress.promoted_stages - {EVERY_STAGE},

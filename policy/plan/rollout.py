@@ -34,6 +34,7 @@ class Evidence:
 
     unready: Mapping[str, Unready] = field(default_factory=dict)
     unconfirmed: Mapping[str, datetime] = field(default_factory=dict)  # the time of an apply that is newer than the status
+    unread: bool = False  # a target could not be read again, and the caller will retry
 
     def settles(self, progress: Progress, now: datetime) -> dict[str, float]:
         """For each unit of the current wave that may still report a new status: the seconds that it has left."""
@@ -61,8 +62,7 @@ def advance(before: Progress, fleet: Fleet, evidence: Evidence, requests: Reques
     progress = replace(progress, phase=Phase.PROGRESSING, halt=None, healthy_since=healthy_since)
     if (waiting_for := _waiting_for(progress, fleet, evidence, requests, now)) is None:
         return counted(next_wave(progress, fleet), fleet)
-    restarts = 0 if waiting_for is WaitingFor.PROMOTION and not progress.superseded else progress.restarts
-    return counted(replace(progress, waiting_for=str(waiting_for), restarts=restarts), fleet)
+    return counted(replace(progress, waiting_for=str(waiting_for)), fleet)
 
 
 def passes(before: Progress, after: Progress) -> bool:
@@ -120,7 +120,7 @@ def _waiting_for(progress: Progress, fleet: Fleet, evidence: Evidence, requests:
         WaitingFor.INTERVAL: progress.pending and progress.wave and _interval_left(progress, fleet.spec, now) > 0,
         WaitingFor.STATUS: progress.current and evidence.settles(progress, now),
         WaitingFor.PROMOTION: _needs_promotion(progress, fleet),
-        WaitingFor.HEALTH: progress.unhealthy,
+        WaitingFor.HEALTH: progress.unhealthy or evidence.unread,
     }
     return next((what for what, applies in waits.items() if applies), None)
 

@@ -133,6 +133,13 @@ def test_a_wave_waits_for_a_status_that_is_newer_than_the_apply():
         assert "z" not in step(waiting, 6, of=of).current | step(waiting, SETTLE, of=of, unconfirmed={"z": START}).current
 
 
+def test_a_failed_read_delays_the_next_wave_but_not_for_another_interval():
+    """The evidence is not fresh, and does not show a failure either."""
+    progress, now = World(CANARY).set(image=1).progress, START + timedelta(seconds=30)
+    unread = advance(progress, fleet(), Evidence(unread=True), Requests(), now)
+    assert (unread.wave, advance(unread, fleet(), Evidence(), Requests(), now).wave) == (1, 2)
+
+
 def test_the_timeout_of_a_wave_that_release_0_2_0_stored_goes_on():
     """It has no `unhealthy`."""
     stored = {"phase": "Progressing", "wave": 1, "current": ["z"], "pending": ["a"], "appliedAt": "2025-12-31T23:51:00.900Z"}
@@ -206,6 +213,13 @@ def test_a_halt_outlasts_the_failed_namespace_and_can_still_be_fixed(image, firs
     assert world.set(image=image).progress.current == set(first)
 
 
+def test_an_image_that_waits_only_in_the_middle_of_a_stage_is_what_has_failed():
+    """The first and the last namespace have it already, and wait only for the Secret."""
+    world = World(CANARY).set(units=set(ALL) - {"t"}).set(image=1).set(30).set(units=ALL).set(secret=1, down="z").set(600)
+    assert (world.having(1), world.progress.halt.targets) == ("abtz", {"Deployment web"})
+    assert world.set(down="").set(secret=2).progress.phase is Phase.HALTED
+
+
 def test_a_halt_in_the_last_wave_ends_with_the_recovery():
     """No namespace waits for the failed change. Another change does not end it, and starts afterwards."""
     world = World(replace(PLAIN, batch_size="100%")).set(image=1, down="a").set(600).set(secret=1)
@@ -257,6 +271,15 @@ def test_a_manual_stage_waits_for_the_promotion_of_this_change():
     assert (world.having(2), world.progress.next_stage) == ("stz", "production")
     assert world.set(spec=world.spec).set(promote=world.progress.promotion).having(2) == "abstz"
     assert world.set(promote=world.progress.promotion).having(2) == "abcdstz"
+
+
+def test_a_source_that_changes_after_every_promotion_reaches_the_end_of_the_stage():
+    """The manual stage is the first one, so each version starts with the same wave."""
+    world = World(replace(PLAIN, stages=STAGED.stages[1:]))
+    for version in (2, 4, 6):
+        world.set(secret=version - 1).set(secret=version)
+        world.set(promote=world.progress.promotion)
+    assert world.set(secret=7).set(30).having(6, "pull") == "abcd"
 
 
 def test_a_full_promotion_overrides_a_pause_but_no_halt():

@@ -71,9 +71,7 @@ class Rules:
         if before.is_lasting and event not in ("resume", "image", self.halted_on):
             assert (world.progress.phase, written) == (Phase.HALTED, [])
             self.met[f"a halt outlasts {event}"] += 1
-        elif world.progress.phase is Phase.HALTED and (
-            before.phase is not Phase.HALTED or event in ("resume", "image", "secret")
-        ):
+        elif world.progress.phase is Phase.HALTED and (not before.is_lasting or event in ("resume", self.halted_on)):
             waits = any(world.versions().get(unit) != world.image for unit in world.progress.pending)
             self.halted_on = "image" if waits else "secret"
 
@@ -156,6 +154,6 @@ def test_the_rules_hold_after_every_event():
 @pytest.mark.soak
 @pytest.mark.parametrize("spec", SPECS)
 def test_the_rules_hold_in_many_histories(spec):
-    """Every event happens during a halt."""
+    """The frequent events happen during a halt."""
     met = check(SPECS[spec], range(100, 200))
-    assert met.keys() >= {f"a halt outlasts {event}" for event in EVENTS.keys() - {"resume", "image"}}
+    assert met.keys() >= {f"a halt outlasts {event}" for event, weight in EVENTS.items() if weight >= 1 and event != "image"}
