@@ -109,6 +109,8 @@ class Query:
     name: str = ""
     selector: Selector | None = None
     optional: bool = True
+    copy_name: str = ""  # the name of the copy, if it is not that of the source
+    keys: tuple[str, ...] = ()  # the data keys that a copy gets; empty means all
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,7 +1,7 @@
 """The rules for what a copy does not inherit from its source. docs/concepts/copies.md lists the same rules."""
 
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass
 from fnmatch import fnmatchcase, translate
 from functools import cache
@@ -10,6 +10,7 @@ from typing import Any
 from apis import capsule
 from apis.meta import GROUP, Manifest
 from policy.kube.cluster_objects import IN_EVERY_NAMESPACE
+from policy.ssa.ownership import DATA_FIELDS
 from policy.ssa.paths import parse
 
 
@@ -214,6 +215,32 @@ RULES = (
         fields=("spec.holderIdentity", "spec.acquireTime", "spec.renewTime", "spec.leaseTransitions"),
     ),
 )
+
+
+_REQUIRED_KEYS = {
+    "kubernetes.io/tls": [{"tls.crt", "tls.key"}],
+    "kubernetes.io/dockerconfigjson": [{".dockerconfigjson"}],
+    "kubernetes.io/dockercfg": [{".dockercfg"}],
+    "kubernetes.io/basic-auth": [{"username"}, {"password"}],
+    "kubernetes.io/ssh-auth": [{"ssh-privatekey"}],
+    "kubernetes.io/service-account-token": [{"token"}],  # Kubernetes would add it
+}
+"""A Secret of these types needs one of these sets of keys."""
+
+
+def with_keys(source: Manifest, keys: Collection[str]) -> Manifest:
+    """A ConfigMap or Secret with only these keys, or with all if none is listed. The type depends on the list alone."""
+    if not keys:
+        return source
+    maps = {name: {key: value for key, value in (source.get(name) or {}).items() if key in keys} for name in DATA_FIELDS}
+    kept = {name: value for name, value in (source | maps).items() if name not in maps or value}
+    valid = any(required.issubset(keys) for required in _REQUIRED_KEYS.get(source.get("type", ""), [set()]))
+    return kept if valid else kept | {"type": "Opaque"}
+
+
+def missing_keys(source: Manifest, keys: Collection[str]) -> list[str]:
+    """Those of the keys that a ConfigMap or Secret does not have."""
+    return [key for key in keys if not any(key in (source.get(name) or ()) for name in DATA_FIELDS)]
 
 
 def in_every_namespace(source: Manifest) -> bool:

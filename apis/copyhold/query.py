@@ -1,5 +1,6 @@
 """References to existing objects: context for templates, and sources of copies."""
 
+from dataclasses import replace
 from typing import Annotated, ClassVar
 
 from pydantic import Field, Strict
@@ -11,13 +12,14 @@ from apis.rule import Rule, Ruled
 ApiVersion = Annotated[str, Field(max_length=317, pattern=r"^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[a-z0-9]([-a-z0-9]*[a-z0-9])?$")]
 KindName = Annotated[str, Field(max_length=63, pattern=r"^[A-Za-z][-A-Za-z0-9]*$")]
 TemplateName = Annotated[str, Field(min_length=1, max_length=1024)]
+_DataKey = Annotated[str, Field(max_length=253, pattern=r"^[-._a-zA-Z0-9]+$")]
 
 # In a template, `context.items` would resolve to the dict method instead of the list of objects.
 _METHODS = ("clear", "copy", "fromkeys", "get", "items", "keys", "pop", "popitem", "setdefault", "update", "values")
 
 
-class Reference(Ruled):
-    """Selects existing objects by name, by label, or all of a kind. The impersonated ServiceAccount must be able to read them."""
+class _Lookup(Ruled):
+    """The fields that select existing objects."""
 
     rules: ClassVar[tuple[Rule, ...]] = (
         Rule(
@@ -50,11 +52,44 @@ class Reference(Ruled):
         )
 
 
-class ContextReference(Reference):
+class Reference(_Lookup):
+    """Selects existing objects by name, by label, or all of a kind. The impersonated ServiceAccount must be able to read them."""
+
+    rules: ClassVar[tuple[Rule, ...]] = (
+        *_Lookup.rules,
+        Rule(
+            "!has(self.__as__) || has(self.name)",
+            "`as` renames a single copy: set name, or remove `as`",
+            lambda self: self.copy_name is None or self.name is not None,
+            ("as",),
+            "FieldValueForbidden",
+        ),
+        Rule(
+            "!has(self.keys) || (self.apiVersion == 'v1' && (self.kind == 'ConfigMap' || self.kind == 'Secret'))",
+            "only a ConfigMap or a Secret has keys: remove the field",
+            lambda self: self.keys is None or (self.api_version == "v1" and self.kind in ("ConfigMap", "Secret")),
+            ("keys",),
+            "FieldValueForbidden",
+        ),
+    )
+
+    copy_name: Annotated[TemplateName | None, Field(alias="as")] = None
+    """The name of the copy. It is a template that can use `tenant`, `namespace` and `parent`. Requires `name`, which is also
+    the default."""
+    keys: Annotated[tuple[_DataKey, ...], Field(min_length=1, max_length=64)] | None = None
+    """The keys of a ConfigMap or Secret to copy, such as `[ca.crt]`. Defaults to all. A Secret becomes `Opaque` if its type
+    requires a key that is not listed. With `optional: false`, a missing key blocks the copies."""
+
+    def query(self, index: str = "") -> Query:
+        """Convert to a Query."""
+        return replace(super().query(index), copy_name=self.copy_name or "", keys=tuple(sorted(set(self.keys or ()))))
+
+
+class ContextReference(_Lookup):
     """Existing objects that templates can read as the list `context.<index>`."""
 
     rules: ClassVar[tuple[Rule, ...]] = (
-        *Reference.rules,
+        *_Lookup.rules,
         Rule(
             f"!(self.index in [{', '.join(repr(word) for word in _METHODS)}])",
             f"must not be the name of a map method ({', '.join(_METHODS)}): choose another name",

@@ -16,7 +16,7 @@ from manager.reconcile.denials import Denials
 from manager.render.documents import Copy, Job, visible
 from manager.render.pool import Renderer
 from manager.render.requests import query_problem
-from policy.plan.hints import Finding, copy_finding, query_finding
+from policy.plan.hints import Finding, copy_finding, keys_finding, query_finding
 from policy.tenancy import Tenancy, TenantSource, Unit, check_reference
 
 
@@ -96,10 +96,13 @@ class Inputs:
         for at, query in enumerate(queries):
             found = await self._read(unit, group, query, self.parent.namespace, f"{place}[{at}]", copied=True)
             # An object is never copied onto itself.
-            others = [Copy(manifest=item, query=at) for item in found if item["metadata"].get("namespace") != unit.namespace]
+            renamed = query.copy_name not in ("", query.name)
+            others = [item for item in found if renamed or item["metadata"].get("namespace") != unit.namespace]
             if found:
                 self.found(unit, copy_finding(f"{place}[{at}]", unit.namespace, copies=bool(others)))
-            copies += others
+            if query.keys:
+                self.found(unit, keys_finding(f"{place}[{at}].keys", query, others))
+            copies += [Copy(item, at, query.copy_name) for item in others]
         return copies
 
     async def _resolved(self, group: Group, queries: Sequence[Query], variables: Manifest, place: str) -> list[Query]:
@@ -221,5 +224,5 @@ def _at(place: str) -> Iterator[None]:
 
 
 def _templated(query: Query) -> bool:
-    texts = (query.name, query.namespace, str(query.selector or ""))
+    texts = (query.name, query.namespace, query.copy_name, str(query.selector or ""))
     return any("{{" in text or "{%" in text for text in texts)

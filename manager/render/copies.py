@@ -13,7 +13,7 @@ from apis.meta import Manifest
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
 from manager.render.documents import Copy, Document, Job
-from policy.copies import copy_of, in_every_namespace, sticky_fields
+from policy.copies import copy_of, in_every_namespace, sticky_fields, with_keys
 
 _BLANK: tuple[Manifest, str] = ({"apiVersion": "v1", "kind": "Copy", "metadata": {}}, "namespacedItems")
 
@@ -25,7 +25,9 @@ def blank_copy(job: Job) -> list[tuple[Manifest, str]]:
 
 def copy_document(query: Query, copy: Copy) -> Document:
     """The document for one source, without the group's additional metadata."""
-    manifest = copy_of(copy.manifest, query.selector.keys if query.selector else frozenset())
+    manifest = copy_of(with_keys(copy.manifest, query.keys), query.selector.keys if query.selector else frozenset())
+    if copy.name:
+        manifest["metadata"]["name"] = copy.name
     return Document(manifest, f"namespacedItems[{copy.query}]", write_options=WriteOptions(ignore=sticky_fields(copy.manifest)))
 
 
@@ -33,7 +35,7 @@ class Copier:
     """Adds the copies to the documents of jobs. A source that several jobs share is converted once."""
 
     def __init__(self) -> None:
-        self._converted: dict[tuple[int, int, int], Document] = {}
+        self._converted: dict[tuple[int, int, int, str], Document] = {}
 
     def complete(self, job: Job, rendered: list[Document]) -> list[Document] | Problem:
         """The worker's documents, with the blank document replaced by the job's copies."""
@@ -47,7 +49,7 @@ class Copier:
         return documents + [_with_metadata(document, blank.manifest["metadata"]) for document in copies]
 
     def _document(self, job: Job, copy: Copy) -> Document:
-        key = id(job.group), copy.query, id(copy.manifest)
+        key = id(job.group), copy.query, id(copy.manifest), copy.name
         if key not in self._converted:
             self._converted[key] = _encodable(copy_document(job.group.copies[copy.query], copy))
         return self._converted[key]

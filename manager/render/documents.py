@@ -21,6 +21,7 @@ class Copy:
 
     manifest: Manifest
     query: int
+    name: str = ""  # the rendered `as`
 
 
 @dataclass(frozen=True, slots=True)

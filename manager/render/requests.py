@@ -102,9 +102,9 @@ def copies_of(job: Job) -> list[tuple[Manifest, str]]:
 def query_texts(query: Query, place: str) -> list[tuple[str, str]]:
     """(place, text) of all strings of a query that may be templates, in the order in which `with_texts` puts them back."""
     values = [value for requirement in _requirements(query) for value in requirement.values]
-    return [(f"{place}.name", query.name), (f"{place}.namespace", query.namespace)] + [
-        (f"{place}.selector", value) for value in values
-    ]
+    names = [(f"{place}.name", query.name), (f"{place}.namespace", query.namespace)]
+    renamed = [(f"{place}.as", query.copy_name)] if query.copy_name else []
+    return names + [(f"{place}.selector", value) for value in values] + renamed
 
 
 def query_problem(place: str, problem: Problem) -> Problem:
@@ -120,7 +120,8 @@ def with_texts(query: Query, texts: list[str]) -> Query:
         Requirement(requirement.key, requirement.operator, tuple(next(rest) for _ in requirement.values))
         for requirement in _requirements(query)
     )
-    return replace(query, name=name, namespace=namespace, selector=query.selector and Selector(requirements))
+    selector = query.selector and Selector(requirements)
+    return replace(query, name=name, namespace=namespace, selector=selector, copy_name=next(rest, ""))
 
 
 def _requirements(query: Query) -> tuple[Requirement, ...]:

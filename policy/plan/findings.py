@@ -49,7 +49,9 @@ class Findings:
         self._digest = self._declared = ""
         self.fleet = Fleet.empty(spec)
         copies = (query for one in intent.groups if one.policy.rollout is Pace.IMMEDIATE for query in one.copies)
-        self.immediate_copies = {(query.kind, query.name) for query in copies}  # the record may be older than the policy
+        self.immediate_copies = {
+            (query.kind, query.copy_name or query.name) for query in copies
+        }  # the record may be older than the policy
 
     def note(self, planned: Planned) -> None:
         """Note what a plan would change."""

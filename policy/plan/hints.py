@@ -6,7 +6,10 @@ from itertools import chain
 from typing import NamedTuple
 
 from apis.intent import Family, Group, Intent, Query, ScopeKind
-from apis.meta import TENANT_LABEL
+from apis.meta import TENANT_LABEL, Manifest, Ref
+from apis.problems import Blocked
+from apis.reasons import Reason
+from policy.copies import missing_keys
 from policy.kube.conditions import cut
 from policy.record_index import RecordIndex
 from policy.tenancy import (
@@ -199,6 +202,17 @@ def copy_finding(place: str, namespace: str, *, copies: bool) -> Finding:
     """The finding of existing sources that are to be copied into this namespace."""
     gap = f"the source is in namespace {namespace} and is never copied onto itself: select other namespaces too"
     return Finding(place, "" if copies else gap)
+
+
+def keys_finding(place: str, query: Query, sources: Iterable[Manifest]) -> Finding:
+    """The finding of the `keys` of these sources. Raises Blocked if a key of a required source is missing."""
+    for source in sources:
+        if missing := missing_keys(source, query.keys):
+            gap = f"{Ref.of(source).key} has no key {_listed(missing)}: add it to the source, or remove it from keys"
+            if not query.optional:
+                raise Blocked(Reason.SOURCE_MISSING, f"{place}: {gap}")
+            return Finding(place, gap, always=True)
+    return Finding(place)
 
 
 def template_finding(place: str, *, rendered: bool) -> Finding:

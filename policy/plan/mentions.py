@@ -31,7 +31,7 @@ class Mentions:
         for one in (*group.targets, *group.rendered):
             self._add(text_at(one, "kind"), text_at(one, "metadata", "name"), text_at(one, "metadata", "namespace"))
         for query in group.copies:
-            self._add(query.kind, query.name, "")
+            self._add(query.kind, query.copy_name or query.name, "")
 
     def _add(self, kind: str, name: str, namespace: str) -> None:
         self._open |= kind.endswith("List")

@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from apis.meta import Manifest
-from policy.copies import copy_of, sticky_fields
+from policy.copies import copy_of, sticky_fields, with_keys
 
 
 def source(kind: str, metadata: Manifest | None = None, **fields: Any) -> Manifest:
@@ -169,3 +169,21 @@ def test_fields_that_belong_to_the_source_are_removed(original: Manifest, copy: 
 def test_fields_that_a_user_chose_are_kept(original: Manifest) -> None:
     """The rules look at the API group and at the content."""
     assert copy_of(original) == original
+
+
+@pytest.mark.parametrize(
+    ("type_", "keys", "copied"),
+    [
+        ("kubernetes.io/tls", ["ca.crt"], "Opaque"),
+        ("kubernetes.io/tls", ["ca.crt", "tls.crt"], "Opaque"),
+        ("kubernetes.io/tls", ["tls.crt", "tls.key"], "kubernetes.io/tls"),
+        ("kubernetes.io/basic-auth", ["password"], "kubernetes.io/basic-auth"),
+        ("kubernetes.io/dockerconfigjson", ["ca.crt"], "Opaque"),
+        ("kubernetes.io/service-account-token", ["ca.crt"], "Opaque"),
+        ("example.org/own", ["ca.crt"], "example.org/own"),
+    ],
+)
+def test_a_secret_with_fewer_keys_keeps_its_type_if_that_is_valid(type_, keys, copied):
+    data = dict.fromkeys(("ca.crt", "tls.crt", "tls.key", "password", "token"), "eA==")
+    copy = copy_of(with_keys(source("Secret", type=type_, data=data), keys))
+    assert (copy["type"], list(copy["data"])) == (copied, keys)

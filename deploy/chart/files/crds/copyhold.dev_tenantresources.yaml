@@ -540,11 +540,37 @@ spec:
                               targets rendered from it.
                             type: boolean
                             default: true
+                          as:
+                            description: The name of the copy. It is a template that can use `tenant`, `namespace` and `parent`.
+                              Requires `name`, which is also the default.
+                            type: string
+                            maxLength: 1024
+                            minLength: 1
+                          keys:
+                            description: 'The keys of a ConfigMap or Secret to copy, such as `[ca.crt]`. Defaults to all.
+                              A Secret becomes `Opaque` if its type requires a key that is not listed. With `optional: false`,
+                              a missing key blocks the copies.'
+                            type: array
+                            items:
+                              type: string
+                              pattern: ^[-._a-zA-Z0-9]+$
+                              maxLength: 253
+                            maxItems: 64
+                            minItems: 1
                         x-kubernetes-validations:
                         - fieldPath: .selector
                           message: 'name and selector cannot both be set: remove one of them'
                           reason: FieldValueForbidden
                           rule: '!has(self.name) || !has(self.selector)'
+                        - fieldPath: .as
+                          message: '`as` renames a single copy: set name, or remove `as`'
+                          reason: FieldValueForbidden
+                          rule: '!has(self.__as__) || has(self.name)'
+                        - fieldPath: .keys
+                          message: 'only a ConfigMap or a Secret has keys: remove the field'
+                          reason: FieldValueForbidden
+                          rule: '!has(self.keys) || (self.apiVersion == ''v1'' && (self.kind == ''ConfigMap'' || self.kind
+                            == ''Secret''))'
                       maxItems: 64
                       minItems: 1
                     additionalMetadata:
