@@ -14,6 +14,7 @@ kind and name. Metadata that another controller copies (from a Service to its En
 | deletion of a terminating object (the kubelet's final deletion of a Pod) | yes |
 | update of a subresource that keeps Copyhold's labels and annotations | yes |
 | update that keeps the applied fields, if every parent has `protection: Fields` or has adopted this Namespace | yes |
+| update of only a placeholder that no parent has applied, such as `caBundle` | yes |
 | deletion of a Namespace that every parent has adopted | yes |
 | any other request for a protected object | no |
 
@@ -39,6 +40,7 @@ from apis.meta import (
     PROTECTED,
     TARGET_PREFIX,
 )
+from manager.admission.placeholders import BLANK_KEYS, only_placeholders
 from manager.admission.policies import IS_MANAGER, MAY_WRITE_RECORDS, NOT_SYSTEM, AdmissionPolicy, ResourceRule, Validation
 
 NAME = "copyhold-protection"
@@ -111,7 +113,8 @@ def _keeps(old: str, new: str, path: str, depth: int = 0) -> str:
 
 _UID = "e.manager.substring(e.manager.lastIndexOf('/') + 1)"
 _ENTRY_KEPT = (
-    f"[variables.oldMarks[?('{LISTS_PREFIX}' + {_UID})].orValue('')].all(lists, {_our_entries('object')}.exists(n, n == e || "
+    f"[variables.oldMarks[?('{LISTS_PREFIX}' + {_UID})].orValue('') + variables.blankKeys]"
+    f".all(lists, {_our_entries('object')}.exists(n, n == e || "
     "(lists != '' && n.manager == e.manager && n.operation == e.operation && n.apiVersion == e.apiVersion"
     f" && {_keeps('e.fieldsV1', 'n.fieldsV1', repr(''))})))"
 )
@@ -119,6 +122,7 @@ _ADOPTED_NAMESPACE = (
     "(request.kind.group == '' && request.kind.kind == 'Namespace'"
     f" && oldObject.metadata.labels[?('{PARENT_PREFIX}' + uid)] == optional.of('adopted'))"
 )
+_CREATED = f"variables.parents.all(uid, oldObject.metadata.labels[?('{PARENT_PREFIX}' + uid)] == optional.of('created'))"
 _BODY = "['metadata', 'status']"
 
 _VARIABLES = {
@@ -150,6 +154,8 @@ _VARIABLES = {
         f"variables.parents.all(uid, {_ADOPTED_NAMESPACE}"
         f" || variables.oldMarks[?('{ORIGIN_PREFIX}' + uid)].orValue('').matches(' {Protection.FIELDS} [^ ]+$'))"
     ),
+    "blankKeys": BLANK_KEYS,
+    "fills": (f"({only_placeholders(_our_entries('oldObject'), _CREATED)}) && {_same('labels')} && {_same('annotations')}"),
     # An apply under the name of a parent's field manager changes values, but not the entry.
     "fieldsKept": (
         f"{_same_marks('labels', _MARK_KEY)} && {_same_marks('annotations', _MARK_KEY)}"
@@ -230,7 +236,8 @@ _WRITING = Validation(
     expression=(
         "variables.ending || !variables.wasHeld || variables.named || variables.subresource != ''"
         " || (object == null ? variables.deletable"
-        " : variables.untouched || (variables.fieldsOnly && variables.fieldsKept) || variables.restoresEntries)"
+        " : variables.untouched || ((variables.fieldsOnly || variables.fills) && variables.fieldsKept)"
+        " || variables.restoresEntries)"
     ),
     message="the object is protected: make the change in its parent, which `copyhold explain` shows",
     explain="variables.what + ' is protected by ' + variables.holder + ': ' + variables.remedy",

@@ -13,6 +13,15 @@ from apis.meta import Manifest, Ref, text_at
 EVERY = "*"
 """In a path: each entry of a list."""
 
+CA_BUNDLES = {
+    ("admissionregistration.k8s.io", "MutatingWebhookConfiguration"): "webhooks/*/clientConfig/caBundle",
+    ("admissionregistration.k8s.io", "ValidatingWebhookConfiguration"): "webhooks/*/clientConfig/caBundle",
+    ("apiregistration.k8s.io", "APIService"): "spec/caBundle",
+    ("apiextensions.k8s.io", "CustomResourceDefinition"): "spec/conversion/webhook/clientConfig/caBundle",
+}
+TLS_KEYS = ("ca.crt", "tls.crt", "tls.key")
+INJECT_CA, INJECTED_KEY = "service.beta.openshift.io/inject-cabundle", "service-ca.crt"
+
 _EMPTY: tuple[Any, ...] = ("", [], 0)
 _NO_CERTIFICATE = ("", "Cg==")  # the base64 of a line break, which older scaffolding tools write
 
@@ -29,26 +38,19 @@ def _is_token(secret: Manifest) -> bool:
 
 
 def _is_injected(config_map: Manifest) -> bool:
-    return text_at(config_map, "metadata", "annotations", "service.beta.openshift.io/inject-cabundle") == "true"
+    return text_at(config_map, "metadata", "annotations", INJECT_CA) == "true"
 
-
-_WEBHOOKS = (_Placeholder("webhooks/*/clientConfig/caBundle", _NO_CERTIFICATE),)
 
 _PLACEHOLDERS: dict[tuple[str, str], tuple[_Placeholder, ...]] = {
     ("rbac.authorization.k8s.io", "ClusterRole"): (_Placeholder("rules", when=lambda role: bool(role.get("aggregationRule"))),),
-    ("admissionregistration.k8s.io", "MutatingWebhookConfiguration"): _WEBHOOKS,
-    ("admissionregistration.k8s.io", "ValidatingWebhookConfiguration"): _WEBHOOKS,
-    ("apiregistration.k8s.io", "APIService"): (_Placeholder("spec/caBundle", _NO_CERTIFICATE),),
-    ("apiextensions.k8s.io", "CustomResourceDefinition"): (
-        _Placeholder("spec/conversion/webhook/clientConfig/caBundle", _NO_CERTIFICATE),
-    ),
+    **{kind: (_Placeholder(path, _NO_CERTIFICATE),) for kind, path in CA_BUNDLES.items()},
     ("", "Service"): tuple(
         _Placeholder(f"spec/{field}") for field in ("clusterIP", "clusterIPs", "healthCheckNodePort", "ports/*/nodePort")
     ),
     ("", "PersistentVolumeClaim"): (_Placeholder("spec/volumeName"),),
     ("", "Pod"): (_Placeholder("spec/nodeName"),),
     ("", "Secret"): tuple(_Placeholder(f"data/{key}", when=_is_token) for key in ("token", "ca.crt", "namespace")),
-    ("", "ConfigMap"): (_Placeholder("data/service-ca.crt", when=_is_injected),),
+    ("", "ConfigMap"): (_Placeholder(f"data/{INJECTED_KEY}", when=_is_injected),),
 }
 
 
@@ -65,7 +67,7 @@ def required_placeholders(ref: Ref, manifest: Manifest) -> tuple[str, ...]:
     if (ref.group, ref.kind, manifest.get("type")) != ("", "Secret", "kubernetes.io/tls"):
         return ()
     data = manifest.get("data") or {}
-    return tuple(f'data["{key}"]' for key in ("ca.crt", "tls.crt", "tls.key") if data.get(key) == "")
+    return tuple(f'data["{key}"]' for key in TLS_KEYS if data.get(key) == "")
 
 
 def _without(value: Any, path: list[str], empty: tuple[Any, ...]) -> Any:

@@ -19,9 +19,7 @@ POLICIES = f"validatingadmissionpolicies.{GROUP}"
 BINDINGS = f"validatingadmissionpolicybindings.{GROUP}"
 
 EXEMPT = frozenset(
-    (GROUP, f"{sort}{kind}")
-    for sort in ("Validating", "Mutating")
-    for kind in ("WebhookConfiguration", "AdmissionPolicy", "AdmissionPolicyBinding")
+    (GROUP, f"{sort}{kind}") for sort in ("Validating", "Mutating") for kind in ("AdmissionPolicy", "AdmissionPolicyBinding")
 )
 """Kinds that no policy sees, or nobody could repair one."""
 _REVIEWS = {

@@ -9,9 +9,9 @@ from manager.embedded.auth.objects import Objects
 from manager.embedded.auth.rbac import RbacAuthorizer
 from manager.embedded.meta.causes import quote
 from manager.embedded.meta.status import ObjectName, bad_request, forbidden, not_found
+from manager.embedded.policies import policies
 from manager.embedded.policies.expression import NoResult
 from manager.embedded.policies.matching import Labels, labels
-from manager.embedded.policies.policies import EXEMPT
 from manager.embedded.policies.request import AdmissionRequest
 from manager.embedded.policies.variables import questions, values
 from manager.embedded.storage.store import StoreKey
@@ -20,6 +20,8 @@ from manager.embedded.webhooks.review import CallResult, WebhookCall, call, chan
 
 CONFIGURATIONS = "validatingwebhookconfigurations.admissionregistration.k8s.io"
 MUTATING = "mutatingwebhookconfigurations.admissionregistration.k8s.io"
+EXEMPT = policies.EXEMPT | {(policies.GROUP, f"{sort}WebhookConfiguration") for sort in ("Validating", "Mutating")}
+"""Kinds that no webhook sees. Policies do see webhook configurations."""
 
 OUTCOMES: ContextVar[Mapping[str, CallResult] | None] = ContextVar("outcomes", default=None)
 """The answers at hand, by the digest of the call. None: nobody can ask, as when a controller writes; no webhook is asked then."""
