@@ -18,10 +18,11 @@ class Family(StrEnum):
 
 
 class Creation(StrEnum):
-    """Whether a target may exist already. `Owner` requires that it is absent or managed, and `Merge` adopts it."""
+    """What happens to an unmanaged object with a target's name. `Merge` adopts it, and `TakeOver` treats it as created."""
 
     OWNER = "Owner"
     MERGE = "Merge"
+    TAKE_OVER = "TakeOver"
 
 
 class Deletion(StrEnum):

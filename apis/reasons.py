@@ -34,6 +34,8 @@ class Reason(StrEnum):
     HANDOVER_PENDING = "HandoverPending"  # the deletion waits, because another parent renders the target
     ORPHAN_UNMATCHED = "OrphanUnmatched"  # the removal waits, because the target's group may have changed to Orphan
     RECREATE_BLOCKED = "RecreateBlocked"  # `policy.recreate` could lose data, and needs a confirmation
+    TAKE_OVER = "TakeOver"  # the parent takes the object from another tool (`creation: TakeOver`)
+    CLEANED_UP = "CleanedUp"  # Kubernetes has deleted the finished Job, and its manifest is unchanged
 
     # Failures, ordered by who must act.
     INVALID = "Invalid"

@@ -53,8 +53,8 @@ _locks: "WeakValueDictionary[object, asyncio.Lock]" = WeakValueDictionary()
 class Policy:
     """How the targets of a group are applied and pruned, as in `spec.resources[].policy`. Raises InvalidInput."""
 
-    creation: Literal["Owner", "Merge"] = "Owner"
-    """If the object exists already, `Owner` reports a conflict, and `Merge` adopts it."""
+    creation: Literal["Owner", "Merge", "TakeOver"] = "Owner"
+    """If the object exists already, `Owner` reports a conflict, `Merge` adopts it, and `TakeOver` treats it as created."""
     protect: bool = True
     """Denies other users' updates and deletions. This needs Copyhold's admission policy: see `Result.warnings`."""
     protection: Literal["Object", "Fields"] = "Object"

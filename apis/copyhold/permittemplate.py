@@ -11,7 +11,7 @@ from apis.copyhold.group import ResourceGroup
 from apis.copyhold.query import Context
 from apis.copyhold.status import Status
 from apis.copyhold.subject import SubjectKind
-from apis.intent import Engine, Pace
+from apis.intent import Creation, Engine, Pace
 from apis.kind import AGE, MESSAGE, Column, condition_column
 from apis.rule import Rule, Ruled
 
@@ -121,6 +121,13 @@ class PermitTemplateSpec(Ruled):
             "self.resources.all(one, !has(one.policy.rollout) || one.policy.rollout == 'Waves')",
             "a permit template cannot use policy.rollout: Immediate, because a permit has no waves: remove it",
             lambda self: all(group.policy.rollout is Pace.WAVES for group in self.resources),
+            ("resources",),
+            "FieldValueForbidden",
+        ),
+        Rule(
+            "self.resources.all(one, !has(one.policy.creation) || one.policy.creation != 'TakeOver')",
+            "a permit template cannot use creation: TakeOver, because the end of a permit would delete the object: use Merge",
+            lambda self: all(group.policy.creation is not Creation.TAKE_OVER for group in self.resources),
             ("resources",),
             "FieldValueForbidden",
         ),

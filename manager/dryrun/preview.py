@@ -29,8 +29,9 @@ from policy.plan.write_options import PreparedApply, as_sole_owner, lacks_owner,
 from policy.ssa.agreement import disputed
 from policy.ssa.fields import step
 from policy.ssa.merge_lists import Lists
-from policy.ssa.payload import SERVER_SET, is_mark
+from policy.ssa.payload import SERVER_SET, Desired, is_mark
 from policy.ssa.simulate import falling, held_by_others, simulate_apply
+from policy.ssa.take_over import remnants
 
 if TYPE_CHECKING:  # it loads a part of the embedded cluster, which the Python library does not need
     from manager.dryrun.folder import Folder
@@ -123,8 +124,8 @@ class DryRun:
             return Preview()  # its namespace or kind will be made first: by this plan, or by the files
         if before is None:
             return Preview()
-        taken = _taken(writing, before, owner) if desired.policy.force else {}
-        return _compared(before, without(applied.object, desired.nulls), taken)
+        taken = _taken(writing, before, owner) if decision.forces else {}
+        return _compared(before, without(applied.object, _removed(decision, desired, before)), taken)
 
     async def _despite(self, problem: Rejected, decision: Decision, owner: Owner, before: Manifest) -> Preview:
         """The preview of a rejected apply for which the controller would clear the way. Raises if it would not."""
@@ -150,6 +151,11 @@ def _writing(decision: Decision, owner: Owner, before: Manifest | None, stored: 
     return replace(writing, body=writing.body | {"metadata": metadata})
 
 
+def _removed(decision: Decision, desired: Desired, live: Manifest) -> tuple[tuple[str, ...], ...]:
+    """The paths that a patch before or after the apply removes."""
+    return (*desired.nulls, *(remnants(live, desired.manifest) if decision.ends_claims else ()))
+
+
 def _taken(writing: PreparedApply, live: Manifest, owner: Owner) -> dict[str, str]:
     """The fields of other field managers that the apply changes, apart from merged lists."""
     return {path: name for path, name in held_by_others(writing.body, live, owner.manager).items() if path not in writing.merged}
@@ -170,9 +176,9 @@ def _simulated(decision: Decision, owner: Owner, live: Manifest) -> Preview:
     except Blocked as problem:
         return Preview(problem=problem)
     taken = disputed(desired, _taken(writing, live, owner))
-    if taken and not desired.policy.force:
+    if taken and not decision.forces:
         return Preview(taken=taken)
-    return _compared(live, without(simulate_apply(live, writing.body, owner.manager), desired.nulls), taken)
+    return _compared(live, without(simulate_apply(live, writing.body, owner.manager), _removed(decision, desired, live)), taken)
 
 
 # From files.

@@ -44,7 +44,7 @@ class Validating:
         """An object that may be merged into an existing one can be incomplete, so only its field names and types are checked."""
         desired = decision.item.desired
         if desired is not None and decision.verb in (*APPLIES, Verb.CONFLICT):
-            complete = decision.item.live is None and (desired.policy.creation == Creation.OWNER or desired.write_options.take)
+            complete = decision.item.live is None and (desired.policy.creation != Creation.MERGE or desired.write_options.take)
             secret = desired.write_options.secret or (desired.ref.group, desired.ref.kind) == ("", "Secret")
             if errors := self.errors(desired.manifest, complete=complete, secret=secret):
                 more = f"; and {len(errors) - SHOWN} more" if len(errors) > SHOWN else ""

@@ -18,8 +18,10 @@ from manager.dryrun.preview import Preview
 from manager.reconcile.plan_context import UnitProblem
 from policy.plan.decide import Decision, Verb
 
-QUIET = KEPT | frozenset(
-    {Reason.ABSENT, Reason.CONDITION_NOT_MET, Reason.DELETING, Reason.REPLACED, Reason.TERMINATING, Reason.UNCHANGED}
+QUIET = (
+    KEPT
+    | {Reason.ABSENT, Reason.CLEANED_UP, Reason.CONDITION_NOT_MET, Reason.DELETING, Reason.REPLACED}
+    | {Reason.TERMINATING, Reason.UNCHANGED}
 )
 """Reasons to skip that are no failure."""
 
@@ -43,8 +45,7 @@ class PlannedTarget:
     @property
     def force(self) -> bool:
         """True when fields that others hold would be taken."""
-        desired = self.decision.item.desired
-        return desired is not None and desired.policy.force
+        return self.decision.forces
 
     @property
     def verb(self) -> Verb:

@@ -22,7 +22,7 @@ _ACCOUNT = re.compile(r"([a-z0-9][-a-z0-9]{0,62})/([a-z0-9][-.a-z0-9]{0,252})")
 _SURROGATE = re.compile("[\ud800-\udfff]")
 _MODELS = "for a model of the kubernetes client, use ApiClient().sanitize_for_serialization()"
 _POLICY_VALUES = {
-    "creation": '"Owner" or "Merge"',
+    "creation": '"Owner", "Merge" or "TakeOver"',
     "protection": '"Object" or "Fields"',
     "deletion": '"Remove" or "Orphan"',
     "condition": "None, or a CEL expression of up to 4096 characters",

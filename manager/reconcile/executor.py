@@ -19,6 +19,7 @@ from manager.reconcile.live import read_metadata
 from manager.reconcile.ssa import (
     actor_for,
     check_unchanged,
+    end_claims,
     let_loose,
     patch,
     proof_for,
@@ -238,7 +239,12 @@ async def _write(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
 
 
 async def _inherited(options: ExecuteOptions, owner: Owner, decision: Decision, applied: Manifest) -> Live:
-    """Remove the metadata of a Capsule predecessor. It follows the apply, so that one of the two protections is always there."""
+    """Remove the metadata of the old tool, or of a Capsule predecessor.
+
+    That follows the apply, so that a refused object stays with its old tool, and one of two protections is always there.
+    """
+    if decision.ends_claims and (patched := await end_claims(options.cluster, owner, decision, applied)) and patched.item.live:
+        return patched.item.live
     predecessor, key = owner.predecessor, decision.key
     if predecessor is None or not predecessor.has_applied(key, decision.item.live):
         return observe(applied)
@@ -315,6 +321,8 @@ async def _remove(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
     )
     if not gone and owner.finalizer:
         gone = await let_loose(options.cluster, owner, decision)
+    if decision.reason == Reason.CLEANED_UP:
+        return Outcome(decision, settle(decision, owner), wrote=True)
     if gone:
         return Outcome(decision, None, wrote=True)
     waiting = after_delete(decision.item, owner)

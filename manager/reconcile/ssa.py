@@ -30,6 +30,7 @@ from policy.ssa.merge_lists import Lists, lists_in
 from policy.ssa.origin import unguarded
 from policy.ssa.ownership import Live, field_manager, observe, pointer, without_finalizer
 from policy.ssa.payload import identity_only, payload
+from policy.ssa.take_over import ending_claims
 
 OBSTACLES = 2
 """How many failed attempts one write can overcome: a conflict after a wipe, and then a rejection."""
@@ -56,6 +57,10 @@ def resource_for(decision: Decision) -> Resource:
 async def write(cluster: Cluster, owner: Owner, decision: Decision) -> tuple[Decision, Applied]:
     """Execute a Create, Adopt or Apply. Returns the decision as it was executed. Raises the problems of the requests."""
     decision = await reclaim(cluster, owner, decision) or decision
+    if decision.ends_claims and decision.reason == Reason.CHANGED:  # the old tool may have applied the same values again
+        found = _unreplaced(decision, await read_metadata(cluster, resource_for(decision), decision.key, actor_for(owner)))
+        check_unchanged(decision, found)
+        decision = await end_claims(cluster, owner, decision, found) or decision
     for _ in range(OBSTACLES):
         try:
             return await _attempt(cluster, owner, decision)
@@ -75,6 +80,13 @@ async def write(cluster: Cluster, owner: Owner, decision: Decision) -> tuple[Dec
 async def _attempt(cluster: Cluster, owner: Owner, decision: Decision) -> tuple[Decision, Applied]:
     writing = await prepare(cluster, owner, decision)
     return writing.decision, await send(cluster, owner, writing)
+
+
+async def end_claims(cluster: Cluster, owner: Owner, decision: Decision, found: Manifest) -> Decision | None:
+    """End the claims of other tools on the fields that the parent owns. Returns the decision for the patched object, if any."""
+    desired = decision.item.desired
+    assert desired is not None  # noqa: S101 - only desired targets are taken over
+    return await patch(cluster, owner, decision, ending_claims(found, owner.manager, desired.manifest))
 
 
 async def reclaim(cluster: Cluster, owner: Owner, decision: Decision) -> Decision | None:
@@ -250,7 +262,7 @@ async def _apply(
         desired.ref.name,
         orjson.dumps(body),
         manager=field_manager(owner.manager),
-        force=force or desired.policy.force,
+        force=force or decision.forces,
         actor=actor_for(owner),
         dry_run=dry_run,
         metadata=not dry_run,

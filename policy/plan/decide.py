@@ -10,6 +10,7 @@
 | yes | no | - | Create Missing; Skip Terminating for the Namespace that it was rendered for |
 | yes | yes | applied by the Capsule replication that it succeeds | Adopt Foreign; only marks if the condition is false |
 | yes | yes | restored | Apply Restored |
+| yes, TakeOver | yes | no, or adopted | Adopt or Apply TakeOver, as created; Conflict Foreign if another parent manages it |
 | yes | yes | no | Adopt Foreign under Merge (Conflict FieldTaken); Conflict Foreign under Owner; as ours if kin created it |
 | yes | yes | yes | Apply Drifted or Changed; Conflict FieldTaken; Skip Unchanged, Terminating |
 | yes | yes | by the shared manager, for another living parent | Conflict TakenOver |
@@ -23,7 +24,8 @@
 | no | no | - | Skip Absent |
 | not known | any | any | Skip Unresolved |
 
-An object that a kin parent offers is adopted like a restored one if the condition is false. `removal.py` may delay any pruning.
+An object that a kin parent offers is adopted like a restored one if the condition is false. `removal.py` may delay any pruning,
+and `cleaned_up.py` skips the Create of a Job that has run.
 
 A target's `apis.intent.WriteOptions` change some rows. With `take`, Adopt counts as created. Without `repair`, drift alone is
 Skip Unchanged. With `owner`, an object is Conflict ControllerTaken once an attempt shows that another controller owns it.
@@ -67,6 +69,12 @@ PRUNES = frozenset({Verb.REMOVE, Verb.RELEASE, Verb.ORPHAN})
 
 FOREIGN = "the object exists and was not created by this parent: delete it, or set policy.creation: Merge to adopt it"
 REPLICATED = "a Capsule replication has applied the object: take it over with `copyhold import capsule --hand-over`, or delete it"
+
+NOT_TAKEN = (
+    "another parent manages the object, and creation: TakeOver never takes from a parent: `copyhold explain` shows that parent; "
+    "remove the target there with deletion: Orphan, or set policy.creation: Merge to share the object"
+)
+_TAKING = "the object keeps its UID, and counts as created from now on"
 
 TAKEN_OVER = "another instance manages the object: use another name, or delete that instance"
 """The message for an object that another parent manages through a field manager that both parents share."""
@@ -172,6 +180,16 @@ class Decision:
         return self.verb == Verb.APPLY and self.item.kin
 
     @property
+    def forces(self) -> bool:
+        """Whether the apply overwrites the fields of other field managers."""
+        return self.item.desired is not None and (self.item.desired.policy.force or self.reason == Reason.TAKE_OVER)
+
+    @property
+    def ends_claims(self) -> bool:
+        """Whether the apply also ends the claims of other tools (`policy/ssa/take_over.py`)."""
+        return self.source.policy.creation is Creation.TAKE_OVER and self.item.live is not None and not self.remark
+
+    @property
     def keeps_content(self) -> bool:
         """Whether an instance takes over a restored target without applying its manifest."""
         return self.remark and self.reason == Reason.RESTORED
@@ -216,8 +234,10 @@ def _keep(item: Item, desired: Desired, owner: Owner) -> Decision:
         return Decision(item, Verb.SKIP if done else Verb.ADOPT, Reason.RESTORED, created=item.restored.created, remark=not done)
     ours = _ours(item, owner)
     if not ours and not item.kin:
-        return _claim(item, desired, live)
+        return _claim(item, desired, live, owner)
     created = _created(item, owner) if ours else True
+    if not created and desired.policy.creation is Creation.TAKE_OVER:
+        return _take_over(item, live, Verb.APPLY, owner)
     mine = live.held_by(owner.manager)
     if _restored(item, owner) is not None:
         changed = Decision(item, Verb.APPLY, Reason.RESTORED, created=created)
@@ -237,7 +257,7 @@ def _keep(item: Item, desired: Desired, owner: Owner) -> Decision:
 def _inherit(item: Item, desired: Desired, live: Live, predecessor: Predecessor) -> Decision:
     """Take over a target of a Capsule replication. Without its status, `Owner` shows that it could not have adopted any."""
     listed = predecessor.targets
-    created = desired.policy.creation == Creation.OWNER if listed is None else listed.get(item.key, False)
+    created = desired.policy.creation != Creation.MERGE if listed is None else listed.get(item.key, False)
     if not item.condition:
         return Decision(item, Verb.ADOPT, Reason.CONDITION_NOT_MET, _SKIPPED, created=created, remark=True)
     return _refused(item, desired, live, created=created) or Decision(item, Verb.ADOPT, Reason.FOREIGN, created=created)
@@ -287,12 +307,23 @@ def spares_keys(mine: Holding, desired: Desired) -> bool:
     return desired.write_options.spared is not None and _retains_keys(mine, desired)
 
 
-def _claim(item: Item, desired: Desired, live: Live) -> Decision:
+def _claim(item: Item, desired: Desired, live: Live, owner: Owner) -> Decision:
     """Decide about an existing object that this parent does not manage."""
     if desired.policy.creation == Creation.MERGE:
         created = desired.write_options.take
         return _refused(item, desired, live, created=created) or Decision(item, Verb.ADOPT, Reason.FOREIGN, created=created)
+    if desired.policy.creation is Creation.TAKE_OVER and not live.replications:
+        return _take_over(item, live, Verb.ADOPT, owner)
     return Decision(item, Verb.CONFLICT, Reason.FOREIGN, REPLICATED if live.replications else FOREIGN)
+
+
+def _take_over(item: Item, live: Live, verb: Verb, owner: Owner) -> Decision:
+    """After a restore, only its origin shows that an object has another parent."""
+    if item.held or any(
+        one.is_about(item.key) and one.parent != owner.parent and one.title != owner.title for one in live.origins
+    ):
+        return Decision(item, Verb.CONFLICT, Reason.FOREIGN, NOT_TAKEN)
+    return Decision(item, verb, Reason.TAKE_OVER, _TAKING, created=True)
 
 
 def _let_go(item: Item, owner: Owner) -> Decision:
@@ -405,7 +436,7 @@ def conflict_basis(desired: Desired, live: Live) -> str:
 def to_apply(decision: Decision, owner: Owner, *, pinned: bool) -> Manifest:
     """Build the payload of a Create, Adopt or Apply. It is bound to the observed object's UID, or else create-only.
 
-    `pinned` also binds it to the observed resourceVersion if the target has a condition or is adopted with `take`. Of two parents
+    `pinned` also binds it to the observed resourceVersion if the target has a condition or is taken over. Of two parents
     that share a field manager, the second then sees that the first has adopted the object. It does the same if the parent's
     managedFields entry was just rebuilt, because a restore may overwrite that entry before the apply arrives. The version
     also limits a forced apply to the conflicts with Capsule during a hand-over, or with parents that agree.
@@ -414,7 +445,7 @@ def to_apply(decision: Decision, owner: Owner, *, pinned: bool) -> Manifest:
     assert desired is not None  # noqa: S101 - the table applies only what is desired
     if live is None:
         return payload(desired, owner.parent, owner.account, created=decision.created, version="1", title=owner.title)
-    takes = desired.write_options.take and decision.verb == Verb.ADOPT
+    takes = (desired.write_options.take and decision.verb == Verb.ADOPT) or decision.reason == Reason.TAKE_OVER
     binding = desired.policy.condition or decision.former or takes or owner.predecessor or desired.peers
     version = live.version if pinned and binding else ""
     return payload(

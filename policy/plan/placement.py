@@ -5,7 +5,7 @@ from collections.abc import Collection
 from dataclasses import dataclass, replace
 from sys import intern
 
-from apis.intent import Deletion, Policy, ScopeKind, WriteOptions
+from apis.intent import Creation, Deletion, Policy, ScopeKind, WriteOptions
 from apis.meta import Manifest, Ref
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
@@ -111,6 +111,10 @@ def place(
     if missing:
         raise Invalid(Reason.INVALID, f"{what}: the kind does not support {', '.join(missing)}, so it cannot be managed")
     namespace = _namespace(ref, served, where, what)
+    own_unit = (ref.group, ref.kind, ref.name) == ("", "Namespace", where.unit.namespace)
+    if own_unit and where.policy.creation is Creation.TAKE_OVER:
+        why = "creation: TakeOver would delete the namespace when it is no longer selected"
+        raise Invalid(Reason.INVALID, f"{what}: {why}: move this target to a group with creation: Merge")
     _check_plain(manifest, what)
     _check_merged(manifest, where.policy, what)
     clean = without_placeholders(ref, normalise(manifest, () if where.write_options.retain else nullable))
@@ -133,7 +137,7 @@ def place(
         until=where.until,
         write_options=where.write_options,
         nulls=gone,
-        own_unit=(ref.group, ref.kind, ref.name) == ("", "Namespace", where.unit.namespace),
+        own_unit=own_unit,
         states_orphan=where.library and where.policy.deletion == Deletion.ORPHAN,
     )
 

@@ -49,7 +49,7 @@ def is_change(decision: Decision) -> bool:
         return False
     if decision.reason == Reason.CONDITION_NOT_MET:
         return decision.remark
-    return record is None or record.payload != desired.digest or decision.reason == Reason.CHANGED
+    return record is None or record.payload != desired.digest or decision.reason in (Reason.CHANGED, Reason.TAKE_OVER)
 
 
 def is_withdrawn_in_waves(record: Record | None) -> bool:
@@ -112,7 +112,7 @@ def pending_record(decision: Decision, owner: Owner, *, restored: bool) -> Recor
     if record is None or desired is None:
         return record
     mine = live.held_by(owner.manager) if live is not None else None
-    missing = bool(record.uid) and decision.verb == Verb.CREATE
+    missing = bool(record.uid) and (decision.verb, decision.reason) == (Verb.CREATE, Reason.MISSING)
     drifted = missing or (bool(record.uid) and live is not None and (mine is None or mine.fields != record.fields))
     message = f"another client {'deleted' if missing else 'changed'} it, and the repair" if drifted else "the change"
     return replace(

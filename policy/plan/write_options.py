@@ -48,7 +48,12 @@ def looks(decision: Decision) -> bool:
     if lists_in(desired.manifest, desired.policy.merge_lists) or has_merged(decision):
         return True
     write_options = desired.write_options
-    return write_options.retain or write_options.owner is not None or (bool(write_options.ignore) and decision.verb == Verb.APPLY)
+    return write_options.retain or write_options.owner is not None or bool(_ignored(decision, desired))
+
+
+def _ignored(decision: Decision, desired: Desired) -> tuple[str, ...]:
+    """The paths that keep their live values. A takeover is forced, so an empty placeholder would overwrite a certificate."""
+    return desired.write_options.ignore if decision.verb == Verb.APPLY or decision.reason == Reason.TAKE_OVER else ()
 
 
 def may_release_maps(decision: Decision) -> bool:
@@ -124,8 +129,8 @@ def prepare_apply(decision: Decision, owner: Owner, found: Manifest, stored: Lis
         retained = without(extract(found, fields), tuple((name,) for name in data_fields(manifest)))
         manifest = retain_fields(_ours(retained, desired), manifest, desired.nulls)
         before += _removals(found, owner.manager, desired.nulls)
-    if decision.verb == Verb.APPLY and desired.write_options.ignore:
-        for path in desired.write_options.ignore:
+    if ignored := _ignored(decision, desired):
+        for path in ignored:
             manifest = ignoring(manifest, found, fields, parse(path))
         manifest = restore_identity(_ours(manifest, desired), desired.manifest, desired.write_options.keep)
     wanted = atomic({**lists_in(manifest, desired.policy.merge_lists), **(stored or {})}, found)

@@ -43,9 +43,11 @@ class Origin:
 
     def names(self, key: Key, title: str, user: str) -> bool:
         """Whether it is about this object, and about a parent with this title or, lacking one, with this ServiceAccount."""
-        if self.title:
-            return (self.target, self.title) == (_target(key), title)
-        return (self.target, self.user) == (f"{key.kind}.{key.group}/{key.name}", user)
+        return self.is_about(key) and (self.title == title if self.title else self.user == user)
+
+    def is_about(self, key: Key) -> bool:
+        """Whether it names this object. Another tool may have copied it from a target."""
+        return self.target == (_target(key) if self.title else f"{key.kind}.{key.group}/{key.name}")
 
 
 def origin_value(key: Key, title: str, protection: str, *, created: bool, orphan: bool = False) -> str:

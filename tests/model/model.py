@@ -112,8 +112,16 @@ def apply(world, parent, key, target):
             world.objects[key] = live._replace(managers=live.managers | {parent} if offering & live.managers else live.managers)
         return True
     need(not live or claim or not (key[1] == IMMUTABLE or (created and target.value == REFUSED)))
-    if target.value == REFUSED or not (claim or created or "merge" in target.policy):
+    taking = "take" in target.policy and not created
+    if target.value == REFUSED or not (claim or created or taking or "merge" in target.policy):
         return False
+    if taking and holders.keys() - {parent}:
+        need(not claim)
+        world.situations.add("nothing is taken from another parent")
+        return False
+    if taking:
+        world.situations.add("an unmanaged object is taken over")
+        live, created = live._replace(managers=frozenset()), True
     if live and key[1] == IMMUTABLE and live.value != target.value:
         if "orphan" in target.policy | claim.policy:
             world.situations.add("recreate spares an Orphan target")

@@ -31,12 +31,13 @@ class Requests:
         return getattr(self._inner, name)
 
     async def apply(self, resource, namespace, name, body, *, actor=None, **how):
-        """Judge and apply, and record the objects that the controller creates. An apply counts even if it fails."""
+        """Judge and apply, and record the objects that the controller creates or takes over. An apply counts even if it fails."""
         key, parent = self._cluster.key(namespace, name), actor and self._cluster.parents.get(actor.parent)
         if not how.get("dry_run") and (value := self._withheld(parent, key, body)):
             self._observer.violations.append(f"{parent} applied {value} to {'/'.join(key)}, but that change must wait")
         applied = await self._inner.apply(resource, namespace, name, body, actor=actor, **how)
-        if applied.created:
+        targets = (wanted(world, parent).get(key) for world in (self._observer.before, self._observer.after))
+        if applied.created or any(target and "take" in target.policy for target in targets):
             self._observer.created.add(applied.object["metadata"]["uid"])
         return applied
 

@@ -9,6 +9,12 @@ from tests.model.world import COPY
 
 PLOTS = [
     ("an adopted target is released", "create {n} {x} none + add {p} {y} 1 {policy}; add {p} {x} 1 merge; drop {p} {x}"),
+    (
+        "nothing is taken from another parent",
+        "an unmanaged object is taken over",
+        "create {n} theirs 2 + add {p} {y} 1 default; add {p} theirs 2 merge; add {q} theirs 2 take; drop {p} theirs;"
+        "drop {q} theirs",
+    ),
     ("a target is orphaned", "add {p} {x} 1 default; policy {p} {x} orphan; rename {p} {x} {y} 2"),
     ("a shared target is released", "add {p} {x} 1 default; add {q} {x} 2 {policy}; delete {p}; add {p} {y} 1 {policy}"),
     ("a target moves", "add {p} {x} 1 default; drop {p} {x} + restart + add {q} {x} 1 default"),

@@ -11,6 +11,7 @@ from tests.model.world import COPY, IMMUTABLE, USER, Halt, Object, Target, need
 
 POLICIES = {
     "merge": {"creation": "Merge"},
+    "take": {"creation": "TakeOver"},
     "orphan": {"deletion": "Orphan"},
     "force": {"force": True},
     "protect": {"protect": True},
@@ -93,7 +94,9 @@ def _put(world, parent, name, target, before=None):
 
 
 def _words(policy):
-    return frozenset(policy.split(",")) - {"default"}
+    words = frozenset(policy.split(",")) - {"default"}
+    need(not {"merge", "take"} <= words)
+    return words
 
 
 # Edits of a parent.

@@ -184,6 +184,7 @@ def test_fields_that_a_user_chose_are_kept(original: Manifest) -> None:
     ],
 )
 def test_a_secret_with_fewer_keys_keeps_its_type_if_that_is_valid(type_, keys, copied):
+    """A token Secret would get a new token, so it becomes Opaque too."""
     data = dict.fromkeys(("ca.crt", "tls.crt", "tls.key", "password", "token"), "eA==")
     copy = copy_of(with_keys(source("Secret", type=type_, data=data), keys))
     assert (copy["type"], list(copy["data"])) == (copied, keys)

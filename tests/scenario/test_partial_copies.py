@@ -11,17 +11,20 @@ TLS = {key: b64encode(key.encode()).decode() for key in ("ca.crt", "tls.crt", "t
 
 
 def copying(stage, spaces, **item):
+    """A group that copies the source into these namespaces."""
     entry = {"apiVersion": "v1", "kind": "Secret", "namespace": stage.home, "name": "tls"} | item
     return group(namespacedItems=[entry], namespaceNames={"include": spaces})
 
 
 @pytest.fixture
 def source(stage):
+    """A TLS Secret."""
     return stage.create(ref("v1", "Secret", "tls", stage.home) | {"type": "kubernetes.io/tls", "data": TLS})
 
 
 @pytest.mark.essential
 def test_a_copy_has_another_name_and_fewer_keys(stage, source):
+    """The copy follows its source, and a new name replaces the old one."""
     team = stage.namespace("team")
     spaces, only_ca = [team, stage.home], {"keys": ["ca.crt"]}
     stage.manager()
@@ -64,6 +67,7 @@ def test_a_missing_key_is_reported(stage, source):
 
 @pytest.mark.e2e
 def test_an_empty_name_prunes_nothing(stage, source):
+    """The copy does not fall back to the name of the source."""
     team = stage.namespace("team")
     stage.manager()
     parent = stage.global_resource("ca", copying(stage, [team], **{"as": "ca"}), scope="AllNamespaces")
@@ -75,6 +79,7 @@ def test_an_empty_name_prunes_nothing(stage, source):
 
 @pytest.mark.e2e
 def test_the_keys_of_a_config_map_include_binary_ones(stage):
+    """One list selects from both maps."""
     team = stage.namespace("team")
     stage.create(config_map("tls", {"a": "1", "b": "2"}, stage.home) | {"binaryData": {"c": "Mw==", "d": "NA=="}})
     stage.manager()
@@ -94,6 +99,7 @@ def test_the_keys_of_a_config_map_include_binary_ones(stage):
     ],
 )
 def test_the_api_server_refuses_an_entry_that_makes_no_sense(stage, item, message):
+    """The rules are in the CRD."""
     spec = {"resources": [group(namespacedItems=[{"apiVersion": "v1"} | item])]}
     reply = stage.api.create(ref(VERSION, "GlobalTenantResource", stage.name("x")) | {"spec": spec}).expect(422)
     assert message in reply.body["message"]

@@ -312,11 +312,14 @@ spec:
                         creation:
                           description: 'What to do if the object already exists. `Owner`: report a conflict, unless this resource
                             created the object. TenantResources and GlobalTenantResources can also share objects that one
-                            of them created. `Merge`: adopt the object.'
+                            of them created. `Merge`: adopt the object. `TakeOver`: take the object from another tool, and
+                            treat it as created. It never takes an object from another parent, and a permit template cannot
+                            use it.'
                           type: string
                           enum:
                           - Owner
                           - Merge
+                          - TakeOver
                           default: Owner
                         protect:
                           description: Denies updates and deletion of the targets, even to administrators. Copyhold and the
@@ -895,6 +898,11 @@ spec:
               message: 'a permit template cannot use policy.rollout: Immediate, because a permit has no waves: remove it'
               reason: FieldValueForbidden
               rule: self.resources.all(one, !has(one.policy.rollout) || one.policy.rollout == 'Waves')
+            - fieldPath: .resources
+              message: 'a permit template cannot use creation: TakeOver, because the end of a permit would delete the object:
+                use Merge'
+              reason: FieldValueForbidden
+              rule: self.resources.all(one, !has(one.policy.creation) || one.policy.creation != 'TakeOver')
             - fieldPath: .resources
               message: 'a permit template cannot use namespaceSelector in a group, because a permit is rendered once: remove
                 it'
