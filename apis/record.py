@@ -39,7 +39,9 @@ class Record:
     created: bool = False  # the server responded with 201, or the parent joined a target that kin created
     pending: bool = False  # a write may have been sent and its result is unknown; resolved from managedFields
     payload: str = ""  # digest of what was applied
-    fields: str = ""  # digest of the parent's managedFields entry after that apply
+    fields: str = (
+        ""  # digest of the parent's managedFields entry after that apply; of a deleted Job: see `policy.plan.cleaned_up`
+    )
     seen: str = ""  # of a Conflict: payload digest and resourceVersion; of a blocked removal: the digest that confirms it
     last_apply: str = ""
     ok: bool = False

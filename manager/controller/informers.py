@@ -42,6 +42,7 @@ from manager.reconcile.context import Wait
 from manager.reconcile.index import TargetIndex
 from manager.reconcile.sources import Source
 from policy.kube.history import in_etcd
+from policy.kube.jobs import JOB
 from policy.tenancy import CAPSULE_CRD, TenantSource, terminating, why_unknown
 
 log = structlog.get_logger("copyhold")
@@ -402,6 +403,8 @@ class Informers:
             metadata = event.object["metadata"]
             key = Key(group, kind, metadata.get("namespace", ""), metadata["name"])
             self._triggers.target_changed(resource, key, event)
+            if (group, kind) == JOB and (event.type == "DELETED" or "deletionTimestamp" in metadata):
+                self._index.note_ending(event.object)
             if event.type == "DELETED":
                 before = self._index.remove(key, metadata["uid"])
                 self._triggers.target(key, before, None)

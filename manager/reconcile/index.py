@@ -12,8 +12,12 @@ from apis.intent import Protection
 from apis.meta import Key, Manifest, older
 from apis.reasons import Reason
 from apis.record import Record
+from policy.kube.jobs import Ending, ending_of
 from policy.ssa.ownership import Holding, Live, observe
 from policy.ssa.retention import Retention
+
+ENDINGS = 20_000
+"""How many deleted Jobs are kept. The next reconcile of its parent stores the ending of each."""
 
 _MARKS = {"created": "c", "adopted": "a"}
 _WORDS = {short: word for word, short in _MARKS.items()}
@@ -29,6 +33,7 @@ class TargetIndex:
         self._listed: dict[tuple[str, str], str] = {}  # the resourceVersion of the last list
         self._names: list[str] = []  # field managers and finalizers
         self._numbers: dict[str, int] = {}
+        self._endings: dict[str, Ending] = {}  # by UID, the oldest first
 
     def synced(self, group: str, kind: str) -> bool:
         """Whether the kind has been listed completely, and its watch is still running."""
@@ -92,6 +97,16 @@ class TargetIndex:
         if not space:
             del self._objects[key.group, key.kind][key.namespace]
         return before
+
+    def note_ending(self, job: Manifest) -> None:
+        """Record how a Job has ended that is deleted or terminating."""
+        self._endings.setdefault(job["metadata"]["uid"], ending_of(job["metadata"]))
+        if len(self._endings) > ENDINGS:
+            del self._endings[next(iter(self._endings))]
+
+    def ending(self, uid: str) -> Ending:
+        """How the Job with this UID has ended."""
+        return self._endings.get(uid, Ending.UNKNOWN)
 
     def mark_listed(self, group: str, kind: str, version: str) -> None:
         """Record the resourceVersion of a complete list."""

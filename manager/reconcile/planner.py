@@ -23,6 +23,7 @@ from policy.account import Accounts, account
 from policy.plan.apply_condition import uses_now
 from policy.plan.batching import as_shared, concerns_others
 from policy.plan.changes import numbered
+from policy.plan.cleaned_up import unless_cleaned_up
 from policy.plan.cordon import cordon, unless_cordoned
 from policy.plan.decide import Item, Owner, decide
 from policy.plan.deletion import blocked_by
@@ -153,8 +154,12 @@ async def _decide(
     plan_ctx: PlanContext, parent: Parent, owner: Owner, items: list[Item], now: datetime
 ) -> tuple[Plan, float | None]:
     """The plan, and the seconds until its first wait for a restore ends."""
-    decided = [unless_cordoned(decide(item, owner), parent, plan_ctx.tenancy) async for item in paced(items)]
-    decided, wait = await_restore(decided, parent, plan_ctx.tenancy.namespaces, now)
+    world, endings = plan_ctx.tenancy, plan_ctx.index.ending
+    decided = [
+        unless_cordoned(unless_cleaned_up(decide(item, owner), endings, world.namespaces), parent, world)
+        async for item in paced(items)
+    ]
+    decided, wait = await_restore(decided, parent, world.namespaces, now)
     return Plan(owner, in_apply_order(decided, temporary=owner.temporary)), wait
 
 

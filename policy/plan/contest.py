@@ -3,6 +3,7 @@
 from dataclasses import replace
 
 from apis.reasons import Reason
+from policy.kube.jobs import JOB
 from policy.plan.decide import Decision, Verb
 
 _ANEW = frozenset({Verb.CREATE, Verb.ADOPT})
@@ -28,6 +29,8 @@ def contested(decision: Decision) -> Decision | None:
             f"another client keeps deleting {decision.key}, so Copyhold waits before it applies it again: "
             "find that client in the audit log, or remove the target from the spec"
         )
+        if decision.key[:2] == JOB:
+            message += "; if a webhook adds ttlSecondsAfterFinished, set that field in the manifest too"
     else:
         return None
     return replace(decision, verb=Verb.SKIP, reason=Reason.CONTESTED, message=message)

@@ -113,6 +113,8 @@ def _kept(decision: Decision, desired: Desired, owner: Owner) -> Record | None:
     match decision.reason:
         case Reason.UNCHANGED:
             return replace(placed, policy=policy, ok=True, reason=Reason.SUCCEEDED, message="", seen="", pending=False)
+        case Reason.CLEANED_UP:
+            return replace(placed, policy=policy, pending=False, ok=True, reason=decision.reason, message=decision.message)
         case Reason.KEPT_SINCE_UPGRADE:
             return replace(placed, pending=False, ok=True, reason=decision.reason, message=decision.message)
         case Reason.RESTORED if live is not None:

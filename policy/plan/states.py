@@ -63,6 +63,7 @@ _REASONS: Mapping[Reason, tuple[State, str]] = {
     Reason.STALE: _RETRIED,
     Reason.TERMINATING: _DELETED,
     Reason.DELETING: _DELETED,
+    Reason.CLEANED_UP: (State.SKIPPED, "None. Copyhold creates the Job again when its manifest changes."),
     Reason.CONDITION_NOT_MET: (State.SKIPPED, "None. Copyhold applies the target when policy.condition is true."),
 }
 

@@ -1,4 +1,4 @@
-"""Deployments whose status a test writes. Neither test server runs a Deployment controller."""
+"""Deployments and Jobs whose status a test writes. Neither test server runs their controllers."""
 
 from tests.support.api import Manifest, ref
 from tests.support.stage import Stage
@@ -33,3 +33,20 @@ def shows(stage: Stage, parent: Manifest, reason: str, text: str = "") -> Manife
         return status["conditions"][0]["reason"] == reason and text in status["conditions"][0]["message"]
 
     return stage.becomes(parent, check)["status"]
+
+
+def job(namespace: str | None = None, image: str = "migrate:1", **spec: object) -> Manifest:
+    """The Job `migrate`."""
+    pod = {"spec": {"containers": [{"name": "migrate", "image": image}], "restartPolicy": "Never"}}
+    return ref("batch/v1", "Job", "migrate", namespace) | {"spec": {"template": pod, **spec}}
+
+
+def clean_up(stage: Stage, namespace: str, ending: str = "Complete") -> None:
+    """Finish the Job `migrate`, and delete it as the TTL controller does."""
+    live = stage.there(job(namespace))
+    time, complete = live["metadata"]["creationTimestamp"], ending == "Complete"
+    types = ("SuccessCriteriaMet" if complete else "FailureTarget", ending)
+    status = {"startTime": time, "conditions": [{"type": type_, "status": "True"} for type_ in types]}
+    status |= {"succeeded": 1, "completionTime": time} if complete else {"failed": 1}
+    stage.api.merge_patch(live, {"status": status}, subresource="status").expect(200)
+    stage.api.delete(live, propagation="Foreground").expect(200, 202)

@@ -329,7 +329,7 @@ def _everything(_: Decision) -> bool:
 
 def _lingering(decision: Decision) -> bool:
     """Whether another client has deleted the object. Its finalizer would block its namespace while the instance fails."""
-    return decision.verb is Verb.REMOVE and decision.reason == Reason.TERMINATING
+    return decision.verb is Verb.REMOVE and decision.reason in (Reason.TERMINATING, Reason.CLEANED_UP)
 
 
 def _desired(decision: Decision) -> bool:

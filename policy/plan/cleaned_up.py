@@ -1,0 +1,62 @@
+"""Keeps a Job with `ttlSecondsAfterFinished` from running again after Kubernetes has deleted it.
+
+Such a Job owns no fields any more, so `Record.fields` stores `<ending>/<digest>`. The digest covers the manifest and the
+namespace's UID. Unlike the payload digest, it does not change with the policy or the ServiceAccount.
+"""
+
+from collections.abc import Callable, Mapping
+from dataclasses import replace
+
+from apis.meta import Manifest, text_at
+from apis.reasons import Reason
+from apis.record import Record
+from policy.kube.jobs import JOB, Ending
+from policy.plan.decide import Decision, Verb
+from policy.ssa.payload import Desired, digest_of
+
+_AGAIN = "to run it again, change its manifest, such as an annotation"
+
+_MESSAGES = {
+    Ending.COMPLETE: "the Job is complete, and Kubernetes has deleted it",
+    Ending.FAILED: "the Job has failed, and Kubernetes has deleted it",
+    Ending.UNKNOWN: "the Job was deleted while no watch was running, so its result is unknown",
+}
+_NOT_HEALTHY = {Ending.FAILED: Reason.UNHEALTHY, Ending.UNKNOWN: Reason.PROGRESSING}
+
+
+def unless_cleaned_up(decision: Decision, endings: Callable[[str], Ending], namespaces: Mapping[str, Manifest]) -> Decision:
+    """The decision, or Skip CleanedUp for a Job that has run. `endings` tells by UID what the watch has seen."""
+    item = decision.item
+    desired, record, live = item.desired, item.record, item.live
+    if item.key[:2] != JOB or desired is None or record is None or not record.uid or not _expires(desired):
+        return decision
+    deleted = decision.verb == Verb.CREATE or (live is not None and live.terminating and live.uid == record.uid)
+    if not deleted or item.namespace_terminating or record.reason == Reason.TERMINATING:
+        return decision
+    digest = digest_of([desired.manifest, text_at(namespaces.get(item.key.namespace, {}), "metadata", "uid")])
+    stored, _, earlier = record.fields.rpartition("/")
+    if (earlier != digest) if stored else (record.payload != desired.digest):
+        return replace(decision, reason=Reason.CHANGED) if decision.verb == Verb.CREATE else decision
+    ending = _ending(desired, record, endings(record.uid), Ending(stored or Ending.UNKNOWN))
+    item = replace(item, record=replace(record, fields=f"{ending}/{digest}", payload=desired.digest))
+    if ending is Ending.UNFINISHED:
+        return replace(decision, item=item)
+    reason = _NOT_HEALTHY.get(ending, Reason.CLEANED_UP) if desired.policy.wait else Reason.CLEANED_UP
+    verb = Verb.REMOVE if decision.verb == Verb.REMOVE else Verb.SKIP  # Copyhold's finalizer must still be removed
+    return Decision(item, verb, reason, f"{_MESSAGES[ending]}: {_AGAIN}", record.created)
+
+
+def _expires(desired: Desired) -> bool:
+    spec = desired.manifest.get("spec")
+    return isinstance(spec, dict) and "ttlSecondsAfterFinished" in spec and not spec.get("suspend")
+
+
+def _ending(desired: Desired, record: Record, seen: Ending, stored: Ending) -> Ending:
+    """What is stored stays, unless the watch knows more. With `wait`, an earlier health check may have seen the result."""
+    if stored is not Ending.UNKNOWN:
+        return stored
+    if seen is Ending.UNFINISHED or not desired.policy.wait:
+        return seen
+    if record.ok and record.reason in (Reason.SUCCEEDED, Reason.CONDITION_NOT_MET):
+        return Ending.COMPLETE
+    return Ending.FAILED if seen is Ending.UNKNOWN and record.reason == Reason.UNHEALTHY else seen
