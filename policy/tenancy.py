@@ -299,6 +299,14 @@ def exact_names(group: Group) -> set[str]:
     return {name for name in names if _passes(group, name)}
 
 
+def fixed_names(group: Group) -> set[str] | None:
+    """The only namespaces that a group can select, or None if it can select others than those that it names."""
+    include = group.namespace_names.include if group.namespace_names else ()
+    requirements = group.namespace_selector.requirements if group.namespace_selector else ()
+    by_label = any((each.key, each.operator) == (NAME_LABEL, "In") for each in requirements)
+    return exact_names(group) if by_label or (include and not set("*?[").intersection("".join(include))) else None
+
+
 def serves(group: Group, unit: Unit, world: Tenancy) -> bool:
     """Whether a group is rendered for a unit."""
     if not unit.namespace:

@@ -23,8 +23,9 @@ from manager.render.coercion import Schemas
 from manager.render.pool import Renderer
 from policy.account import Accounts
 from policy.capsule.hand_over import UPGRADE, argument, status_account, unrendered_fields
-from policy.capsule.rbac import WRITE, account_of
+from policy.capsule.rbac import account_of
 from policy.plan.decide import Decision, Owner
+from policy.rbac.permissions import WRITE
 from policy.ssa.ownership import observe
 from policy.ssa.payload import Desired
 from policy.ssa.predecessor import Predecessor, listed_targets, manager_prefix

@@ -41,6 +41,7 @@ from manager.cli.import_capsule import import_
 from manager.cli.init import init
 from manager.cli.permit.main import permit
 from manager.cli.plan import plan
+from manager.cli.rbac import rbac
 from manager.cli.release import release
 from manager.cli.render import render
 from manager.cli.rollout import rollout
@@ -353,5 +354,5 @@ def cel(expression: str, assignments: tuple[str, ...], declarations: tuple[str, 
     return 0
 
 
-for command in (completion, console, explain, import_, init, permit, plan, release, render, rollout, run, uninstall):
+for command in (completion, console, explain, import_, init, permit, plan, rbac, release, render, rollout, run, uninstall):
     main.add_command(command)

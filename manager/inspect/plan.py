@@ -87,11 +87,11 @@ async def gather(reader: ClusterReader, tenants: TenantSource = TenantSource.COP
     cache = Cache(tenant_source=tenants)
     for kind in kinds(EVERY):
         if kind.lower is not None:
-            for manifest in await _all(reader, kind):
+            for manifest in await objects_of(reader, kind):
                 parent = Parent(kind, manifest)
                 cache.parents[parent.uid] = parent
         elif kind.family is not Family.NATIVE:
-            cache.library.update({Ref.of(manifest).key: manifest for manifest in await _all(reader, kind)})
+            cache.library.update({Ref.of(manifest).key: manifest for manifest in await objects_of(reader, kind)})
     found, cache.tenants_unknown = await _tenants(reader, tenants)
     cache.tenants = {tenant["metadata"]["name"]: tenant for tenant in found}
     spaces = (await reader.list(NAMESPACES, metadata=True)).items
@@ -105,7 +105,7 @@ async def gather(reader: ClusterReader, tenants: TenantSource = TenantSource.COP
 async def _tenants(reader: ClusterReader, source: TenantSource) -> tuple[list[Manifest], str]:
     """The Tenants, or why they are unknown."""
     if source is TenantSource.COPYHOLD:
-        return await _all(reader, TENANT), ""
+        return await objects_of(reader, TENANT), ""
     try:
         return (await reader.list(CAPSULE_TENANTS)).items, ""
     except Problem as problem:
@@ -120,7 +120,8 @@ def _admitted(namespace: Manifest, tenants: Mapping[str, Manifest]) -> Manifest:
     return namespace
 
 
-async def _all(reader: ClusterReader, kind: Kind) -> list[Manifest]:
+async def objects_of(reader: ClusterReader, kind: Kind) -> list[Manifest]:
+    """All objects of a kind. A kind that is not installed has none."""
     try:
         resource = await reader.resource(kind.api_version, kind.kind)
     except Blocked as problem:

@@ -10,7 +10,8 @@ from apis.problems import Invalid
 from policy.capsule.convert import Conversion, convert
 from policy.capsule.hand_over import BEFORE, as_written, prepared, prunes, unrendered_fields
 from policy.capsule.model import KINDS
-from policy.capsule.rbac import RBAC, needed_verbs, permissions
+from policy.capsule.rbac import needed_verbs, permissions
+from policy.rbac.permissions import RBAC
 from policy.ssa.predecessor import listed_targets, manager_prefix
 from tests.support.api import Manifest, ref
 from tests.support.replications import replication

@@ -1,0 +1,100 @@
+"""The command `copyhold rbac`."""
+
+from __future__ import annotations
+
+from contextlib import AsyncExitStack
+from datetime import UTC, datetime
+from typing import TYPE_CHECKING, Any
+
+import click
+
+from apis.problems import Invalid
+from apis.reasons import Reason
+from manager.cli.common import connect, failing_plainly, in_loop, say
+from manager.cli.plan import PlanSources, source_options
+
+if TYPE_CHECKING:
+    from manager.inspect.rbac import RbacOutput
+
+_NO_INVENTORY = (
+    "no cluster is read, so the output does not cover targets that an edit has removed: "
+    "if you have edited an applied manifest, add --context, so that they can be pruned"
+)
+
+
+@click.command()
+@source_options
+@click.argument("names", nargs=-1, metavar="[KIND/NAME ...]")
+@failing_plainly
+def rbac(names: tuple[str, ...], **given: Any) -> int:
+    """Print the ServiceAccounts, roles and bindings that parents need.
+
+    A parent is a resource that manages other objects, such as a GlobalTenantResource. The command covers the parents and permit
+    templates that KIND/NAME names, or else those in the files. A permit stands for its template. With only -f, no cluster is
+    needed. With a cluster, the roles also cover the targets that still have to be pruned.
+
+    Each parent gets its own roles, without wildcards. Warnings on standard error say what the command cannot know, and what to
+    review before you apply the output. The command changes nothing.
+
+    \b
+    Examples:
+      copyhold rbac -f parent.yaml | kubectl apply -f -
+      copyhold rbac -f parent.yaml --context staging
+      copyhold rbac gtr/baseline tr/shop/settings
+
+    \b
+    Exit codes:
+      0  success, also with warnings
+      1  an error
+      2  wrong usage
+    """
+    from manager.cli.yaml_output import to_yaml
+
+    sources = PlanSources(**given)
+    if not (names or sources.paths):
+        raise click.UsageError("name a parent, as in `copyhold rbac gtr/baseline`, or a file, as in `copyhold rbac -f FILE`")
+    output = in_loop(_build(sources, names))
+    for warning in dict.fromkeys(output.warnings):
+        say(f"copyhold: warning: {warning}")
+    if sources.offline and output.without_status:
+        say(f"copyhold: note: {_NO_INVENTORY}")
+    click.echo("".join(f"---\n{to_yaml(manifest)}" for manifest in output.objects.values()), nl=False)
+    return 0
+
+
+async def _build(sources: PlanSources, names: tuple[str, ...]) -> RbacOutput:
+    from apis.meta import Ref
+    from manager.dryrun.files import name_of
+    from manager.dryrun.folder import Folder, openapi
+    from manager.dryrun.manifests import read
+    from manager.dryrun.overlay import Overlay
+    from manager.dryrun.preview import no_preview
+    from manager.inspect import rbac as builder
+    from manager.inspect.inputs import check_served
+    from manager.inspect.plan import Planner
+    from manager.kube.interfaces import ClusterReader
+    from manager.render.coercion import Schemas
+    from manager.render.helm.charts import Charts
+    from manager.render.pool import Renderer
+    from manager.render.wire import WorkerLimits
+
+    check_served(found := read(sources.paths))
+    in_files = [item.manifest for item in found if builder.takes(item.manifest)]
+    if not (names or in_files):
+        remedy = "add a GlobalTenantResource, TenantResource, permit template or Template instance with -f"
+        raise Invalid(Reason.INVALID, f"{', '.join(map(name_of, sources.paths))}: contains no parent: {remedy}")
+    folder = Folder(found)
+    async with AsyncExitStack() as stack:
+        reader: ClusterReader = folder
+        schemas = Schemas(openapi(folder))
+        if not sources.offline:
+            cluster = await stack.enter_async_context(connect(sources.kubeconfig, sources.context, allow_as=True))
+            reader, schemas = Overlay(cluster, folder), Schemas(cluster.get_raw)
+        renderer = Renderer(limits=WorkerLimits(template_steps=sources.max_template_steps))
+        stack.push_async_callback(renderer.close)
+        charts = Charts(sources.helm, allowed=sources.chart_addresses, allow_digest_mismatch=sources.allow_chart_digest_mismatch)
+        stack.push_async_callback(charts.close)
+        now, tenants = datetime.now(UTC), sources.tenant_source
+        planner = Planner(reader, renderer, schemas, sources.accounts, no_preview, now, charts=charts, tenants=tenants)
+        wanted = [await builder.named(reader, name) for name in names] or in_files
+        return await builder.rbac(planner, [Ref.of(manifest) for manifest in wanted])

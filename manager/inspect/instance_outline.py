@@ -1,0 +1,107 @@
+"""Finds the sources and the targets of Template Operator's instances by rendering them, because they may use Helm charts."""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+
+from apis.intent import Group, Identity, Query
+from apis.kind import Parent, find
+from apis.meta import Manifest
+from manager.inspect import rendered
+from manager.inspect.plan import Planner, plan
+from manager.inspect.plan_report import PlanReport
+from manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
+from policy.rbac.placeholders import UNKNOWN
+
+
+@dataclass(frozen=True, slots=True)
+class InstanceOutline:
+    """What one instance reads and writes now, and why that may be incomplete."""
+
+    groups: tuple[Group, ...]
+    warnings: tuple[str, ...]
+
+
+class _Recording:
+    """A `ClusterReader` that records the reads of a ServiceAccount, and makes them as the user: it has no permissions yet."""
+
+    def __init__(self, reader: ClusterReader) -> None:
+        self.reads: dict[str, set[tuple[Identity, Query]]] = {}  # by the UID of the parent
+        self._reader = reader
+
+    async def resource(self, api_version: str, kind: str) -> Resource:
+        return await self._reader.resource(api_version, kind)
+
+    async def any_version(self, group: str, kind: str) -> Resource:
+        return await self._reader.any_version(group, kind)
+
+    async def served(self) -> tuple[Resource, ...]:
+        return await self._reader.served()
+
+    def doubt(self) -> None:
+        self._reader.doubt()
+
+    async def get(
+        self, resource: Resource, namespace: str, name: str, *, actor: Actor | None = None, metadata: bool = False
+    ) -> Manifest | None:
+        self._record(actor, resource, namespace, name)
+        return await self._reader.get(resource, namespace, name, metadata=metadata)
+
+    async def list(
+        self,
+        resource: Resource,
+        namespace: str = "",
+        *,
+        labels: str = "",
+        fields: str = "",
+        actor: Actor | None = None,
+        metadata: bool = False,
+    ) -> Listing:
+        self._record(actor, resource, namespace, "")
+        listing = await self._reader.list(resource, namespace, labels=labels, fields=fields, metadata=metadata)
+        kind = find(resource.group, resource.kind)
+        if actor is not None or kind is None or kind.lower is None:
+            return listing
+        # Without its status, an instance that is frozen is rendered too.
+        return replace(listing, items=[{key: each[key] for key in each if key != "status"} for each in listing.items])
+
+    def _record(self, actor: Actor | None, resource: Resource, namespace: str, name: str) -> None:
+        if actor is not None:
+            query = Query("", resource.api_version, resource.kind, namespace, name)
+            self.reads.setdefault(actor.parent, set()).add((actor.identity, query))
+
+
+async def instance_outlines(planner: Planner, instances: Sequence[Parent]) -> dict[str, InstanceOutline]:
+    """The outline of each instance, by its UID."""
+    reader = _Recording(planner.reader)
+    names = ["/".join(filter(None, (each.kind.crd_name, each.namespace, each.name))) for each in instances]
+    reports = await plan(replace(planner, reader=reader), names) if names else ()
+    return {report.parent.uid: _outline(report, reader.reads.get(report.parent.uid, set())) for report in reports}
+
+
+def _outline(report: PlanReport, reads: set[tuple[Identity, Query]]) -> InstanceOutline:
+    desired = [target.decision.item.desired for target in report.targets]
+    # A cluster-scoped instance also serves the namespaces that are created later.
+    units = set() if report.parent.namespace else {each.unit for each in desired if each is not None}
+    groups = [
+        Group("", each.policy, targets=(_for_any_unit(each.manifest, units),), place="Template") for each in desired if each
+    ]
+    own = {query for account, query in reads if report.account in ("", f"{account.namespace}/{account.name}")}
+    queries = (replace(query, namespace="") if query.namespace in units else query for query in own)
+    groups.append(Group("", context=tuple(queries)))
+    return InstanceOutline(tuple(groups), tuple(_warnings(report, {account for account, query in reads if query not in own})))
+
+
+def _for_any_unit(manifest: Manifest, units: set[str]) -> Manifest:
+    metadata = manifest["metadata"]
+    if (namespace := metadata.get("namespace")) not in units:
+        return manifest
+    return manifest | {"metadata": {"name": UNKNOWN if namespace in metadata["name"] else metadata["name"]}}
+
+
+def _warnings(report: PlanReport, readers: set[Identity]) -> Iterator[str]:
+    for error in rendered.errors([report]):
+        yield f"is not fully rendered, so permissions may be missing: {error.removeprefix(f'{report.parent}: ')}"
+    if not report.targets and report.problem is None and not report.problems:
+        yield "renders no object, so its targets are unknown: add a Namespace that it selects to the files, or use --context"
+    for reader in sorted(f"{each.namespace}/{each.name}" for each in readers):
+        yield f"ServiceAccount {reader} reads its parameters and is not in the output: grant it get and list on their sources"

@@ -1,0 +1,230 @@
+"""Builds the output of `copyhold rbac` from the parents, permit templates and inventories in files or in a cluster."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field, replace
+
+from apis.copyhold import globalresourcepermittemplate, resourcepermit, resourcepermittemplate
+from apis.intent import Family, Identity
+from apis.kind import EVERY, Parent, find, kinds
+from apis.meta import Key, Manifest, Ref, text_at
+from apis.problems import Blocked, Invalid, Problem
+from apis.reasons import Reason
+from apis.record import Record
+from manager.controller.cache import Cache
+from manager.controller.inventories import Inventories
+from manager.dryrun.builtin_kinds import plural
+from manager.inspect.instance_outline import InstanceOutline, instance_outlines
+from manager.inspect.plan import Planner, gather, objects_of
+from manager.inspect.template_outline import outlined
+from manager.kube.interfaces import ClusterReader
+from manager.kube.resources import SERVICE_ACCOUNTS
+from policy.account import Accounts, account, resolve_account, with_recorded
+from policy.plan.failures import some
+from policy.rbac.needs import Outline, ResourceName, needs, read_kinds, written_kinds
+from policy.rbac.outlines import of_parent, of_permit_template
+from policy.rbac.permissions import BINDINGS, ROLES, GroupKind, rbac_object, roles_and_bindings, watch_role
+
+LABELS = {"app.kubernetes.io/managed-by": "copyhold-rbac"}
+"""The labels of every printed object."""
+
+_TEMPLATES = (resourcepermittemplate.KIND, globalresourcepermittemplate.KIND)
+_SHIPPED = {
+    Family.NATIVE: "distributor",
+    Family.V1: "copyhold-templates",
+    Family.LEGACY: "copyhold-templates",
+    Family.V2: "copyhold-templates-v2",
+}
+"""The ServiceAccounts that an installation uses by default, in the controller's namespace."""
+
+
+@dataclass(slots=True)
+class RbacOutput:
+    """The objects to apply, and what the user must check or add. Each warning names its parent."""
+
+    objects: dict[Key, Manifest] = field(default_factory=dict)
+    warnings: list[str] = field(default_factory=list)
+    without_status: bool = False  # the inventory of some parent is unknown
+
+
+def takes(manifest: Manifest) -> bool:
+    """Whether the command prints permissions for an object."""
+    kind = find(*Ref.of(manifest).key[:2])
+    return kind is not None and (kind.lower is not None or kind in _TEMPLATES)
+
+
+async def named(reader: ClusterReader, text: str) -> Manifest:
+    """The object of the argument KIND/NAME or KIND/NAMESPACE/NAME. Raises Invalid."""
+    word, _, rest = text.partition("/")
+    called = [kind for kind in kinds(EVERY) if kind.is_called(word) and (kind.lower is not None or kind in _TEMPLATES)]
+    objects = [each for kind in called for each in await objects_of(reader, kind)]
+    found = [each for each in objects if rest in ((ref := Ref.of(each)).name, f"{ref.namespace}/{ref.name}")]
+    if len(found) > 1:
+        refs = map(Ref.of, found)
+        options = some([f"{ref.kind}.{ref.group}/{ref.namespace}/{ref.name}" for ref in refs])
+        raise Invalid(Reason.INVALID, f"{text}: several objects have this name: write one of {options}")
+    if not found:
+        remedy = "write KIND/NAME or KIND/NAMESPACE/NAME, as in gtr/baseline, tr/shop/settings or grpt/pod-reader"
+        raise Invalid(Reason.INVALID, f"{text}: no such parent, permit or permit template: {remedy}")
+    return found[0]
+
+
+async def rbac(planner: Planner, refs: Sequence[Ref]) -> RbacOutput:
+    """The objects for these parents and permit templates. A permit stands for its template. Raises problems."""
+    cache = await gather(planner.reader, planner.tenants)
+    builder = _Builder(planner, cache, Inventories(planner.reader, cache))
+    subjects = {each.ref.key: each for ref in refs if (each := await builder.subject(ref))}
+    if not subjects:
+        raise Invalid(Reason.INVALID, builder.output.warnings[0])
+    accounts = planner.accounts
+    for family in _SHIPPED.keys() - {Family.NATIVE}:  # only for rendering
+        accounts = _with_shipped(accounts, family)
+    instances = [each for each in subjects.values() if each.kind.family is not Family.NATIVE]
+    outlines = await instance_outlines(replace(planner, accounts=accounts), instances)
+    for _, subject in sorted(subjects.items()):
+        await builder.add(subject, outlines.get(subject.uid))
+    return builder.output
+
+
+def _with_shipped(accounts: Accounts, family: Family) -> Accounts:
+    return with_recorded(accounts, family, [f"{accounts.manager_namespace}/{_SHIPPED[family]}"])
+
+
+def _template_of(permit: Parent) -> Ref:
+    kind, name = (text_at(permit.object, "spec", "template", part) for part in ("kind", "name"))
+    known = next((each for each in _TEMPLATES if each.kind == kind), resourcepermittemplate.KIND)
+    return Ref(known.group, known.version, known.kind, permit.namespace if known.namespaced else "", name)
+
+
+@dataclass(slots=True)
+class _Builder:
+    planner: Planner
+    cache: Cache
+    inventories: Inventories
+    output: RbacOutput = field(default_factory=RbacOutput)
+
+    def _warn(self, subject: Parent, *messages: str) -> None:
+        self.output.warnings += [f"{subject}: {message}" for message in messages]
+
+    async def subject(self, ref: Ref) -> Parent | None:
+        """The object as it is after the files are applied. For a permit it is its template, or None if that is unknown."""
+        kind, reader = find(ref.group, ref.kind), self.planner.reader
+        found = await reader.get(await reader.resource(ref.api_version, ref.kind), ref.namespace, ref.name)
+        if kind is None or found is None:
+            return None
+        parent = Parent(kind, found)
+        if kind is not resourcepermit.KIND:
+            return parent
+        if (template := await self.subject(wanted := _template_of(parent))) is None:
+            self._warn(parent, f"its permissions are those of {wanted.kind} {wanted.name}: add that with -f, or use --context")
+        return template
+
+    async def add(self, subject: Parent, instance: InstanceOutline | None) -> None:
+        records = await self._records(subject)
+        outline, explicit = self._outline(subject, instance, records)
+        identity = await self._add_account(subject, explicit, records)
+        found = needs(outline, await self._resources(subject, outline))
+        name = ":".join(filter(None, ("copyhold", _kind_word(subject), subject.namespace, subject.name)))
+        watch = watch_role(f"{name}:watch", found.resources)
+        for manifest in (*roles_and_bindings(name, identity, found.permissions), *([watch] if watch else [])):
+            self._print(manifest)
+        self._warn(subject, *found.warnings)
+        if subject.namespace and instance is None:
+            self._warn(subject, "a tenant can use these permissions: check that it may have them before you apply the output")
+        await self._warn_of_obsolete(subject, name)
+
+    def _print(self, manifest: Manifest) -> None:
+        metadata = manifest["metadata"] | {"labels": LABELS | manifest["metadata"].get("labels", {})}
+        self.output.objects[Ref.of(manifest).key] = manifest | {"metadata": metadata}
+
+    async def _records(self, subject: Parent) -> tuple[Record, ...]:
+        """The inventory of a parent, or those of the permits of a template."""
+        parents = [subject]
+        if subject.kind in _TEMPLATES:
+            parents = [each for each in self.cache.parents.values() if each.kind.gated and _template_of(each) == subject.ref]
+        self.output.without_status |= not subject.status
+        records: list[Record] = []
+        for parent in parents:
+            try:
+                records += (await self.inventories.of(parent)).values()
+            except Problem as problem:
+                remedy = "to read it from the cluster, run `copyhold rbac KIND/NAME`"
+                self._warn(parent, f"its inventory is not read ({problem.reason}), so it may be unable to prune: {remedy}")
+        return tuple(records)
+
+    def _outline(
+        self, subject: Parent, instance: InstanceOutline | None, records: tuple[Record, ...]
+    ) -> tuple[Outline, Identity | None]:
+        """The outline, and the ServiceAccount that the spec names."""
+        if subject.kind in _TEMPLATES:
+            outline, identity = of_permit_template(subject.kind.parse(subject.object).spec, subject.namespace)
+            return replace(outline, groups=tuple(map(outlined, outline.groups)), records=records), identity
+        if instance is not None:
+            self._warn(subject, *instance.warnings)
+            return Outline(instance.groups, home=subject.namespace, records=records), None
+        intent = subject.intent()
+        outline, warnings = of_parent(replace(intent, groups=tuple(map(outlined, intent.groups))), self.cache.tenancy, records)
+        self._warn(subject, *warnings)
+        return outline, intent.identity
+
+    async def _add_account(self, subject: Parent, explicit: Identity | None, records: Sequence[Record]) -> Identity:
+        family, recorded = subject.kind.family, {record.account for record in records if record.account}
+        if family is Family.NATIVE:  # its records may have the ServiceAccount of an earlier spec
+            recorded = set()
+        accounts = _with_shipped(with_recorded(self.planner.accounts, family, recorded), family)
+        try:
+            if subject.kind in _TEMPLATES:
+                identity = resolve_account(explicit, subject.namespace, accounts, "spec.impersonation")
+            else:
+                identity = account(subject.intent(), subject.namespace, accounts)
+        except Blocked as problem:
+            raise problem.reworded(f"{subject}: {problem}") from None
+        title = f"ServiceAccount {identity.namespace}/{identity.name}"
+        if family is not Family.NATIVE:
+            self._warn(subject, f"all instances share {title}, so each of them can use these permissions: review them")
+        elif explicit is None:
+            place = "spec.impersonation" if subject.kind in _TEMPLATES else "spec.serviceAccount"
+            self._warn(subject, f"others use the default {title} too, and get these permissions: set {place} to avoid that")
+        # An apply of a bare ServiceAccount would remove fields from one that another manifest defines.
+        live = await self.planner.reader.get(SERVICE_ACCOUNTS, identity.namespace, identity.name, metadata=True)
+        shipped = identity.name == "default" or identity == Identity(accounts.manager_namespace, _SHIPPED[family])
+        if not shipped and (live is None or _is_printed(live)):
+            self._print(rbac_object("ServiceAccount", identity.name, identity.namespace))
+        return identity
+
+    async def _resources(self, subject: Parent, outline: Outline) -> dict[GroupKind, ResourceName]:
+        recorded = {each.key[:2]: ResourceName(each.resource, not each.cluster_scoped) for each in outline.records}
+        found = {}
+        for kind in sorted(read_kinds(outline.groups) | written_kinds(outline.groups)):
+            try:
+                resource = await self.planner.reader.any_version(*kind)
+                found[kind] = ResourceName(resource.plural, resource.namespaced)
+            except Blocked as problem:
+                if problem.reason != Reason.KIND_UNKNOWN:
+                    raise
+                known = kind in recorded and recorded[kind].plural
+                found[kind] = recorded[kind] if known else ResourceName(plural(kind[1]), namespaced=True)
+                if not known:
+                    guess = (
+                        f"assuming that {'.'.join(filter(None, kind[::-1]))} is namespaced and has the plural {found[kind][0]}"
+                    )
+                    self._warn(subject, f"{guess}: check its spelling, and add its CRD with -f or use --context")
+        return found
+
+    async def _warn_of_obsolete(self, subject: Parent, name: str) -> None:
+        """An apply does not remove the objects of an earlier output that this one lacks."""
+        reader = self.planner.reader
+        for kind in sorted(ROLES | BINDINGS):
+            listing = await reader.list(await reader.any_version(*kind), fields=f"metadata.name={name}", metadata=True)
+            keys = (Key(*kind, text_at(each, "metadata", "namespace"), name) for each in listing.items)
+            for key in (key for key in keys if key not in self.output.objects):
+                command = f"kubectl delete {key.kind.lower()} {name}{f' -n {key.namespace}' if key.namespace else ''}"
+                self._warn(subject, f"a {key.kind} of an earlier output is no longer needed: run `{command}`")
+
+
+def _is_printed(manifest: Manifest) -> bool:
+    return LABELS.items() <= (manifest["metadata"].get("labels") or {}).items()
+
+
+def _kind_word(subject: Parent) -> str:
+    """The kind in the name of a role. Three API groups have the kind TemplateInstance."""
+    return subject.kind.singular if subject.kind.family is Family.NATIVE else str(subject.kind).lower()

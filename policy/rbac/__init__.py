@@ -1,0 +1,1 @@
+"""Derives the RBAC permissions that the ServiceAccount of a parent or a permit template needs."""

@@ -1,0 +1,304 @@
+"""Computes the least permissions for the sources, the targets and the inventory of one parent or permit template.
+
+A target is created by a server-side apply, whose path has the name. `resourceNames` therefore limits the verb `create` too.
+"""
+
+import re
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass, field
+from itertools import product
+from typing import Any, NamedTuple
+
+from apis.intent import Creation, Deletion, Group, Policy, Query
+from apis.kind import find
+from apis.meta import Manifest, split_api_version, text_at
+from apis.record import Record
+from policy.plan.failures import some
+from policy.rbac.permissions import BINDINGS, RBAC, ROLES, WRITE, GroupKind, Permission
+from policy.rbac.placeholders import UNKNOWN, is_fixed, placeholder
+from policy.tenancy import fixed_names
+
+EVERYWHERE = ("",)
+"""The namespaces of a parent that can reach any namespace."""
+
+_OWN_NAMESPACE = (placeholder("namespace.metadata.name"), placeholder("request.namespace"))
+_NAMESPACE = ("", "Namespace")
+_GRANTING = frozenset({"bind", "escalate", "impersonate"})
+_BY_HAND = "grant that with a role of your own"
+
+
+class ResourceName(NamedTuple):
+    """How RBAC names a kind."""
+
+    plural: str
+    namespaced: bool
+
+
+@dataclass(frozen=True, slots=True)
+class Outline:
+    """A parent or a permit template, as far as permissions depend on it.
+
+    The strings of `groups` have placeholders for their expressions, and the documents of a `template` are among the `targets`.
+    """
+
+    groups: tuple[Group, ...]
+    namespaces: tuple[str, ...] = EVERYWHERE  # of its units
+    per_namespace: bool = False  # each target is in the namespace of its unit
+    home: str = ""  # the namespace of the object; a tenant controls an object that has one
+    confined: bool = False  # it can reach only `namespaces`
+    choices: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # the possible values of placeholders
+    records: tuple[Record, ...] = ()
+
+
+@dataclass(slots=True)
+class Needs:
+    """The permissions of the ServiceAccount, the (group, plural) that the controller watches, and what is left to the user."""
+
+    permissions: set[Permission] = field(default_factory=set)
+    resources: set[tuple[str, str]] = field(default_factory=set)
+    warnings: list[str] = field(default_factory=list)
+
+
+def copy_name(query: Query) -> str:
+    """The name of the copy of a source, or "" if the copies have the names of several sources."""
+    return query.name
+
+
+def targets_of(group: Group) -> Iterator[Manifest]:
+    """The targets of a group, and what is known of its copies. A list is replaced by its items."""
+    waiting = list(group.targets)
+    for target in waiting:
+        kind, items = text_at(target, "kind"), target.get("items")
+        if not kind.endswith("List") or "items" not in target:
+            yield target
+            continue
+        implied = {} if kind == "List" else {"apiVersion": target.get("apiVersion"), "kind": kind.removesuffix("List")}
+        listed = items if isinstance(items, list) else [items] if items else []
+        waiting += [implied | (item if isinstance(item, dict) else {}) for item in listed]
+    for query in group.copies:
+        metadata = {"name": copy_name(query) or UNKNOWN}
+        yield {"apiVersion": query.api_version, "kind": query.kind, "metadata": metadata, "rules": UNKNOWN}
+
+
+def source_kind(query: Query) -> GroupKind:
+    """The API group and the kind of a source."""
+    return split_api_version(query.api_version)[0], query.kind
+
+
+def target_kind(target: Manifest) -> GroupKind | None:
+    """The API group and the kind of a target, or None if a template computes them."""
+    api_version, kind = text_at(target, "apiVersion"), text_at(target, "kind")
+    group, version = split_api_version(api_version)
+    known = version and (group or is_fixed(version)) and re.fullmatch(r"[a-z0-9.-]*/[A-Za-z][A-Za-z0-9-]*", f"{group}/{kind}")
+    return (group, kind) if known else None
+
+
+def read_kinds(groups: Iterable[Group]) -> set[GroupKind]:
+    """The kinds of the sources."""
+    return {source_kind(query) for group in groups for query in (*group.context, *group.copies)}
+
+
+def written_kinds(groups: Iterable[Group]) -> set[GroupKind]:
+    """The kinds of the targets, as far as they are known without rendering."""
+    return {kind for group in groups for target in targets_of(group) if (kind := target_kind(target))}
+
+
+def needs(outline: Outline, resources: Mapping[GroupKind, ResourceName]) -> Needs:
+    """What an outline needs. `resources` has every kind that it reads or writes."""
+    collector = _Collector(outline, resources)
+    for position, group in enumerate(outline.groups):
+        collector.add_group(group, group.place or f"spec.resources[{position}]")
+    collector.add_bindings()
+    collector.add_records()
+    return collector.result()
+
+
+class _Target(NamedTuple):
+    place: str
+    kind: GroupKind
+    manifest: Manifest
+    policy: Policy
+    namespaces: tuple[str, ...]
+
+    @property
+    def name(self) -> str:
+        return text_at(self.manifest, "metadata", "name") or UNKNOWN
+
+
+@dataclass(slots=True)
+class _Collector:
+    outline: Outline
+    resources: Mapping[GroupKind, ResourceName]
+    found: Needs = field(default_factory=Needs)
+    targets: list[_Target] = field(default_factory=list)
+    covered: list[_Target] = field(default_factory=list)  # the roles whose permissions the ServiceAccount gets
+    incomplete: bool = False  # a template computes the kind of a target
+
+    def add_group(self, group: Group, place: str) -> None:
+        units = self._units(group)
+        for query in group.context:
+            self._add_source(query, units, units)
+        for query in group.copies:
+            self._add_source(query, (self.outline.home,), units)
+        for manifest in targets_of(group):
+            if (kind := target_kind(manifest)) is None:
+                self.incomplete = True
+                remedy = "write them literally, or apply the parent and run `copyhold rbac KIND/NAME` to read them in its status"
+                self._warn(place, f"a template computes the apiVersion or the kind of a target, so it may be missing: {remedy}")
+                continue
+            stated = "" if self.outline.per_namespace else text_at(manifest, "metadata", "namespace")
+            target = _Target(place, kind, manifest, group.policy, self._namespaces(kind, stated, units, units))
+            self.targets.append(target)
+            self._add_target(target, units)
+
+    def _units(self, group: Group) -> tuple[str, ...]:
+        names, known = fixed_names(group), self.outline.namespaces
+        return known if names is None else tuple(sorted(names if known == EVERYWHERE else names.intersection(known)))
+
+    def _values(self, text: str) -> tuple[str, ...]:
+        """The values that a name can have, or only "" if it can have any."""
+        return (text,) if is_fixed(text) else self.outline.choices.get(text, ("",))
+
+    def _namespaces(self, kind: GroupKind, stated: str, default: tuple[str, ...], units: tuple[str, ...]) -> tuple[str, ...]:
+        if not self.resources[kind].namespaced:
+            return EVERYWHERE
+        found = default if not stated else units if stated in _OWN_NAMESPACE else self._values(stated)
+        return self.outline.namespaces if found == EVERYWHERE and self.outline.confined else found
+
+    def _grant(self, namespaces: Iterable[str], group: str, plural: str, names: Iterable[str], verbs: Iterable[str]) -> None:
+        self.found.permissions.update(map(Permission._make, product(namespaces, [group], [plural], names, verbs)))
+
+    def _use(self, kind: GroupKind, namespaces: Iterable[str], names: Iterable[str], verbs: Iterable[str]) -> None:
+        self.found.resources.add(resource := (kind[0], self.resources[kind].plural))
+        self._grant(namespaces, *resource, names, verbs)
+
+    def _warn(self, place: str, message: str) -> None:
+        self.found.warnings.append(f"{place}: {message}" if place else message)
+
+    def _add_source(self, query: Query, default: tuple[str, ...], units: tuple[str, ...]) -> None:
+        kind = source_kind(query)
+        namespaces = self._namespaces(kind, query.namespace, default, units)
+        self._use(kind, namespaces, self._values(query.name), ["get" if query.name else "list"])
+
+    def _add_target(self, target: _Target, units: tuple[str, ...]) -> None:
+        names, unused = self._values(target.name), {"delete"} if target.policy.deletion is Deletion.ORPHAN else set()
+        if target.kind == _NAMESPACE and target.name in _OWN_NAMESPACE:  # it exists, so it can only be adopted
+            names, unused = units, {"create", "delete"}
+        self._use(target.kind, target.namespaces, names, set(WRITE) - unused)
+        if target.kind in ROLES:
+            self._add_role(target)
+        elif (kind := find(*target.kind)) is not None and kind.lower is not None:
+            remedy = "pipe the output of `copyhold render` to this command too"
+            self._warn(
+                target.place, f"a {kind.kind} is a parent itself, and the permissions for its targets are missing: {remedy}"
+            )
+
+    def _add_role(self, role: _Target) -> None:
+        """The API server lets a user write a role only with all its permissions, or with `escalate`, which allows more."""
+        partial = role.policy.creation is not Creation.OWNER and ("rules" not in role.manifest or bool(role.policy.merge_lists))
+        granted = None if partial or role.manifest.get("aggregationRule") else self._granted(role)
+        if granted is not None:
+            self.found.permissions |= granted
+            self.covered.append(role)
+            return
+        cause = f"the rules of a {role.kind[1]} have a wildcard, or are not all written literally"
+        if self.outline.home:
+            self._warn(role.place, f"{cause}, and the ServiceAccount needs every permission in them: {_BY_HAND}")
+            return
+        self._grant(role.namespaces, RBAC, self.resources[role.kind].plural, self._values(role.name), ["escalate"])
+        self._warn(role.place, f"{cause}, so the output has the verb escalate, which can grant any permission: review it")
+
+    def _granted(self, role: _Target) -> set[Permission] | None:
+        """The permissions in the rules of a role, or None if they are unknown or have a wildcard."""
+        rules, found = role.manifest.get("rules") or [], set[Permission]()
+        for rule in rules if isinstance(rules, list) else [None]:
+            if not isinstance(rule, dict) or not all(map(is_fixed, rule)):
+                return None
+            groups, plurals, urls, verbs = (
+                self._words(rule.get(name)) for name in ("apiGroups", "resources", "nonResourceURLs", "verbs")
+            )
+            if groups is None or plurals is None or urls is None or verbs is None:
+                return None
+            names = self._words(rule.get("resourceNames")) or [""]
+            found.update(map(Permission._make, product(role.namespaces, groups, plurals, names, verbs)))
+            found.update(Permission("", "", url, "", verb) for url in urls for verb in verbs)
+        return found
+
+    def _words(self, value: Any) -> list[str] | None:
+        """The strings of a list in a rule, or None if one is unknown or has a wildcard."""
+        items = value if isinstance(value, list) else [value] if value else []
+        if not all(is_fixed(item) or (isinstance(item, str) and item in self.outline.choices) for item in items):
+            return None
+        words = [word for item in items for word in self._values(item)]
+        return None if any("*" in word for word in words) else words
+
+    def add_bindings(self) -> None:
+        """The API server lets a user write a binding only with all permissions of its role, or with `bind` on that role."""
+        for target in (target for target in self.targets if target.kind in BINDINGS):
+            kind, name = (text_at(target.manifest, "roleRef", part) or UNKNOWN for part in ("kind", "name"))
+            if _has_role(self.covered, target, kind, name):
+                continue
+            names = self._values(name)
+            if self.outline.home:
+                role = f"{kind} {name}" if is_fixed(kind + name) else "its role"
+                remedy = f"if the tenant may have them, bind {role} to the ServiceAccount too"
+                self._warn(target.place, f"a {target.kind[1]} needs every permission of {role}: {remedy}")
+            elif all(names) or _has_role(self.targets, target, kind, name):
+                for _, role_kind in ROLES:
+                    if role_kind == kind or not is_fixed(kind):
+                        self._grant(target.namespaces, RBAC, f"{role_kind.lower()}s", names, ["bind"])
+            else:
+                cause = f"the roleRef of a {target.kind[1]} is not written literally"
+                self._warn(target.place, f"{cause}, and the ServiceAccount needs bind on each possible role: {_BY_HAND}")
+
+    def add_records(self) -> None:
+        """The recorded targets that the groups do not explain: those to prune, and those whose kind is computed."""
+        planned = frozenset(self.found.permissions)
+        anywhere = self.outline.per_namespace and any(self._units(group) == EVERYWHERE for group in self.outline.groups)
+        for record in (record for record in self.outline.records if record.resource):
+            group, kind, namespace, name = record.key
+            released = record.policy.deletion is Deletion.ORPHAN or not (record.created or record.pending)
+            verbs = WRITE if self.incomplete else ("get", "patch") if released else ("get", "patch", "delete")
+            missing = [verb for verb in verbs if not Permission(namespace, group, record.resource, name, verb).is_among(planned)]
+            self._grant(EVERYWHERE if anywhere else [namespace], group, record.resource, [name], missing)
+            self.found.resources.add((group, record.resource))
+            if "patch" in missing and (group, kind) in ROLES | BINDINGS and (self.incomplete or (released and record.uid)):
+                self._warn("status", f"to change {kind} {name}, the ServiceAccount needs the permissions in it: {_BY_HAND}")
+
+    def result(self) -> Needs:
+        permissions = self._of_tenant() if self.outline.home else self._without_new_namespaces()
+        if any(each.verb == "bind" and not each.name for each in permissions):
+            self._warn("", "the output has the verb bind without resourceNames, which can grant any role: review it")
+        return Needs(permissions, self.found.resources, list(dict.fromkeys(self.found.warnings)))
+
+    def _of_tenant(self) -> set[Permission]:
+        """A tenant gets no ClusterRoleBinding, no verb that grants further permissions, and nothing in other namespaces."""
+        outline = self.outline
+        refused = {
+            each
+            for each in self.found.permissions
+            if not each.namespace or each.verb in _GRANTING or (outline.confined and each.namespace not in outline.namespaces)
+        }
+        if refused:
+            listed = some(sorted(set(map(str, refused))))
+            self._warn("", f"a tenant controls it, so the output leaves out {listed}: if that is safe, {_BY_HAND}")
+        return self.found.permissions - refused
+
+    def _without_new_namespaces(self) -> set[Permission]:
+        """A Role cannot be applied to a namespace that the parent has yet to create."""
+        created = (target for target in self.targets if target.kind == _NAMESPACE and target.policy.creation is Creation.OWNER)
+        new = {name for target in created for name in self._values(target.name)}
+        new &= {each.namespace for each in self.found.permissions} - {""}
+        if new:
+            remedy = "to get a Role instead, create the namespace elsewhere"
+            self._warn(
+                "", f"it creates namespace {some(sorted(new))}, so its permissions there apply to all namespaces: {remedy}"
+            )
+        return {each._replace(namespace="") if each.namespace in new else each for each in self.found.permissions}
+
+
+def _has_role(roles: Iterable[_Target], binding: _Target, kind: str, name: str) -> bool:
+    """Whether the role of a binding is among these targets."""
+    return name != UNKNOWN and any(
+        (role.kind, role.name) == ((RBAC, kind), name) and role.namespaces in (EVERYWHERE, binding.namespaces) for role in roles
+    )
