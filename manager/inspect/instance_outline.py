@@ -3,9 +3,12 @@
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from apis.intent import Group, Identity, Query
-from apis.kind import Parent, find
-from apis.meta import Manifest
+from apis.intent import Family, Group, Identity, Query
+from apis.kind import Kind, Parent, find
+from apis.meta import Key, Manifest
+from manager.dryrun.folder import Folder
+from manager.dryrun.manifests import Found
+from manager.dryrun.overlay import Overlay
 from manager.inspect import rendered
 from manager.inspect.plan import Planner, plan
 from manager.inspect.plan_report import PlanReport
@@ -70,18 +73,38 @@ class _Recording:
             self.reads.setdefault(actor.parent, set()).add((actor.identity, query))
 
 
-async def instance_outlines(planner: Planner, instances: Sequence[Parent]) -> dict[str, InstanceOutline]:
-    """The outline of each instance, by its UID."""
+async def instance_outlines(planner: Planner, instances: Sequence[Parent]) -> dict[Key, InstanceOutline]:
+    """The outline of each instance."""
     reader = _Recording(planner.reader)
-    names = ["/".join(filter(None, (each.kind.crd_name, each.namespace, each.name))) for each in instances]
-    reports = await plan(replace(planner, reader=reader), names) if names else ()
-    return {report.parent.uid: _outline(report, reader.reads.get(report.parent.uid, set())) for report in reports}
+    reports = await _plans(replace(planner, reader=reader), instances)
+    return {report.parent.ref.key: _outline(report, reader.reads.get(report.parent.uid, set())) for report in reports}
 
 
-def _outline(report: PlanReport, reads: set[tuple[Identity, Query]]) -> InstanceOutline:
+async def rendered_instances(planner: Planner, parent: Parent) -> list[tuple[Parent, InstanceOutline]]:
+    """The instances among the targets of a GlobalTenantResource, with outlines that hold for any namespace."""
+    (report,) = await _plans(replace(planner, reader=_Recording(planner.reader)), [parent])
+    desired = (target.decision.item.desired for target in report.targets)
+    instances = [Parent(kind, each.manifest) for each in desired if each and (kind := instance_kind(each.key[:2]))]
+    reader = _Recording(Overlay(planner.reader, Folder(Found(each.object, str(parent)) for each in instances)))
+    reports = await _plans(replace(planner, reader=reader), instances)
+    return [(each.parent, _outline(each, reader.reads.get(each.parent.uid, set()), anywhere=True)) for each in reports]
+
+
+def instance_kind(group_kind: tuple[str, str]) -> Kind | None:
+    """The kind with this API group and name, if it is one of Template Operator's instances."""
+    kind = find(*group_kind)
+    return kind if kind is not None and kind.lower is not None and kind.family is not Family.NATIVE else None
+
+
+async def _plans(planner: Planner, parents: Sequence[Parent]) -> Sequence[PlanReport]:
+    names = ["/".join(filter(None, (each.kind.crd_name, each.namespace, each.name))) for each in parents]
+    return await plan(planner, names) if names else ()
+
+
+def _outline(report: PlanReport, reads: set[tuple[Identity, Query]], *, anywhere: bool = False) -> InstanceOutline:
     desired = [target.decision.item.desired for target in report.targets]
     # A cluster-scoped instance also serves the namespaces that are created later.
-    units = set() if report.parent.namespace else {each.unit for each in desired if each is not None}
+    units = set() if report.parent.namespace and not anywhere else {each.unit for each in desired if each is not None}
     groups = [
         Group("", each.policy, targets=(_for_any_unit(each.manifest, units),), place="Template") for each in desired if each
     ]

@@ -2,8 +2,9 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
+from functools import reduce
 
-from apis.copyhold import globalresourcepermittemplate, resourcepermit, resourcepermittemplate
+from apis.copyhold import globalresourcepermittemplate, globaltenantresource, resourcepermit, resourcepermittemplate
 from apis.intent import Family, Identity
 from apis.kind import EVERY, Parent, find, kinds
 from apis.meta import Key, Manifest, Ref, text_at
@@ -13,7 +14,7 @@ from apis.record import Record
 from manager.controller.cache import Cache
 from manager.controller.inventories import Inventories
 from manager.dryrun.builtin_kinds import plural
-from manager.inspect.instance_outline import InstanceOutline, instance_outlines
+from manager.inspect.instance_outline import InstanceOutline, instance_kind, instance_outlines, rendered_instances
 from manager.inspect.plan import Planner, gather, objects_of
 from manager.inspect.template_outline import outlined
 from manager.kube.interfaces import ClusterReader
@@ -75,13 +76,12 @@ async def rbac(planner: Planner, refs: Sequence[Ref]) -> RbacOutput:
     subjects = {each.ref.key: each for ref in refs if (each := await builder.subject(ref))}
     if not subjects:
         raise Invalid(Reason.INVALID, builder.output.warnings[0])
-    accounts = planner.accounts
-    for family in _SHIPPED.keys() - {Family.NATIVE}:  # only for rendering
-        accounts = _with_shipped(accounts, family)
-    instances = [each for each in subjects.values() if each.kind.family is not Family.NATIVE]
-    outlines = await instance_outlines(replace(planner, accounts=accounts), instances)
-    for _, subject in sorted(subjects.items()):
-        await builder.add(subject, outlines.get(subject.uid))
+    rendering = replace(planner, accounts=reduce(_with_shipped, _SHIPPED, planner.accounts))
+    instances = await instance_outlines(rendering, [each for each in subjects.values() if instance_kind(each.ref.key[:2])])
+    for key, subject in sorted(subjects.items()):
+        outline = await builder.add(subject, instances.get(key))
+        if subject.kind is globaltenantresource.KIND and any(map(instance_kind, written_kinds(outline.groups))):
+            await builder.add_instances(subject, await rendered_instances(rendering, subject))
     return builder.output
 
 
@@ -118,18 +118,37 @@ class _Builder:
             self._warn(parent, f"its permissions are those of {wanted.kind} {wanted.name}: add that with -f, or use --context")
         return template
 
-    async def add(self, subject: Parent, instance: InstanceOutline | None) -> None:
+    async def add(self, subject: Parent, instance: InstanceOutline | None) -> Outline:
+        """Print the objects for one parent or permit template."""
         records = await self._records(subject)
         outline, explicit = self._outline(subject, instance, records)
-        identity = await self._add_account(subject, explicit, records)
+        await self._add_roles(subject, _role_name(subject), outline, await self._add_account(subject, explicit, records))
+        if subject.namespace and instance is None:
+            self._warn(subject, "a tenant can use these permissions: check that it may have them before you apply the output")
+        return outline
+
+    async def add_instances(self, subject: Parent, instances: Sequence[tuple[Parent, InstanceOutline]]) -> None:
+        """Print the objects for the instances that a GlobalTenantResource creates, once for each API group."""
+        if not instances:
+            remedy = "add a Namespace that it selects, and its Tenant, with -f, or use --context"
+            self._warn(subject, f"it renders no instance now, so the permissions for their targets are missing: {remedy}")
+        for family in sorted({instance.kind.family for instance, _ in instances}):
+            found = [(instance, outline) for instance, outline in instances if instance.kind.family is family]
+            records = tuple([record for instance, _ in found for record in await self._records(instance)])
+            for instance, outline in found:
+                self._warn(instance, *outline.warnings)
+            groups = tuple(group for _, outline in found for group in outline.groups)
+            identity = await self._add_account(found[0][0], None, records)
+            await self._add_roles(
+                subject, f"{_role_name(subject)}:{family}", Outline(groups, shared=True, records=records), identity
+            )
+
+    async def _add_roles(self, subject: Parent, name: str, outline: Outline, identity: Identity) -> None:
         found = needs(outline, await self._resources(subject, outline))
-        name = ":".join(filter(None, ("copyhold", _kind_word(subject), subject.namespace, subject.name)))
         watch = watch_role(f"{name}:watch", found.resources)
         for manifest in (*roles_and_bindings(name, identity, found.permissions), *([watch] if watch else [])):
             self._print(manifest)
         self._warn(subject, *found.warnings)
-        if subject.namespace and instance is None:
-            self._warn(subject, "a tenant can use these permissions: check that it may have them before you apply the output")
         await self._warn_of_obsolete(subject, name)
 
     def _print(self, manifest: Manifest) -> None:
@@ -160,7 +179,7 @@ class _Builder:
             return replace(outline, groups=tuple(map(outlined, outline.groups)), records=records), identity
         if instance is not None:
             self._warn(subject, *instance.warnings)
-            return Outline(instance.groups, home=subject.namespace, records=records), None
+            return Outline(instance.groups, home=subject.namespace, shared=True, records=records), None
         intent = subject.intent()
         outline, warnings = of_parent(replace(intent, groups=tuple(map(outlined, intent.groups))), self.cache.tenancy, records)
         self._warn(subject, *warnings)
@@ -225,6 +244,7 @@ def _is_printed(manifest: Manifest) -> bool:
     return LABELS.items() <= (manifest["metadata"].get("labels") or {}).items()
 
 
-def _kind_word(subject: Parent) -> str:
-    """The kind in the name of a role. Three API groups have the kind TemplateInstance."""
-    return subject.kind.singular if subject.kind.family is Family.NATIVE else str(subject.kind).lower()
+def _role_name(subject: Parent) -> str:
+    """No name of an object has a colon, so no two objects share a role. Three API groups have the kind TemplateInstance."""
+    kind = subject.kind.singular if subject.kind.family is Family.NATIVE else str(subject.kind).lower()
+    return ":".join(filter(None, ("copyhold", kind, subject.namespace, subject.name)))

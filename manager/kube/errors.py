@@ -361,6 +361,10 @@ _SAFE = tuple(
         r"the server rejected our request due to an error in our request",
     )
 )
+_ESCALATION = re.compile(
+    rf'({_NAME} "{_NAME}" is forbidden: user "{_NAME}" )\(groups=[^()]*\) '
+    r"(is attempting to grant RBAC permissions not currently held)"
+)
 _CAUSES = frozenset(
     {
         "FieldValueInvalid",
@@ -385,6 +389,8 @@ def _without_content(answer: _Answer) -> str:
             return f"{words} {found[1]}"
     if any(shape.fullmatch(answer.text) for shape in _SAFE):
         return answer.text
+    if escalation := _ESCALATION.match(answer.text):
+        return "".join(escalation.groups())  # the permissions that follow are content of the role
     if _QUOTA.search(answer.text):
         return "it exceeds a ResourceQuota of its namespace"
     if answer.has_cause("NamespaceTerminating"):

@@ -13,11 +13,12 @@ from manager.kube.interfaces import Actor, Applied, Resource
 from manager.library import errors
 from manager.library.arguments import GivenOwner
 from manager.library.protection import Protection
+from manager.reconcile.denials import LibraryReader
 from policy.kube.timestamps import format_time
 from policy.owner_status import SCHEMA, as_parent, owner_patch, pruned_fields, sample
 
 
-class OwnerCluster(ApiCluster):
+class OwnerCluster(ApiCluster, LibraryReader):
     """Shares the connections and the discovery of `shared`. Call `open` first.
 
     `get` and `merge_patch` convert the owner as `policy.owner_status` describes. Each patch of the owner has the

@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Callable
+from dataclasses import replace
 
 from apis.intent import Identity
 from apis.problems import Forbidden, Problem
@@ -11,6 +12,10 @@ from manager.reconcile.logs import logger
 from policy.plan.denials import Denial, denial_in
 
 _Verdict = Callable[[Denial], Forbidden]
+
+
+class LibraryReader:
+    """Marks the cluster of a call of the Python library. `copyhold rbac` cannot know the targets of its owner."""
 
 
 class Denials:
@@ -25,6 +30,8 @@ class Denials:
         denial = denial_in(problem)
         if denial is None:
             return problem
+        if isinstance(reader, LibraryReader):
+            denial = replace(denial, command="")
         async with self._reading:
             if denial.account not in self._verdicts:
                 self._verdicts[denial.account] = await _verdict(reader, denial.account)

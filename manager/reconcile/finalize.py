@@ -23,6 +23,7 @@ from manager.reconcile.state import WHOLE, ParentState
 from policy.kube.timestamps import format_time
 from policy.plan.cordon import cordon
 from policy.plan.deletion import ORPHANING
+from policy.plan.denials import SEE_RBAC
 from policy.plan.left_behind import describe, release_command
 
 _TRANSIENT = frozenset({Reason.UNAVAILABLE, Reason.STALE})
@@ -76,6 +77,7 @@ async def give_up_without_account(ctx: ReconcileContext, state: ParentState) -> 
             continue
         message = (
             f"{cause}: create it again with its permissions, or Copyhold leaves the target behind at {format_time(deadline)}"
+            f"{'' if state.parent.kind.library else SEE_RBAC}"
         )
         waiting = (record for record in records if not _is_going(record))
         state.put_all({each.key: replace(each, ok=False, reason=Reason.ACCOUNT_MISSING, message=message) for each in waiting})

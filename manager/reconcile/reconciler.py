@@ -24,6 +24,7 @@ from manager.reconcile.state import WHOLE, ParentState
 from manager.reconcile.status import StatusInput, is_waiting, listing
 from policy.account import account
 from policy.kube.timestamps import format_time
+from policy.plan.denials import SEE_RBAC
 from policy.plan.dependencies import check_dependencies
 from policy.plan.hints import ScopeHints, health_hints, source_hints
 from policy.plan.upgrade import closed_namespaces, stays_closed
@@ -188,6 +189,7 @@ def _warnings(ctx: ReconcileContext, state: ParentState) -> tuple[tuple[Reason, 
         message = (
             f"the controller may not watch {', '.join(unwatched)}, so it detects changes only at the resync: grant it "
             'list and watch with a ClusterRole labelled rbac.copyhold.dev/aggregate-to-watch: "true"'
+            f"{SEE_RBAC}"
         )
         found.append((Reason.WATCH_FORBIDDEN, message))
     return tuple(found)

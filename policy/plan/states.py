@@ -36,7 +36,7 @@ _REASONS: Mapping[Reason, tuple[State, str]] = {
     **dict.fromkeys(AUTHOR, (State.FAILED, "Correct the parent or its Template. Copyhold does not retry until then.")),
     Reason.FOREIGN: (State.FAILED, "Delete the unmanaged object, or adopt it with policy.creation: Merge."),
     Reason.FIELD_TAKEN: (State.FAILED, "Remove the field from the template, or set policy.force: true."),
-    Reason.FORBIDDEN: (State.FAILED, "Check that the parent's ServiceAccount exists, and grant it the missing permission."),
+    Reason.FORBIDDEN: (State.FAILED, "Create the ServiceAccount and its roles with `copyhold rbac KIND/NAME`."),
     Reason.ACCOUNT_MISSING: (State.FAILED, "Create the ServiceAccount, or set spec.serviceAccount."),
     Reason.REFUSED: (State.FAILED, "Change the target, or the admission rule or quota that refuses it."),
     Reason.KIND_UNKNOWN: (State.FAILED, "Correct kind or apiVersion, or install the CRD."),

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from itertools import product
 from typing import Any, NamedTuple
 
-from apis.intent import Creation, Deletion, Group, Policy, Query
+from apis.intent import Creation, Deletion, Family, Group, Policy, Query
 from apis.kind import find
 from apis.meta import Manifest, split_api_version, text_at
 from apis.record import Record
@@ -46,8 +46,14 @@ class Outline:
     per_namespace: bool = False  # each target is in the namespace of its unit
     home: str = ""  # the namespace of the object; a tenant controls an object that has one
     confined: bool = False  # it can reach only `namespaces`
+    shared: bool = False  # tenants can use its ServiceAccount through other objects
     choices: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # the possible values of placeholders
     records: tuple[Record, ...] = ()
+
+    @property
+    def may_escalate(self) -> bool:
+        """Whether its ServiceAccount may get the verbs `bind` and `escalate`."""
+        return not (self.home or self.shared)
 
 
 @dataclass(slots=True)
@@ -187,7 +193,11 @@ class _Collector:
         self._use(target.kind, target.namespaces, names, set(WRITE) - unused)
         if target.kind in ROLES:
             self._add_role(target)
-        elif (kind := find(*target.kind)) is not None and kind.lower is not None:
+        elif (
+            (kind := find(*target.kind)) is not None
+            and kind.lower is not None
+            and (kind.family is Family.NATIVE or self.outline.home)
+        ):
             remedy = "pipe the output of `copyhold render` to this command too"
             self._warn(
                 target.place, f"a {kind.kind} is a parent itself, and the permissions for its targets are missing: {remedy}"
@@ -202,7 +212,7 @@ class _Collector:
             self.covered.append(role)
             return
         cause = f"the rules of a {role.kind[1]} have a wildcard, or are not all written literally"
-        if self.outline.home:
+        if not self.outline.may_escalate:
             self._warn(role.place, f"{cause}, and the ServiceAccount needs every permission in them: {_BY_HAND}")
             return
         self._grant(role.namespaces, RBAC, self.resources[role.kind].plural, self._values(role.name), ["escalate"])
@@ -239,9 +249,9 @@ class _Collector:
             if _has_role(self.covered, target, kind, name):
                 continue
             names = self._values(name)
-            if self.outline.home:
+            if not self.outline.may_escalate:
                 role = f"{kind} {name}" if is_fixed(kind + name) else "its role"
-                remedy = f"if the tenant may have them, bind {role} to the ServiceAccount too"
+                remedy = f"if tenants may have them, bind {role} to the ServiceAccount too"
                 self._warn(target.place, f"a {target.kind[1]} needs every permission of {role}: {remedy}")
             elif all(names) or _has_role(self.targets, target, kind, name):
                 for _, role_kind in ROLES:
@@ -266,35 +276,39 @@ class _Collector:
                 self._warn("status", f"to change {kind} {name}, the ServiceAccount needs the permissions in it: {_BY_HAND}")
 
     def result(self) -> Needs:
-        permissions = self._of_tenant() if self.outline.home else self._without_new_namespaces()
+        permissions = self.found.permissions if self.outline.may_escalate else self._for_tenants()
+        if not self.outline.home:
+            permissions = self._without_new_namespaces(permissions)
         if any(each.verb == "bind" and not each.name for each in permissions):
             self._warn("", "the output has the verb bind without resourceNames, which can grant any role: review it")
         return Needs(permissions, self.found.resources, list(dict.fromkeys(self.found.warnings)))
 
-    def _of_tenant(self) -> set[Permission]:
+    def _for_tenants(self) -> set[Permission]:
         """A tenant gets no ClusterRoleBinding, no verb that grants further permissions, and nothing in other namespaces."""
         outline = self.outline
         refused = {
             each
             for each in self.found.permissions
-            if not each.namespace or each.verb in _GRANTING or (outline.confined and each.namespace not in outline.namespaces)
+            if each.verb in _GRANTING
+            or (outline.home and not each.namespace)
+            or (outline.confined and each.namespace not in outline.namespaces)
         }
         if refused:
             listed = some(sorted(set(map(str, refused))))
-            self._warn("", f"a tenant controls it, so the output leaves out {listed}: if that is safe, {_BY_HAND}")
+            self._warn("", f"tenants can use its ServiceAccount, so the output leaves out {listed}: if that is safe, {_BY_HAND}")
         return self.found.permissions - refused
 
-    def _without_new_namespaces(self) -> set[Permission]:
+    def _without_new_namespaces(self, permissions: set[Permission]) -> set[Permission]:
         """A Role cannot be applied to a namespace that the parent has yet to create."""
         created = (target for target in self.targets if target.kind == _NAMESPACE and target.policy.creation is Creation.OWNER)
         new = {name for target in created for name in self._values(target.name)}
-        new &= {each.namespace for each in self.found.permissions} - {""}
+        new &= {each.namespace for each in permissions} - {""}
         if new:
             remedy = "to get a Role instead, create the namespace elsewhere"
             self._warn(
                 "", f"it creates namespace {some(sorted(new))}, so its permissions there apply to all namespaces: {remedy}"
             )
-        return {each._replace(namespace="") if each.namespace in new else each for each in self.found.permissions}
+        return {each._replace(namespace="") if each.namespace in new else each for each in permissions}
 
 
 def _has_role(roles: Iterable[_Target], binding: _Target, kind: str, name: str) -> bool:

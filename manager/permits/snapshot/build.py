@@ -33,6 +33,7 @@ from manager.reconcile.sources import Source
 from manager.render.documents import Document, Job
 from policy.kube.canonical import whole
 from policy.permits.snapshot import Snapshot
+from policy.plan.denials import SEE_RBAC
 from policy.plan.failures import located
 from policy.plan.placement import check_document
 from policy.ssa.masking import mask_targets
@@ -74,7 +75,7 @@ async def prepare(cluster: Cluster, plan_ctx: PlanContext, template: Manifest, p
     with _step(Reason.IMPERSONATION_FAILED):
         identity = case.account(plan_ctx.accounts)
     with _step(Reason.IMPERSONATION_FAILED, [Source(SERVICE_ACCOUNTS, identity.namespace, identity.name, "")]):
-        await _check_there(plan_ctx, identity, f"create it, or name another in {case.account_field}")
+        await _check_there(plan_ctx, identity, f"name another in {case.account_field}, or create it")
     reader = SourceReader(plan_ctx, case, case.actor(identity))
     with _step(Reason.TEMPLATE_CONTEXT_FAILED, reader.sources):
         readings = await reader.readings()
@@ -114,7 +115,7 @@ async def recheck_snapshot(
     account = before.request["impersonation"]
     identity, parent = Identity(account["namespace"], account["name"]), Parent(KIND, permit)
     try:
-        await _check_there(plan_ctx, identity, "create it, or expire the permit")
+        await _check_there(plan_ctx, identity, "expire the permit, or create the ServiceAccount")
         trial = await preview_again(cluster, plan_ctx, parent, clear, now)
     except Blocked as problem:  # the account, or a kind
         trial = DryRunResult(tuple(before.preview), str(problem))
@@ -139,7 +140,7 @@ async def _check_there(plan_ctx: PlanContext, identity: Identity, remedy: str) -
     """RBAC asks for names alone: rights are there although the account is not, and nobody would answer for what it does."""
     found = await plan_ctx.reader.get(SERVICE_ACCOUNTS, identity.namespace, identity.name, metadata=True)
     if found is None:
-        message = f"ServiceAccount {identity.namespace}/{identity.name} does not exist: {remedy}"
+        message = f"ServiceAccount {identity.namespace}/{identity.name} does not exist: {remedy}{SEE_RBAC}"
         raise Blocked(Reason.ACCOUNT_MISSING, message)
 
 

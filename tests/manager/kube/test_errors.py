@@ -316,6 +316,7 @@ def test_no_status_is_too_strange(code: int, message: Any, details: Any) -> None
 
 VALUE = "hunter2"
 SECRET_TYPED = "failed to create typed patch object (team/login; /v1, Kind=Secret): "
+ESCALATION = 'roles "r" is forbidden: user "u" (groups=["g"]) is attempting to grant RBAC permissions not currently held'
 RBAC = 'secrets "login" is forbidden: User "system:serviceaccount:a:b" cannot patch resource "secrets" in API group ""'
 ECHOES = [
     (422, f'Secret "login" is invalid: data[key]: Invalid value: "{VALUE}": must be valid'),
@@ -364,6 +365,7 @@ def test_case_103_no_text_around_a_secret_lets_it_through(code: int, before: str
     [
         (403, status(f'{RBAC} in the namespace "team"'), 'User "system:serviceaccount:a:b" cannot patch'),
         (403, status(RBAC), "cannot patch resource"),
+        (403, status(f"{ESCALATION}:\n{VALUE}"), 'user "u" is attempting to grant RBAC permissions'),
         (404, status('secrets "login" not found', kind="secrets"), "not found"),
         (404, status('namespaces "team" not found', kind="namespaces"), 'namespaces "team" not found'),
         (409, status('secrets "login" already exists'), "already exists"),

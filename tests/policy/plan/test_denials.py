@@ -2,8 +2,10 @@
 
 import pytest
 
+from apis.intent import Identity
 from apis.problems import Forbidden
-from policy.plan.denials import denial_in
+from policy.plan.denials import SEE_RBAC, Denial, denial_in
+from policy.plan.failures import summary
 
 USER = 'User "system:serviceaccount:ops:deployer"'
 
@@ -22,6 +24,12 @@ USER = 'User "system:serviceaccount:ops:deployer"'
             'Node: ServiceAccount ops/deployer cannot list resource "nodes" in API group "" at the cluster scope: '
             "grant it list on nodes with a ClusterRoleBinding",
         ),
+        (
+            'Role a/x: roles.rbac.authorization.k8s.io "x" is forbidden: user "system:serviceaccount:ops:deployer"'
+            ' (groups=["a" "b"]) is attempting to grant RBAC permissions not currently held:\n{Verbs:["get"]}\n{Verbs:["list"]}',
+            "Role a/x: ServiceAccount ops/deployer is attempting to grant RBAC permissions not currently held: "
+            '{Verbs:["get"]} {Verbs:["list"]}: grant it these permissions too',
+        ),
         (f'x: serviceaccounts "a" is forbidden: {USER} cannot impersonate resource "serviceaccounts" in API group ""', None),
         ('Pod a/x: pods "x" is forbidden: exceeded quota', None),
     ],
@@ -29,4 +37,12 @@ USER = 'User "system:serviceaccount:ops:deployer"'
 def test_only_a_missing_permission_for_the_object_is_rewritten(message: str, rewritten: str | None) -> None:
     """Other denials keep the API server's message."""
     denial = denial_in(Forbidden(message))
-    assert (denial and denial.without_permission().message) == rewritten
+    assert (denial and denial.without_permission().message) == (rewritten and rewritten + SEE_RBAC)
+
+
+def test_a_missing_service_account_names_the_command() -> None:
+    """The summary of a misspelt name still ends with the suggestion."""
+    denial = Denial(Identity("platform", "deploer"), "failed to apply 5 targets: ", "")
+    problems = (denial.without_account([]), denial.without_namespace(), denial.without_account(["deployer"]))
+    assert all(problem.message.endswith(SEE_RBAC) for problem in problems)
+    assert summary(problems[2].message, "", "baseline").endswith("did you mean `deployer`?")

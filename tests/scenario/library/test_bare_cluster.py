@@ -226,6 +226,7 @@ def test_a_service_account_is_impersonated_without_the_extra(shop: Shop) -> None
     denied = shop.reconcile(owner, maps("a"), service_account=account)
     assert (denied.ready, denied.requeue_after) == (False, 1.0)
     assert f"ServiceAccount {account} cannot get resource" in denied.message
+    assert "copyhold rbac" not in denied.message
     shop.stage.grant(deployer, TARGET_RULES, shop.home)
     assert shop.settled(owner, maps("a"), service_account=account).ready
     assert shop.reconcile(shop.delete(owner)).finalized is False  # the caller itself may not even read the target

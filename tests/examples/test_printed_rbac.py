@@ -1,0 +1,87 @@
+"""Every example works with the output of `copyhold rbac` instead of its own RBAC, under a controller with the shipped RBAC."""
+
+import asyncio
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from apis.meta import Manifest, Ref
+from manager.app import inprocess
+from manager.app.inprocess import Wiring
+from manager.app.local_webhook import LocalWebhook, serve_webhook
+from manager.examples import runner
+from manager.examples.example import Example, example
+from manager.examples.runner import RunOptions, run
+from manager.kube.client import ApiCluster
+from manager.transport.client import Client
+from tests.examples.test_examples import FOLDERS, unhurried
+from tests.realserver.access import Access
+from tests.support.api import Api
+from tests.support.controller import endpoint
+from tests.support.printed_rbac import printed_rbac
+from tests.support.timeouts import scaled
+
+ESSENTIAL = ("pull-secret", "permit-pod-reader")
+STEPS = {"rbac-account": 1}
+"""How many steps run, if the later ones edit the hand-written role."""
+
+
+def output_for(folder: Path) -> list[Manifest]:
+    """The output for all manifests of the example that exist before its first step, or that a step applies."""
+    read = example(folder)
+    given = {Ref.of(each).key: each for each in (*(one for step in read.applied.values() for one in step), *read.setup.objects)}
+    accounts = [f"{each.namespace}/{each.name}" for each in read.accounts.values()]
+    flags = [f"--template{version}-service-account={name}" for name in accounts[:1] for version in ("", "-v2")]
+    objects = [each for each in given.values() if each["kind"] not in ("ServiceAccount", "ResourcePermit")]
+    return printed_rbac(*flags, given=objects).objects
+
+
+def with_printed_rbac(folder: Path) -> Example:
+    """The example without the ServiceAccounts that are impersonated, their bindings and their roles."""
+    read, printed = example(folder), output_for(folder)
+    accounts = [subject for each in printed for subject in each.get("subjects", ())]
+    bindings = [each for each in read.setup.cluster if any(subject in accounts for subject in each.get("subjects", ()))]
+    assert bindings
+    dropped = {(each["roleRef"]["kind"], each["roleRef"]["name"]) for each in bindings}
+    dropped |= {("ServiceAccount", each["name"]) for each in accounts}
+    kept = [
+        each for each in read.setup.cluster if each not in bindings and (each["kind"], each["metadata"]["name"]) not in dropped
+    ]
+    script = read.script.model_copy(update={"steps": read.script.steps[: STEPS.get(folder.name)]})
+    return replace(read, setup=replace(read.setup, cluster=(*kept, *printed)), script=script)
+
+
+@pytest.mark.parametrize(
+    "folder",
+    [
+        pytest.param(
+            each, id=each.name, marks=[pytest.mark.essential, pytest.mark.e2e] if each.name in ESSENTIAL else pytest.mark.soak
+        )
+        for each in FOLDERS
+    ],
+)
+def test_an_example_needs_only_the_printed_rbac(
+    server: Access, api: Api, families_access: Access, policies: object, folder: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """All its steps hold, and its parents can be deleted. Only the controller loses the administrator's permissions."""
+
+    @asynccontextmanager
+    async def as_administrator(webhook: LocalWebhook, _: ApiCluster, *others: Any) -> AsyncIterator[object]:
+        """The webhook of an example has its own name and namespace, which the shipped RBAC does not cover."""
+        client = Client(endpoint(server))
+        try:
+            async with serve_webhook(webhook, ApiCluster(client), *others) as permits:
+                yield permits
+        finally:
+            await client.close(1.0)
+
+    monkeypatch.setattr(inprocess, "serve_webhook", as_administrator)
+    monkeypatch.setattr(runner, "Wiring", lambda _, *others, **given: Wiring(endpoint(families_access), *others, **given))
+    for role in example(folder).setup.roles:
+        api.create(role).expect(201, 409)
+    result = asyncio.run(run(unhurried(with_printed_rbac(folder)), endpoint(server), RunOptions(leaving=scaled(75))))
+    assert [f"{step.title}: {step.failure}" for step in result.steps if step.failure] == []
