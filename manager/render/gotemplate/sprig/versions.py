@@ -174,19 +174,22 @@ def holds(alternatives: list[list[Constraint]], of: Version) -> bool:
     return any(all(_check(each, of) for each in alternative) for alternative in alternatives)
 
 
+def holds_for_helm(alternatives: list[list[Constraint]], of: Version) -> bool:
+    """The same in v3.5, which helm uses: an alternative accepts pre-releases only if one of its bounds is a pre-release."""
+    open_to_it = (each for each in alternatives if not of.pre or any(constraint.bound.pre for constraint in each))
+    return any(all(_CHECKS[each.operator](each, of) for each in alternative) for alternative in open_to_it)
+
+
 def _check(constraint: Constraint, of: Version) -> bool:
-    hidden = bool(of.pre) and not constraint.bound.pre  # who does not ask for pre-releases gets none
-    if constraint.operator == "!=":
-        return _differs(constraint, of, hidden=hidden)
+    """A bound that is not a pre-release rejects all pre-releases, unless it excludes one exact version."""
+    hidden = bool(of.pre) and not constraint.bound.pre and (constraint.operator != "!=" or constraint.open)
     return not hidden and _CHECKS[constraint.operator](constraint, of)
 
 
-def _differs(constraint: Constraint, of: Version, *, hidden: bool) -> bool:
+def _differs(constraint: Constraint, of: Version) -> bool:
     bound = constraint.bound
     if not constraint.open:
         return compare(of, bound) != 0
-    if hidden:
-        return False
     if bound.major != of.major:
         return True
     if constraint.open_minor:
@@ -252,6 +255,7 @@ def _caret(constraint: Constraint, of: Version) -> bool:
 _CHECKS: dict[str, Callable[[Constraint, Version], bool]] = {
     "": _equal,
     "=": _equal,
+    "!=": _differs,
     ">": _above,
     "<": _below,
     ">=": _at_least,

@@ -21,7 +21,7 @@ def choose(wanted: str, offered: Iterable[str]) -> str | None:
     best: tuple[Version, str] | None = None
     for text in texts:
         found = _version(text)
-        if found is None or not versions.holds(constraints, found):
+        if found is None or not versions.holds_for_helm(constraints, found):
             continue
         if best is None or versions.compare(found, best[0]) > 0:
             best = found, text

@@ -31,6 +31,9 @@ WANTED = (
     "2.0.0+build.5",
     "7",
     "1.2.9",
+    "!=2.0.0",
+    ">=1.2.1-0 <1.5.0",
+    "<1.5.0 !=1.2.0 || >3-0",
 )
 TEMPLATES = {"a.yaml": "kind: A\nmetadata: {name: '{{ .Chart.Version }}'}\n"}
 
