@@ -109,10 +109,9 @@ def crds(groups: tuple[str, ...], selectable_fields: bool = False) -> int:
       copyhold crds | kubectl apply --server-side -f -
       copyhold crds templates.stakater.com
     """
-    import yaml
-
     from apis.crd import crd
     from apis.kind import EVERY, kinds
+    from manager.yaml_writer import compact_yaml
 
     known = {kind.group for kind in kinds(EVERY)}
     unknown = sorted(set(groups) - known)
@@ -122,9 +121,7 @@ def crds(groups: tuple[str, ...], selectable_fields: bool = False) -> int:
     for kind in kinds(EVERY):
         if kind.group in wanted:
             click.echo("---")
-            click.echo(
-                yaml.safe_dump(crd(kind, selectable=selectable_fields), sort_keys=False, width=120, allow_unicode=True), nl=False
-            )
+            click.echo(compact_yaml(crd(kind, selectable=selectable_fields), width=120), nl=False)
     return 0
 
 

@@ -53,9 +53,8 @@ def explain(place: str, output: str, word: str, field: str, **given: Any) -> int
       1  an error, or the object or the field does not exist and is not rendered
       2  wrong usage
     """
-    import yaml
-
     from manager.inspect.explain import explain as ask
+    from manager.yaml_writer import to_yaml
 
     async def work() -> Explanation:
         with Progress() as progress:
@@ -67,7 +66,7 @@ def explain(place: str, output: str, word: str, field: str, **given: Any) -> int
         click.echo(json.dumps(document(found), indent=2, ensure_ascii=False))
         return 0
     if output == "yaml":
-        click.echo(yaml.safe_dump(document(found), sort_keys=False, width=120, allow_unicode=True), nl=False)
+        click.echo(to_yaml(document(found)), nl=False)
         return 0
     for line in lines(found):
         click.echo(plain(line))

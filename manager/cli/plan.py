@@ -267,12 +267,12 @@ def plan(output: str, names: tuple[str, ...], **given: Any) -> int:
 
 
 def _print(document: dict[str, Any], output: str) -> None:
-    import yaml
+    from manager.yaml_writer import to_yaml
 
     if output == "json":
         click.echo(json.dumps(document, indent=2, ensure_ascii=False))
     else:
-        click.echo(yaml.safe_dump(document, sort_keys=False, width=120, allow_unicode=True), nl=False)
+        click.echo(to_yaml(document), nl=False)
 
 
 def plan_with_progress(view: PlanSources, names: Sequence[str]) -> Sequence[PlanReport]:

@@ -9,6 +9,7 @@ import yaml
 from apis.meta import Manifest
 from apis.problems import Invalid
 from apis.reasons import Reason
+from manager.yaml_writer import to_yaml
 
 NAME = "copyhold"
 """What cluster, user and context are called; by it we know our own files again."""
@@ -42,7 +43,7 @@ def write(path: Path, config: Manifest) -> None:
     try:
         path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         with os.fdopen(os.open(partial, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w") as file:
-            file.write(yaml.safe_dump(config, sort_keys=False))
+            file.write(to_yaml(config))
         partial.replace(path)
     except OSError as error:
         raise _wrong(f"{path}: cannot be written ({error.strerror}): name another place with --kubeconfig FILE") from error

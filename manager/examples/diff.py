@@ -10,9 +10,8 @@ import hashlib
 from collections.abc import Iterator
 from typing import Any
 
-import yaml
-
 from apis.meta import Manifest
+from manager.yaml_writer import compact_yaml
 from policy.ssa.fields import at, steps
 from policy.ssa.ownership import paths
 
@@ -127,5 +126,4 @@ def _owned(manifest: Manifest) -> Iterator[tuple[str, str]]:
 
 
 def _lines(manifest: Any) -> list[str]:
-    text: str = yaml.dump(manifest, Dumper=yaml.CSafeDumper, sort_keys=False, allow_unicode=True, width=1 << 20)
-    return text.splitlines()
+    return compact_yaml(manifest).splitlines()

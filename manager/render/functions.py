@@ -11,7 +11,6 @@ from collections.abc import Callable
 from typing import Any
 
 import orjson
-import yaml
 from jinja2.exceptions import UndefinedError
 from jinja2.filters import FILTERS as JINJA
 from jinja2.runtime import Undefined
@@ -20,6 +19,7 @@ from jinja2.utils import Cycler, Joiner, Namespace
 from manager.render import text
 from manager.render.age import age_key
 from manager.render.taint import CheckedText
+from manager.yaml_writer import template_yaml
 
 LONGEST = 4 << 20  # characters of a value that an operator or a function makes
 ITEMS = 10_000  # of a range
@@ -60,20 +60,8 @@ def fromjson(value: str) -> Any:
 
 def toyaml(value: Any) -> str:
     """Block-style YAML, maps in their own order, without a newline at the end."""
-    plain = orjson.loads(str.__str__(tojson(value)))  # no shared objects, so no anchors
-    written: str = yaml.dump(plain, Dumper=_Dumper, sort_keys=False, allow_unicode=True, width=1 << 30)
-    return written.removesuffix("\n...\n").rstrip("\n")
-
-
-class _Dumper(yaml.CSafeDumper):
-    """Quotes, besides what PyYAML would misread, what kubectl would: `y`, `1e3`, `0o7`."""
-
-
-def _quoted(dumper: _Dumper, value: str) -> yaml.ScalarNode:
-    return dumper.represent_scalar("tag:yaml.org,2002:str", value, style=None if isinstance(text.scalar(value), str) else "'")
-
-
-_Dumper.add_representer(str, _quoted)
+    plain = orjson.loads(str.__str__(tojson(value)))
+    return template_yaml(plain).removesuffix("\n...\n").rstrip("\n")
 
 
 def fromyaml(value: str) -> Any:

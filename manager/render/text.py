@@ -22,21 +22,14 @@ from yaml.events import (
 )
 from yaml.nodes import MappingNode, Node, ScalarNode, SequenceNode
 
-from policy.kube.goscalars import float64
+from policy.kube.yaml_scalars import scalar as scalar
+from policy.kube.yaml_scalars import whole as whole
 
 NODES = 100_000  # per document, aliases expanded
 DEPTH = 64
 
 _PLAIN = "!plain"  # an unquoted scalar without a tag
 _TAG = "tag:yaml.org,2002:"
-_WORDS: dict[str, bool | None] = {
-    **dict.fromkeys(("y", "Y", "yes", "Yes", "YES", "true", "True", "TRUE", "on", "On", "ON"), True),
-    **dict.fromkeys(("n", "N", "no", "No", "NO", "false", "False", "FALSE", "off", "Off", "OFF"), False),
-    **dict.fromkeys(("", "~", "null", "Null", "NULL"), None),
-}
-_INTEGER = re.compile(r"[-+]?(?:0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO]?[0-7]+|[1-9][0-9]*|0)")
-_FLOAT = re.compile(r"[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?")
-_ENDLESS = re.compile(r"[-+]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN)")
 
 
 class Unreadable(Exception):
@@ -137,7 +130,7 @@ def document(text: str, most: int, scalars: Scalars | None = None) -> Any:
 def reads_back(text: str) -> bool:
     """Does YAML read this text, unquoted, as the same string: as an item, a value and a key, in block and in flow style?"""
     if _FAMILIAR.fullmatch(text):
-        return text not in _WORDS
+        return isinstance(scalar(text), str)
     if text.startswith(("---", "...")):
         return False  # at the beginning of a line they end the document
     key = text if len(text) <= _LONGEST_KEY else "k"
@@ -152,36 +145,7 @@ _LONGEST_KEY = 1000  # a longer one is an error in YAML wherever it stands, so i
 _FAMILIAR = re.compile(r"[A-Za-z][A-Za-z0-9_./-]{0,255}")  # starts with a letter, no colon, no blank: only the words matter
 
 
-def scalar(text: str) -> Any:
-    """What an unquoted scalar means: bool, None, int, float or the string itself."""
-    if text in _WORDS:
-        return _WORDS[text]
-    if text[0] not in "0123456789+-.":
-        return text
-    digits = text.replace("_", "") if text[0] != "." else text
-    if _INTEGER.fullmatch(digits) and len(digits.lstrip("+-0")) < 1000:  # Python refuses to convert thousands of digits
-        number = _integer(digits)
-        if -(1 << 63) <= number < 1 << 64:
-            return number
-    # One that is too large stays what is written, as the commit `1234e567`.
-    real = float64(text if text[0] == "." else digits)
-    if real is not None and (text[0] == "." or _FLOAT.fullmatch(digits)):
-        return whole(real)
-    return math.inf if _ENDLESS.fullmatch(text) else text
-
-
 AS_KUBECTL = Scalars(plain=scalar, quoted=str)
-
-
-def whole(number: float) -> int | float:
-    """A float without a fraction as an integer, which is how kubectl writes it into JSON."""
-    return int(number) if number.is_integer() and abs(number) < 1e15 else number
-
-
-def _integer(digits: str) -> int:
-    unsigned = digits.lstrip("+-")
-    octal = len(unsigned) > 1 and unsigned[0] == "0" and unsigned[1].isdigit()
-    return int(digits, 8) if octal else int(digits, 0)
 
 
 class _Reader:

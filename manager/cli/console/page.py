@@ -17,8 +17,8 @@ from apis.reasons import Reason
 from manager.cli.console.viewer import Viewer
 from manager.cli.permit.describe import approvers
 from manager.cli.permit.prompts import format_value
-from manager.cli.yaml_output import to_yaml
 from manager.permits.status import count_approvals, phase_end, span, who
+from manager.yaml_writer import to_yaml
 from policy.kube.timestamps import format_time
 from policy.permits.risks import risks_of
 from policy.permits.schedule import time_limit

@@ -7,12 +7,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime
 from typing import Any, NamedTuple
 
-import yaml
-
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Key, Manifest
 from manager.cli.permit import grants as grant_lines
 from manager.permits.status import count_approvals, digest_of, phase_of, place_of, status_of, time_left, who
+from manager.yaml_writer import compact_yaml, to_yaml
 from policy.kube.conditions import ready_of
 from policy.permits.grants import amounts_to_all
 from policy.permits.schedule import time_limit
@@ -113,7 +112,7 @@ def _kept(status: Manifest) -> str:
 
 
 def _flow(value: Any) -> str:
-    return yaml.safe_dump(value, default_flow_style=True, sort_keys=True, width=10**9).strip()
+    return compact_yaml(value, flow=True, sort_keys=True).strip()
 
 
 def _failure(status: Manifest) -> Iterator[StyledLine]:
@@ -132,8 +131,7 @@ def _manifests(status: Manifest) -> Iterator[StyledLine]:
         yield StyledLine(f"  # group {group.get('name', '')}{_policy(group.get('policy') or {})}", "dim")
         for target in group.get("targets") or ():
             yield StyledLine("  ---", "dim")
-            text = yaml.safe_dump(target, sort_keys=False, width=10**9, allow_unicode=True)
-            yield from (StyledLine(f"  {line}") for line in text.splitlines())
+            yield from (StyledLine(f"  {line}") for line in to_yaml(target).splitlines())
 
 
 def _policy(policy: Manifest) -> str:

@@ -175,9 +175,9 @@ def as_json(document: Manifest, indent: int | None = None) -> str:
 
 def print_document(document: Manifest, output: str) -> None:
     """An object as `yaml` or `json`."""
-    import yaml
+    from manager.yaml_writer import to_yaml
 
     if output == "json":
         click.echo(as_json(document, indent=2))
     else:
-        click.echo(yaml.safe_dump(document, sort_keys=False, width=120, allow_unicode=True), nl=False)
+        click.echo(to_yaml(document), nl=False)

@@ -11,7 +11,6 @@ from functools import lru_cache
 from typing import Any, Protocol
 
 import orjson
-import yaml
 
 from apis.meta import Manifest
 from manager.embedded.meta import convert
@@ -19,6 +18,7 @@ from manager.embedded.meta.request import JSON
 from manager.embedded.meta.served import Served, TableColumn
 from manager.embedded.meta.status import StatusError, not_acceptable
 from manager.embedded.storage.store import Stored
+from manager.yaml_writer import compact_yaml
 
 YAML = "application/yaml"
 OFFERED = (JSON, YAML, "application/vnd.kubernetes.protobuf")
@@ -233,19 +233,8 @@ class Presenter:
 def dumps(value: Any, media: str) -> bytes:
     """A value as JSON or YAML."""
     if media == YAML:
-        text: str = yaml.dump(value, Dumper=_Plain, default_flow_style=False, allow_unicode=True, width=1 << 20)
-        return text.encode()
+        return compact_yaml(value, sort_keys=True).encode()
     return orjson.dumps(value)
-
-
-class _Plain(getattr(yaml, "CSafeDumper", yaml.SafeDumper)):  # type: ignore[misc]
-    """YAML without aliases: decoded objects share parts."""
-
-    def ignore_aliases(self, _data: object) -> bool:
-        return True
-
-
-_Plain.add_multi_representer(StrEnum, lambda dumper, value: dumper.represent_str(str(value)))
 
 
 def in_version(kept: Manifest, served: Served) -> Manifest:

@@ -11,16 +11,22 @@ import yaml
 from apis.problems import Invalid
 from apis.reasons import Reason
 from manager.kube.auth.entry import Entry
+from policy.kube.yaml_scalars import scalar
 
 _CONTENT = re.compile(r"\n|^\s*\{|apiVersion:|[A-Za-z0-9+/=]{200}")
 """Matches the content of a kubeconfig, also in base64. In CI systems, it is easily put where the path belongs."""
 
 
 class _Loader(yaml.CSafeLoader):
-    """Reads timestamps and `=` as strings, as kubectl does."""
+    """Reads unquoted scalars as kubectl does, so that they keep their meaning when the file is written again."""
+
+    def resolve(self, kind: type[yaml.Node], value: Any, implicit: Any) -> Any:
+        plain = kind is yaml.ScalarNode and implicit[0] and value != "<<"
+        return "!plain" if plain else super().resolve(kind, value, implicit)  # type: ignore[no-untyped-call]
 
 
-for _tag in ("timestamp", "value"):
+_Loader.add_constructor("!plain", lambda _, node: scalar(node.value))
+for _tag in ("timestamp", "merge"):
     _Loader.add_constructor(f"tag:yaml.org,2002:{_tag}", lambda _, node: node.value)
 
 

@@ -7,10 +7,9 @@ import json
 import time
 from typing import Any, BinaryIO, cast
 
-import yaml
-
 from manager.kube.auth import files, issuer
 from manager.kube.auth.entry import Entry
+from manager.yaml_writer import to_yaml
 
 MARGIN = 10.0
 """Seconds before its expiry at which an ID token is refreshed."""
@@ -85,5 +84,5 @@ def _save(file: BinaryIO, settings: Entry, name: str, tokens: dict[str, str]) ->
     """Write in place, as kubectl does, so that links, the owner and the mode stay. Edits made during the refresh are kept."""
     document, current = _reread(settings, name)
     cast(dict[str, Any], current.values).update(tokens)
-    file.write(yaml.safe_dump(document.values, sort_keys=False, allow_unicode=True, encoding="utf-8"))
+    file.write(to_yaml(document.values).encode())
     file.truncate()

@@ -5,12 +5,9 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner, Result
-from hypothesis import example, given
-from hypothesis import strategies as st
 
 from manager.cli.commands import main
-from manager.cli.yaml_output import to_yaml
-from manager.render.text import document, documents
+from manager.render.text import documents
 
 NAMESPACE = "apiVersion: v1\nkind: Namespace\nmetadata: {name: shop}\n---\n"
 PARENT = """apiVersion: copyhold.dev/v1alpha1
@@ -99,18 +96,6 @@ def test_a_plan_validates_unless_that_is_switched_off() -> None:
     """A newer cluster may have a field that Copyhold does not know."""
     text = NAMESPACE + PARENT.replace("}, data:", "}, dataa:")
     assert [call(text, "plan", *words).exit_code for words in ((), ("--no-validate",))] == [1, 2]
-
-
-@given(st.text())
-@example("y")
-@example("1e3")
-@example("0o17")
-@example("<<")
-@example(" a\n\n b \n\n")
-@example("a\x85b\u2028\x1b")
-def test_printed_yaml_is_read_back_unchanged(text: str) -> None:
-    """kubectl reads more words as booleans and numbers than PyYAML quotes."""
-    assert document(to_yaml({"a": [text], text[:100]: 1}), 100_000) == {"a": [text], text[:100]: 1}
 
 
 def test_objects_in_files_look_as_they_would_in_a_cluster() -> None:

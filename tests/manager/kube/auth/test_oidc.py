@@ -16,6 +16,7 @@ import yaml
 
 from apis.problems import Invalid, Problem, Unavailable
 from manager.kube.config import load
+from manager.render.text import document
 from tests.manager.kube.auth.setting import CANARY, OTHER, ROOT, Ask, Setting, encoded, shown
 from tests.support.charts import Answer, Request, served
 from tests.support.proxies import forward_proxy
@@ -101,6 +102,17 @@ async def test_an_expired_token_is_refreshed_once_and_saved(setting: Setting, is
         saved(target)
         == issuer.user({"client-secret": secret, "id-token": FRESH, "refresh-token": f"{CANARY}-1"})["auth-provider"]["config"]
     )
+
+
+async def test_saving_the_tokens_changes_no_other_value(setting: Setting, issuer: Issuer, copyhold: Ask, ask: Ask) -> None:
+    """kubectl reads some unquoted values differently from PyYAML, and cannot load a file with a value of the wrong type."""
+    path = Path(setting.config(issuer.user()))
+    other = "- {name: '1234e56', user: {username: 'y', password: 1:30, token: \"0o7\", as: 2001-01-01, as-uid: =}}"
+    written = yaml.safe_dump(yaml.safe_load(path.read_text())) + f"{other}\npreferences: {{colors: y}}\n"
+    path.write_text(written)
+    assert [await copyhold(str(path)), await ask(str(path))] == [ACCEPTED, ACCEPTED]
+    before, after = (document(text, 1 << 20) for text in (written, path.read_text()))
+    assert (after["users"][1], after["preferences"]) == (before["users"][1], {"colors": True})
 
 
 async def test_concurrent_clients_use_the_refresh_token_once(setting: Setting, issuer: Issuer, copyhold: Ask) -> None:
