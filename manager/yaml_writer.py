@@ -21,7 +21,7 @@ def to_yaml(value: Any) -> str:
 
 def compact_yaml(value: Any, *, width: int = _UNFOLDED, sort_keys: bool = False, flow: bool = False) -> str:
     """One document in PyYAML's layout, which is faster to write. Lines are folded at `width`."""
-    return _dump(value, _COMPACT, width=width, sort_keys=sort_keys, default_flow_style=flow)
+    return _dump(value, _COMPACT, width=width, sort_keys=sort_keys, flow=flow)
 
 
 def template_yaml(value: Any) -> str:
@@ -29,10 +29,9 @@ def template_yaml(value: Any) -> str:
     return _dump(value, _TEMPLATE)
 
 
-def _dump(value: Any, dumper: type[Any], **layout: Any) -> str:
-    options = {"width": _UNFOLDED, "sort_keys": False, "allow_unicode": True} | layout
-    text: str = yaml.dump(value, Dumper=dumper, **options)  # noqa: TID251 - the only call
-    return text
+def _dump(value: Any, dumper: type[Any], *, width: int = _UNFOLDED, sort_keys: bool = False, flow: bool = False) -> str:
+    # The lint rule allows only this call.
+    return yaml.dump(value, Dumper=dumper, width=width, sort_keys=sort_keys, default_flow_style=flow, allow_unicode=True)  # noqa: TID251
 
 
 def _dumper(base: type[Any], style: Callable[[str], str | None]) -> type[Any]:

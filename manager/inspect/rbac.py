@@ -82,7 +82,9 @@ async def rbac(planner: Planner, refs: Sequence[Ref]) -> RbacOutput:
         outline = await builder.add(subject, instances.get(key))
         if subject.kind is globaltenantresource.KIND and any(map(instance_kind, written_kinds(outline.groups))):
             await builder.add_instances(subject, await rendered_instances(rendering, subject))
-    return builder.output
+    # A permit starts as soon as its ServiceAccount exists, and fails if the roles are not there yet.
+    ordered = sorted(builder.output.objects.items(), key=lambda item: item[0].kind == "ServiceAccount")
+    return replace(builder.output, objects=dict(ordered))
 
 
 def _with_shipped(accounts: Accounts, family: Family) -> Accounts:

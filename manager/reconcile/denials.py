@@ -15,7 +15,7 @@ _Verdict = Callable[[Denial], Forbidden]
 
 
 class LibraryReader:
-    """Marks the cluster of a call of the Python library. `copyhold rbac` cannot know the targets of its owner."""
+    """The base class for the cluster of a call of the Python library. `copyhold rbac` cannot know the targets of its owner."""
 
 
 class Denials:

@@ -281,7 +281,8 @@ class _Collector:
             permissions = self._without_new_namespaces(permissions)
         if any(each.verb == "bind" and not each.name for each in permissions):
             self._warn("", "the output has the verb bind without resourceNames, which can grant any role: review it")
-        return Needs(permissions, self.found.resources, list(dict.fromkeys(self.found.warnings)))
+        used = self.found.resources & {(each.group, each.resource) for each in permissions}
+        return Needs(permissions, used, list(dict.fromkeys(self.found.warnings)))
 
     def _for_tenants(self) -> set[Permission]:
         """A tenant gets no ClusterRoleBinding, no verb that grants further permissions, and nothing in other namespaces."""

@@ -13,6 +13,7 @@ from apis.meta import Manifest, Ref
 from manager.app import inprocess
 from manager.app.inprocess import Wiring
 from manager.app.local_webhook import LocalWebhook, serve_webhook
+from manager.dryrun.files import parse
 from manager.examples import runner
 from manager.examples.example import Example, example
 from manager.examples.runner import RunOptions, run
@@ -22,6 +23,7 @@ from tests.examples.test_examples import FOLDERS, unhurried
 from tests.realserver.access import Access
 from tests.support.api import Api
 from tests.support.controller import endpoint
+from tests.support.controller_rbac import FOLDER
 from tests.support.printed_rbac import printed_rbac
 from tests.support.timeouts import scaled
 
@@ -41,16 +43,16 @@ def output_for(folder: Path) -> list[Manifest]:
 
 
 def with_printed_rbac(folder: Path) -> Example:
-    """The example without the ServiceAccounts that are impersonated, their bindings and their roles."""
+    """The example without the ServiceAccounts that are impersonated, and without them as subjects of its bindings."""
     read, printed = example(folder), output_for(folder)
     accounts = [subject for each in printed for subject in each.get("subjects", ())]
-    bindings = [each for each in read.setup.cluster if any(subject in accounts for subject in each.get("subjects", ()))]
-    assert bindings
-    dropped = {(each["roleRef"]["kind"], each["roleRef"]["name"]) for each in bindings}
-    dropped |= {("ServiceAccount", each["name"]) for each in accounts}
-    kept = [
-        each for each in read.setup.cluster if each not in bindings and (each["kind"], each["metadata"]["name"]) not in dropped
+    cluster = [
+        each | {"subjects": [one for one in each["subjects"] if one not in accounts]} if "subjects" in each else each
+        for each in read.setup.cluster
     ]
+    assert tuple(cluster) != read.setup.cluster
+    dropped = [("ServiceAccount", each["namespace"], each["name"]) for each in accounts]
+    kept = [each for each in cluster if each.get("subjects") != [] and Ref.of(each).key[1:] not in dropped]
     script = read.script.model_copy(update={"steps": read.script.steps[: STEPS.get(folder.name)]})
     return replace(read, setup=replace(read.setup, cluster=(*kept, *printed)), script=script)
 
@@ -70,8 +72,11 @@ def test_an_example_needs_only_the_printed_rbac(
     """All its steps hold, and its parents can be deleted. Only the controller loses the administrator's permissions."""
 
     @asynccontextmanager
-    async def as_administrator(webhook: LocalWebhook, _: ApiCluster, *others: Any) -> AsyncIterator[object]:
-        """The webhook of an example has its own name and namespace, which the shipped RBAC does not cover."""
+    async def as_administrator(webhook: LocalWebhook, _cluster: ApiCluster, *others: Any) -> AsyncIterator[object]:
+        """The shipped RBAC does not cover the name of an example's webhook. Its namespace gets the shipped Roles."""
+        for _, manifest in parse("roles", (FOLDER / "role-namespace.yaml").read_text()):
+            moved = manifest | {"metadata": manifest["metadata"] | {"namespace": webhook.namespace}}
+            api.create(moved).expect(201, 409)
         client = Client(endpoint(server))
         try:
             async with serve_webhook(webhook, ApiCluster(client), *others) as permits:

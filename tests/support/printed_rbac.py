@@ -1,13 +1,17 @@
 """Runs `copyhold rbac` and reads its output."""
 
+from pathlib import Path
 from typing import NamedTuple
 
 import orjson
 from click.testing import CliRunner
 
-from apis.meta import Manifest
+from apis.meta import Manifest, Ref
 from manager.cli.commands import main
 from manager.dryrun.files import parse
+from tests.realserver.access import Access
+from tests.support.rbac import in_force
+from tests.support.stage import Stage
 
 
 class Printed(NamedTuple):
@@ -35,3 +39,19 @@ def printed_rbac(*words: str, given: list[Manifest] | None = None) -> Printed:
     assert result.exit_code == 0, result.output
     assert "*" not in result.stdout
     return Printed([manifest for _, manifest in parse("output", result.stdout) if manifest], result.stderr)
+
+
+def follow_remedy(stage: Stage, server: Access, folder: Path, message: str, subject: Manifest) -> Printed:
+    """Run the command that a message names for an object in the cluster, and apply the output."""
+    assert "`copyhold rbac KIND/NAME`" in message
+    found = Ref.of(subject)
+    name = "/".join(filter(None, (found.kind, found.namespace, found.name)))
+    return apply_printed(stage, printed_rbac(name, "--kubeconfig", str(server.kubeconfig(folder / "kubeconfig"))))
+
+
+def apply_printed(stage: Stage, printed: Printed) -> Printed:
+    """Apply the output. Its bindings are in force when this returns."""
+    stored = [stage.api.apply(each, manager="kubectl").expect(200, 201).body for each in printed.objects]
+    stage.made += stored
+    in_force(stage.api, *(each for each in stored if "subjects" in each))
+    return printed

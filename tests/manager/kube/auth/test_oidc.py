@@ -108,10 +108,10 @@ async def test_saving_the_tokens_changes_no_other_value(setting: Setting, issuer
     """kubectl reads some unquoted values differently from PyYAML, and cannot load a file with a value of the wrong type."""
     path = Path(setting.config(issuer.user()))
     other = "- {name: '1234e56', user: {username: 'y', password: 1:30, token: \"0o7\", as: 2001-01-01, as-uid: =}}"
-    written = yaml.safe_dump(yaml.safe_load(path.read_text())) + f"{other}\npreferences: {{colors: y}}\n"
-    path.write_text(written)
+    written = yaml.safe_dump(yaml.safe_load(await asyncio.to_thread(path.read_text))) + f"{other}\npreferences: {{colors: y}}\n"
+    await asyncio.to_thread(path.write_text, written)
     assert [await copyhold(str(path)), await ask(str(path))] == [ACCEPTED, ACCEPTED]
-    before, after = (document(text, 1 << 20) for text in (written, path.read_text()))
+    before, after = (document(text, 1 << 20) for text in (written, await asyncio.to_thread(path.read_text)))
     assert (after["users"][1], after["preferences"]) == (before["users"][1], {"colors": True})
 
 

@@ -1,0 +1,34 @@
+"""The denials of a permit name `copyhold rbac`, and applying its output ends them."""
+
+from pathlib import Path
+
+import pytest
+
+from tests.realserver.access import Access
+from tests.support.api import eventually, ref
+from tests.support.permits import Permits, config_map
+from tests.support.printed_rbac import follow_remedy
+
+
+@pytest.mark.e2e
+def test_a_permit_stands_for_its_template_and_can_be_revoked_after_an_edit(
+    permits: Permits, server: Access, tmp_path: Path
+) -> None:
+    """The roles of a template also cover what its active permits have applied."""
+    stage = permits.stage
+    stage.manager(permits=True)
+    template = permits.template("reader", config_map("old"), impersonation={"name": "absent"})
+    permit = permits.asked(template, phase="Created")
+
+    def message() -> str:
+        text = str(stage.read(permit)["status"]["conditions"])
+        assert "does not exist" in text
+        return text
+
+    follow_remedy(stage, server, tmp_path, denial := eventually(message), permit)
+    permits.approve(permits.reaches(permit, "Requested"))
+    permits.reaches(permit, "Active")
+    stage.edit(template, resources=[config_map("new")])
+    follow_remedy(stage, server, tmp_path, denial, template)
+    permits.patch(permit, phase="Expired").expect(200)
+    stage.gone(ref("v1", "ConfigMap", "old", permits.home))
