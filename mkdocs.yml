@@ -43,7 +43,7 @@ nav:
       - guides/connect.md
       - guides/upgrade.md
       - guides/uninstall.md
-      - guides/copy-a-secret.md
+      - guides/recipes.md
       - guides/rollouts.md
       - guides/use-permits.md
       - guides/console.md

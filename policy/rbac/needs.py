@@ -65,11 +65,6 @@ class Needs:
     warnings: list[str] = field(default_factory=list)
 
 
-def copy_name(query: Query) -> str:
-    """The name of the copy of a source, or "" if the copies have the names of several sources."""
-    return query.name
-
-
 def targets_of(group: Group) -> Iterator[Manifest]:
     """The targets of a group, and what is known of its copies. A list is replaced by its items."""
     waiting = list(group.targets)
@@ -82,7 +77,7 @@ def targets_of(group: Group) -> Iterator[Manifest]:
         listed = items if isinstance(items, list) else [items] if items else []
         waiting += [implied | (item if isinstance(item, dict) else {}) for item in listed]
     for query in group.copies:
-        metadata = {"name": copy_name(query) or UNKNOWN}
+        metadata = {"name": query.copy_name or query.name or UNKNOWN}
         yield {"apiVersion": query.api_version, "kind": query.kind, "metadata": metadata, "rules": UNKNOWN}
 
 
@@ -301,7 +296,7 @@ class _Collector:
 
     def _without_new_namespaces(self, permissions: set[Permission]) -> set[Permission]:
         """A Role cannot be applied to a namespace that the parent has yet to create."""
-        created = (target for target in self.targets if target.kind == _NAMESPACE and target.policy.creation is Creation.OWNER)
+        created = (target for target in self.targets if target.kind == _NAMESPACE and target.policy.creation != Creation.MERGE)
         new = {name for target in created for name in self._values(target.name)}
         new &= {each.namespace for each in permissions} - {""}
         if new:

@@ -3,6 +3,7 @@
 import os
 import re
 import subprocess
+import sys
 from collections.abc import Iterator
 from contextlib import ExitStack
 from dataclasses import dataclass
@@ -13,6 +14,7 @@ import pytest
 from tests.deploy.test_release import Pod, running
 from tests.docs.console import Step, Terminal, sections
 from tests.docs.pages import DOCS, ROOT, blocks
+from tests.docs.test_recipes import follow_recipes
 from tests.realserver.access import Access
 from tests.support.api import Api, eventually, ref
 from tests.support.embedded import beside
@@ -99,6 +101,14 @@ def test_the_commands_in_the_notes_work(reader: Reader, values: str) -> None:
     assert "pods: " in eventually(lambda: reader.output(f"{get} -o yaml"))
     reader.output("\n".join(delete))
     assert reader.output("kubectl get tenants,globaltenantresources,resourcequotas -A -o name") == ""
+
+
+def test_the_recipes_work(reader: Reader) -> None:
+    """With only the output of `copyhold rbac` for their ServiceAccounts."""
+    reader.output(INSTALL)
+    reader.roll_out()
+    reader.terminal.environment["PATH"] += os.pathsep + str(Path(sys.executable).parent)
+    follow_recipes(reader.terminal)
 
 
 def test_the_roles_in_the_guides_are_sufficient(reader: Reader) -> None:

@@ -31,8 +31,8 @@ ELSEWHERE = (
 )
 """Commands that take minutes or are what is running right now: it is enough that they exist."""
 
-# tests/deploy/test_tutorial.py runs the Helm tutorial, which needs a real control plane.
-RUN = [page for page in PAGES if list(steps(page.read_text())) and page.name != "helm-install.md"]
+# tests/deploy/test_tutorial.py runs the Helm tutorial, which needs a real control plane. test_recipes.py runs the recipes.
+RUN = [page for page in PAGES if list(steps(page.read_text())) and page.name not in ("helm-install.md", "recipes.md")]
 
 
 def test_pages_show_commands() -> None:

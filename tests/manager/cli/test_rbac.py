@@ -66,6 +66,11 @@ CASES: dict[str, tuple[Manifest, set[str], str]] = {
         {f"all secrets[pull] {WRITE}"},
         "",
     ),
+    "copy with another name": (
+        {"namespacedItems": [SECRET | {"namespace": "platform", "name": "pull", "as": "registry"}]},
+        {f"all secrets[registry] {WRITE}", "platform secrets[pull] get"},
+        "",
+    ),
     "copy by selector": (
         {"namespacedItems": [SECRET | {"namespace": "platform"}], "namespaceNames": {"include": ["a"]}},
         {f"a secrets[] {WRITE}", "platform secrets[] list"},

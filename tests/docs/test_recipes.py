@@ -1,0 +1,54 @@
+"""The recipes work as they are written. tests/deploy/test_tutorial.py runs them on a real control plane too."""
+
+from contextlib import closing
+
+import orjson
+import pytest
+
+from tests.docs.console import Step, Terminal, sections
+from tests.docs.pages import DOCS
+from tests.docs.test_commands import environment as environment
+from tests.support.api import ref
+from tests.support.stage import RBAC
+from tests.support.workloads import deployment, job
+
+PAGE = (DOCS / "guides/recipes.md").read_text()
+
+APPLICATION = [
+    ref("v1", "Namespace", "gateway"),
+    ref("v1", "ServiceAccount", "gateway", "gateway"),
+    ref(f"{RBAC}/v1", "ClusterRole", "gateway") | {"rules": [{"apiGroups": [""], "resources": ["services"], "verbs": ["list"]}]},
+    ref(f"{RBAC}/v1", "ClusterRoleBinding", "gateway")
+    | {"roleRef": {"apiGroup": RBAC, "kind": "ClusterRole", "name": "gateway"}}
+    | {"subjects": [{"kind": "ServiceAccount", "name": "gateway", "namespace": "gateway"}]},
+    ref("v1", "ConfigMap", "gateway", "gateway") | {"data": {"format": "{{ .Host }}"}},
+    deployment(namespace="gateway"),
+    job("gateway", ttlSecondsAfterFinished=0),
+]
+"""It stands for the file that the page downloads."""
+
+
+def follow_recipes(terminal):
+    """Run every command of the page, and then delete the parents with the permissions that they have."""
+    (terminal.folder / "deploy.yaml").write_bytes(b"\n---\n".join(map(orjson.dumps, APPLICATION)) + b"\n")
+    [steps] = sections(PAGE, whole=True)
+    for step in steps:
+        terminal.run(step)
+    terminal.run(Step("kubectl wait gtr --all --for=condition=Ready", (), 0))
+    terminal.run(Step("kubectl delete gtr --all", (), 0))
+    terminal.run(Step("kubectl get secrets,configmaps -A -l copyhold.dev/managed", ("No resources found",), 0))
+    terminal.run(Step("kubectl get deployment/cart -n shop -o name", ("deployment.apps/cart",), 0))
+
+
+@pytest.mark.e2e
+def test_the_recipes_work_on_the_embedded_cluster(environment, tmp_path):
+    """In one session, so that they also work together."""
+    with closing(Terminal(tmp_path, environment, tmp_path)) as terminal:
+        terminal.run(Step("copyhold up", (), 0))
+        follow_recipes(terminal)
+
+
+def test_the_pull_secret_needs_at_most_twelve_lines():
+    """The first file of the page is all that its recipe writes by hand."""
+    [steps] = sections(PAGE, whole=True)
+    assert len(next(step for step in steps if not isinstance(step, Step)).text.splitlines()) <= 12
