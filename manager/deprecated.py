@@ -1,5 +1,6 @@
-"""Adapters for released classes whose constructors have changed. `apis/deprecated.txt` refers to them by name."""
+"""Adapters for released classes and functions that have changed. `apis/deprecated.txt` refers to them by name."""
 
+import re
 from collections.abc import Callable
 from types import SimpleNamespace
 from typing import Any
@@ -7,6 +8,9 @@ from typing import Any
 from apis.intent import WriteOptions
 from manager.reconcile.context import Clock, Observer, ReconcileContext
 from manager.reconcile.plan_context import PlanContext
+from manager.render import jinja
+from manager.render.taint import CheckedText, Tainted
+from manager.render.text import Unreadable, document
 from manager.stakater.rendering import TemplateSource
 from policy.stakater.v2labels import KEEP
 
@@ -39,6 +43,27 @@ def _desk(cluster: Any, around: Any, now: Any, monotonic: Any, **given: Any) -> 
 def _surroundings(world: Any, records_say: Any, **given: Any) -> PlanContext:
     source = TemplateSource(**{name: given.pop(name) for name in ("templates", "catch_up", "charts") if name in given})
     return PlanContext(reader=world, created_by=records_say, instances=source, **given)
+
+
+def reads_back(text: str) -> bool:
+    """Whether YAML reads this text, unquoted, as the same string in each position."""
+    try:
+        found = document(f"- {text}\n- [{text}]\n- {text[:1000]}: 1\n", 8 * len(text) + 8)
+    except Unreadable:
+        return False
+    return bool(found == [text, [text], {text[:1000]: 1}]) and not text.startswith(("---", "..."))
+
+
+def is_unsafe(value: str) -> bool:
+    """Whether earlier releases refused this value in a text template."""
+    return not isinstance(value, CheckedText) and not (re.fullmatch(r"[A-Za-z0-9 _.:/@+=-]*", value) and reads_back(value))
+
+
+def harmless(value: Any) -> Any:
+    """The value as text. Raises Failed if it is unsafe."""
+    if isinstance(value, Tainted) and is_unsafe(value):
+        raise jinja.Failed("YAML would not read the value as the same string")
+    return jinja.to_text(value)
 
 
 Desk = _adapter(

@@ -183,6 +183,10 @@ _POLICY = re.compile(r"ValidatingAdmissionPolicy '([^']*)' with binding '([^']*)
 _WEBHOOK = re.compile(r'admission webhook "([^"]*)" denied the request')
 _TYPED = re.compile(r"failed to create typed patch object \([^)]*\): (?:errors:\s+)?")
 _FAULT = re.compile(r"(\..*?): (field not declared in schema|expected [a-z]+|[^\n]*)")
+_CONVERSIONS = {
+    "expected numeric": ": write a number without quotes; in Jinja2, convert a string with `value | int`",
+    "expected boolean": ': write true or false without quotes; in Jinja2, convert a string with `value == "true"`',
+}
 _TOO_LARGE = re.compile(r"request is too large|request entity too large|message larger than max", re.IGNORECASE)
 
 
@@ -212,7 +216,7 @@ def _fault(path: str, fault: str, request: RequestInfo) -> str:
     if fault == "field not declared in schema":
         return f"{path}: {fault}: correct its spelling, or remove it"
     if fault.startswith("expected "):
-        return f"{path}: {fault}"
+        return f"{path}: {fault}{_CONVERSIONS.get(fault, '')}"
     return f"{path}: {'does not fit the schema' if request.sensitive else fault.partition(', got ')[0]}"
 
 

@@ -15,9 +15,9 @@ from manager.pacing import paced
 from manager.reconcile.plan_context import PlanContext, UnitProblem
 from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Inputs
-from manager.render.documents import Document, Job
+from manager.render.documents import Document, Documents, Job
 from policy.plan.decide import Owner
-from policy.plan.hints import template_finding
+from policy.plan.hints import template_finding, warning_finding
 from policy.plan.order import distinct
 from policy.plan.placement import KindInfo, Place, check_document, place
 from policy.plan.prune_budget import is_blocked
@@ -71,6 +71,8 @@ async def render(
         elif group.template:
             rendered = any(document.source.startswith("template") for document in answer)
             inputs.found(unit, template_finding(f"spec.resources[{index}].template", rendered=rendered))
+        for field_path, warning in answer.warnings if isinstance(answer, Documents) else ():
+            inputs.found(unit, warning_finding(field_path, warning, unit))
         for document in answer.documents if isinstance(answer, RenderedInstance) else answer:
             where = Place(
                 unit,

@@ -1,6 +1,6 @@
 """The inputs and outputs of rendering (jobs, copies and documents), and the view that templates have of an object."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -114,6 +114,14 @@ class Document:
     scalars: tuple[Path, ...] = field(default=())
     write_options: WriteOptions = field(default=WriteOptions())
     origin: Origin | None = field(default=None, compare=False, repr=False)
+
+
+class Documents(list[Document]):
+    """The documents of one job, and the warnings about its templates as (field path with line, text)."""
+
+    def __init__(self, documents: Iterable[Document], warnings: Iterable[tuple[str, str]]) -> None:
+        super().__init__(documents)
+        self.warnings = tuple(warnings)
 
 
 def visible(manifest: Manifest) -> Manifest:

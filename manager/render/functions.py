@@ -13,12 +13,13 @@ from typing import Any
 import orjson
 from jinja2.exceptions import UndefinedError
 from jinja2.filters import FILTERS as JINJA
+from jinja2.filters import do_indent
 from jinja2.runtime import Undefined
 from jinja2.utils import Cycler, Joiner, Namespace
 
 from manager.render import text
 from manager.render.age import age_key
-from manager.render.taint import CheckedText
+from manager.render.taint import CheckedText, Slot
 from manager.yaml_writer import template_yaml
 
 LONGEST = 4 << 20  # characters of a value that an operator or a function makes
@@ -47,7 +48,8 @@ def tojson(value: Any) -> CheckedText:
         written = orjson.dumps(value, default=_listed, option=orjson.OPT_NON_STR_KEYS).decode()
     except orjson.JSONEncodeError:
         raise BadArguments("tojson: JSON cannot represent this value") from None
-    return CheckedText(_NOT_YAML.sub(lambda found: f"\\u{ord(found[0]):04x}", written))
+    written = _NOT_YAML.sub(lambda found: f"\\u{ord(found[0]):04x}", written)
+    return CheckedText(written, (Slot(written, json=written) if written[0] in '"[{' else written,))
 
 
 def fromjson(value: str) -> Any:
@@ -70,6 +72,13 @@ def fromyaml(value: str) -> Any:
         return text.document(value, LONGEST)
     except text.Unreadable as error:
         raise BadArguments(f"fromyaml: line {error.line} of the text: {error.message}") from None
+
+
+def indent(s: str, *args: Any, **kwargs: Any) -> str:
+    """Jinja2's filter for strings only. Given a list, it would append to the list that other renders read too."""
+    if isinstance(s, list | dict):
+        raise BadArguments("indent: the value is a map or a list: write `toyaml | indent`")
+    return do_indent(s, *args, **kwargs)
 
 
 def b64encode(value: str) -> str:
@@ -127,6 +136,7 @@ def _listed(value: Any) -> Any:
 
 FILTERS: dict[str, Callable[..., Any]] = {
     **{name: filter for name, filter in JINJA.items() if name not in _LEFT_OUT},
+    "indent": indent,
     "tojson": tojson,
     "fromjson": fromjson,
     "toyaml": toyaml,
@@ -138,9 +148,6 @@ FILTERS: dict[str, Callable[..., Any]] = {
 
 # Their results are tainted whatever they were given: text that was checked as a whole comes apart here.
 DECODERS = frozenset({"fromjson", "fromyaml", "b64decode"})
-
-# They only add or take away blanks: checked text stays checked.
-SPACERS = frozenset({"indent", "trim"})
 
 # `state` is Jinja's `namespace`, a name that is taken here: {% set found = state(any=false) %}{% set found.any = true %}.
 GLOBALS: dict[str, Any] = {

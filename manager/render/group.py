@@ -1,7 +1,7 @@
 """Renders the targets, text template and copies of one group to documents, with the variables of one job."""
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -9,9 +9,11 @@ import orjson
 
 from apis.problems import Invalid
 from apis.reasons import Reason
-from manager.render import functions, jinja, text, unknown_names, wire
+from manager.render import functions, jinja, template_warnings, text, unknown_names, wire
+from manager.render.insertion import Draft
 from manager.render.jinja import CompiledTemplate, Failed
 from manager.render.taint import taint
+from manager.render.template_warnings import Warnings
 from manager.render.tree import Fields, Node, Path, Run, Static, Tree, compile_tree, invalid, leaf_of, leaves
 
 FOREIGN = frozenset({"params", "request", "context", "namespace"})
@@ -120,9 +122,12 @@ class BatchVariables:
         return self._marked[reference]
 
 
-def render_job(plan: CompiledGroup, job: Tree, inputs: BatchVariables, limits: wire.WorkerLimits) -> list[Tree]:
-    """The documents of one job as {"manifest": JSON, "source", "scalars"}. Raises Invalid."""
+def render_job(
+    plan: CompiledGroup, job: Tree, inputs: BatchVariables, limits: wire.WorkerLimits, warnings: Warnings | None = None
+) -> list[Tree]:
+    """The documents of one job as {"manifest": JSON, "source", "scalars"}. It adds to `warnings`. Raises Invalid."""
     variables = inputs.variables(job["variables"], clocked=plan.clocked, marked=False)
+    variables[template_warnings.VARIABLE] = warnings or Warnings()
     limits = limits.with_inputs(plan.size + inputs.context_size(job["variables"]))
     labels, annotations = (_strings(node, variables, limits) for node in (plan.labels, plan.annotations))
     answers, size = [], 0
@@ -146,11 +151,15 @@ def _manifests(
         yield run.render(node), f"targets[{index}]", run.scalars
     if plan.template:
         marked = inputs.variables(job["variables"], clocked=plan.clocked, marked=True)
+        warnings = marked[template_warnings.VARIABLE] = variables[template_warnings.VARIABLE]
+        warnings.field = f"{plan.prefix}template"
         try:
-            rendered = plan.template.value(marked, limits.inputs)
+            draft = Draft(plan.template.value(marked, limits.inputs))
         except Failed as failure:
             raise invalid(f"{plan.prefix}template", failure) from None
-        yield from _documents(rendered, plan.prefix, limits)
+        yield from _documents(draft.text, plan.prefix, limits, draft.events)
+        for line in draft.quoted:
+            warnings.add(f"{line} of the rendered text", template_warnings.QUOTED)
     if plan.literal:
         yield from _documents(plan.literal, plan.prefix, limits)
     if job.get("gotext"):
@@ -172,9 +181,11 @@ def _go_documents(
             yield manifest, source, []
 
 
-def _documents(rendered: str, prefix: str, limits: wire.WorkerLimits) -> Iterator[tuple[Any, str, list[Path]]]:
+def _documents(
+    rendered: str, prefix: str, limits: wire.WorkerLimits, events: Callable[[Iterator[Any]], Iterator[Any]] = iter
+) -> Iterator[tuple[Any, str, list[Path]]]:
     try:
-        for line, value in text.documents(rendered, limits.document + limits.inputs):
+        for line, value in text.documents(rendered, limits.document + limits.inputs, events=events):
             if value is None:
                 continue
             if not isinstance(value, dict):

@@ -14,17 +14,17 @@ from dataclasses import dataclass
 from types import TracebackType
 from typing import Any
 
-from jinja2 import Template, TemplateRuntimeError, TemplateSyntaxError, UndefinedError, meta, nodes
+from jinja2 import Template, TemplateRuntimeError, TemplateSyntaxError, UndefinedError, meta, nodes, pass_context
 from jinja2.exceptions import SecurityError
-from jinja2.runtime import BlockReference, Context, LoopContext, Macro, StrictUndefined, Undefined
+from jinja2.runtime import Context, LoopContext, Macro, StrictUndefined, Undefined
 from jinja2.sandbox import ImmutableSandboxedEnvironment
 from jinja2.utils import missing
 from jinja2.visitor import NodeTransformer
 
-from manager.render import gosyntax, unknown_names
-from manager.render.functions import CLOCKED, DECODERS, FILTERS, GLOBALS, LONGEST, SPACERS, BadArguments
+from manager.render import gosyntax, layout, template_warnings, unknown_names
+from manager.render.functions import CLOCKED, DECODERS, FILTERS, GLOBALS, LONGEST, BadArguments, tojson
 from manager.render.lexer import COMMENT, ScriptLexer
-from manager.render.taint import CheckedText, Tainted, is_tainted, is_unsafe, taint
+from manager.render.taint import CheckedText, Slot, composed, concat, is_tainted, taint
 from manager.render.unknown_names import LITERAL, VARIABLES
 
 CACHED = 2048
@@ -39,16 +39,12 @@ _DELIMITER = re.compile(r"\{[{%]|" + COMMENT)
 
 
 class Failed(Exception):
-    """A template that does not compile or render. `line` counts from 1 in its text, 0 is unknown; no value is quoted.
+    """A template that does not compile or render. `line` counts from 1 in its text, 0 is unknown; no value is quoted."""
 
-    `unsafe` is true when a value from others would have become structure.
-    """
-
-    def __init__(self, message: str, line: int = 0, *, unsafe: bool = False) -> None:
+    def __init__(self, message: str, line: int = 0) -> None:
         super().__init__(message)
         self.message = message
         self.line = line
-        self.unsafe = unsafe
 
 
 class _MissingName(str):
@@ -75,7 +71,7 @@ class ValueEnvironment(ImmutableSandboxedEnvironment):
 
     def __init__(self) -> None:
         super().__init__(undefined=MissingValue, finalize=to_text, keep_trailing_newline=True, cache_size=0, auto_reload=False)
-        self.filters = {**FILTERS, _JOINED: _join, _CHECKED: str}
+        self.filters = {**FILTERS, **template_warnings.FILTERS, _JOINED: _join}
         self.globals = dict(GLOBALS)
         self.binop_table.update({"*": _times, "**": _power, "+": _plus})
 
@@ -108,9 +104,10 @@ class TextEnvironment(ValueEnvironment):
 
     def __init__(self) -> None:
         super().__init__()
-        self.finalize = harmless
-        self.filters = {name: _marking(name, filter) for name, filter in self.filters.items()}
-        self.filters[_CHECKED] = CheckedText
+        # With `pass_context`, Jinja2 does not merge the result of a constant expression into the author's text.
+        self.finalize = pass_context(lambda _, value: to_text(value))
+        self.concat = concat  # type: ignore[method-assign,assignment]  # declared as the method `"".join`
+        self.filters = {name: _marking(name, filter) for name, filter in self.filters.items()} | template_warnings.FILTERS
 
     def call_binop(self, context: Context, operator: str, left: Any, right: Any) -> Any:
         """`left operator right`."""
@@ -118,17 +115,14 @@ class TextEnvironment(ValueEnvironment):
         return taint(result) if is_tainted(left) or is_tainted(right) else result
 
     def call(self, context: Context, function: Any, /, *args: Any, **kwargs: Any) -> Any:
-        """A macro's output was checked piece by piece; anything else is as tainted as what it works on."""
+        """The output of a macro keeps its parts. Any other result is as tainted as what the call works on."""
         result = super().call(context, function, *args, **kwargs)
-        if isinstance(function, Macro | LoopContext | BlockReference):
-            return CheckedText(result)
-        if isinstance(result, CheckedText):  # `format` answers in the class of its pattern
-            return Tainted(result)
+        if isinstance(function, Macro | LoopContext):
+            return result
         return taint(result) if is_tainted((getattr(function, "__self__", None), args, kwargs)) else result
 
 
-# No template can write these names of filters.
-_CHECKED, _JOINED = "~checked", "~joined"
+_JOINED = "~joined"  # no template can write this name of a filter
 _BLOCK = "_block_"  # the text of a block, before its filters
 
 
@@ -145,20 +139,17 @@ class _Rewrite(NodeTransformer):
 
     def visit_AssignBlock(self, node: nodes.AssignBlock) -> nodes.Node | list[nodes.Node]:  # noqa: N802 - as above
         self.generic_visit(node)
-        checked = _filter(None, _CHECKED, node)
         if node.filter is None:
-            node.filter = checked
             return node
         chain = _fed(node.filter)
         return [
-            nodes.AssignBlock(_name("store", node), checked, node.body, lineno=node.lineno, environment=node.environment),
+            nodes.AssignBlock(_name("store", node), None, node.body, lineno=node.lineno, environment=node.environment),
             nodes.Assign(node.target, chain, lineno=node.lineno, environment=node.environment),
         ]
 
     def visit_FilterBlock(self, node: nodes.FilterBlock) -> nodes.Node:  # noqa: N802 - as above
         self.generic_visit(node)
-        checked = _filter(None, _CHECKED, node)
-        made = nodes.AssignBlock(_name("store", node), checked, node.body, lineno=node.lineno, environment=node.environment)
+        made = nodes.AssignBlock(_name("store", node), None, node.body, lineno=node.lineno, environment=node.environment)
         put = nodes.Output([_fed(node.filter)], lineno=node.lineno, environment=node.environment)
         return nodes.Scope([made, put], lineno=node.lineno, environment=node.environment)
 
@@ -189,10 +180,12 @@ def _marking(name: str, filter: Callable[..., Any]) -> Callable[..., Any]:
         result = filter(*args, **kwargs)
         if isinstance(result, CheckedText):  # tojson
             return result
-        sources = [arg for arg in (*args, *kwargs.values()) if is_tainted(arg)]
-        if name in SPACERS and all(isinstance(source, CheckedText) for source in sources):
-            return CheckedText(result)
-        return taint(result) if sources or name in DECODERS else result
+        if not is_tainted((args, kwargs)):
+            return taint(result) if name in DECODERS else result
+        if name == "toyaml":
+            return CheckedText(result, (Slot(result, json=str.__str__(tojson(*args, **kwargs)), yaml=True),))
+        parts = layout.keeping(name, args, kwargs)
+        return composed(result, parts(*args, **kwargs)) if parts else taint(result)
 
     return marked
 
@@ -236,19 +229,6 @@ class _NoText(BadArguments):
 
 
 _NO_TEXT = f"a map, a list or a function cannot be written as text: use `tojson`; {LITERAL}"
-
-
-def harmless(value: Any) -> Any:
-    """`printed`, which refuses what would not stay one string. Raises Failed(unsafe)."""
-    if isinstance(value, Tainted) and is_unsafe(value):
-        raise Failed(_UNSAFE, unsafe=True)
-    return to_text(value)
-
-
-_UNSAFE = (
-    "a value from params, request, context or namespace contains characters other than A-Za-z0-9 _.:/@+=-, "
-    "or YAML would not read it as the same string: pass it through `tojson`"
-)
 
 
 def _join(values: list[Any]) -> str:
@@ -303,7 +283,7 @@ class CompiledTemplate:
             result = context.vars["result"]
             return str(result) if isinstance(result, Undefined) else result
         except Failed as failure:
-            raise Failed(failure.message, failure.line or self._line(failure.__traceback__), unsafe=failure.unsafe) from None
+            raise Failed(failure.message, failure.line or self._line(failure.__traceback__)) from None
         except Exception as error:
             # Every class: a template can raise whatever Python raises, and its text may quote a value.
             line = self._line(error.__traceback__) or 1
@@ -316,7 +296,7 @@ class CompiledTemplate:
             if size > LONGEST + inputs:
                 raise Failed(f"the text has more than {LONGEST} characters beyond its inputs")
             pieces.append(piece)
-        return "".join(pieces)
+        return self._template.environment.concat(pieces)
 
     def _line(self, trace: TracebackType | None) -> int:
         """The template's line in which the innermost of its frames stood."""

@@ -24,7 +24,7 @@ from apis.reasons import Reason
 from manager.progress import rendering
 from manager.render import wire
 from manager.render.copies import Copier, blank_copy
-from manager.render.documents import ChartJob, ChartTexts, Document, GoJob, Job, Origin, SubstitutionJob
+from manager.render.documents import ChartJob, ChartTexts, Document, Documents, GoJob, Job, Origin, SubstitutionJob
 from manager.render.godata import GoJobs
 from manager.render.long_renders import BEFORE_LONG_RENDER, LongRenders
 from manager.render.output import RenderedText
@@ -100,7 +100,7 @@ class Renderer:
         self._tell(answers, started)
         copier = Copier()
         return [
-            answer if isinstance(answer, Problem) else copier.complete(job, [_document(item) for item in answer])
+            answer if isinstance(answer, Problem) else _completed(copier, job, answer)
             for job, answer in zip(jobs, answers, strict=True)
         ]
 
@@ -414,6 +414,11 @@ def _texts(answer: Manifest) -> ChartTexts:
     return ChartTexts(
         answer["plain"], answer["guarded"], answer["values"], tuple((name, value) for name, value in answer["sets"])
     )
+
+
+def _completed(copier: Copier, job: Job, answer: Manifest) -> list[Document] | Problem:
+    documents = copier.complete(job, [_document(item) for item in answer["documents"]])
+    return documents if isinstance(documents, Problem) else Documents(documents, map(tuple, answer["warnings"]))
 
 
 def _document(item: Manifest, text: str = "") -> Document:

@@ -1,20 +1,21 @@
 """Tracks untrusted strings, so that they cannot inject YAML structure through a text template.
 
 The values of `params`, `request`, `context` and `namespace` are tainted, with everything that they contain. The result of an
-operator, filter or call on a tainted value is tainted too (see `jinja.TextEnvironment`). The taint is removed only when JSON, or
-text whose parts were each checked, is written to the output.
+operator, filter or call on a tainted value is tainted too (see `jinja.TextEnvironment`). The output of a template keeps
+tainted values apart from the author's text, and `insertion` adds them after YAML is parsed.
 
-    Tainted         written only if it is harmless (see `is_unsafe`)
-    └── CheckedText written as it is: the output of `tojson`, a macro or a `set` block; tainted for every other use
+    Tainted         one value
+    └── CheckedText the author's text with values in it: the output of a template, a macro, a `set` block, `tojson` or `toyaml`
 """
 
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any, SupportsIndex
 
-from manager.render.text import reads_back
+import orjson
 
-_HARMLESS = re.compile(r"[A-Za-z0-9 _.:/@+=-]*")
+_JSON_STRING = re.compile(r'("[^"\\]*(?:\\.[^"\\]*)*")')
 
 
 class Tainted(str):
@@ -49,10 +50,83 @@ class Tainted(str):
         return Tainted(str.__mod__(self, values))
 
 
+@dataclass(slots=True)
+class Slot:
+    """An untrusted value in the output of a template."""
+
+    text: str
+    json: str = ""  # the data, if the text is the result of `tojson` or `toyaml`
+    yaml: bool = False  # the result of `toyaml`
+    margin: str = ""  # what `indent` puts before each line except the first
+    escaped: bool = False  # the text is a JSON string without its quotes
+
+    def unescaped(self) -> str:
+        """The text as YAML reads it between double quotes."""
+        try:
+            return str(orjson.loads(f'"{self.text}"')) if self.escaped else self.text
+        except orjson.JSONDecodeError:  # `trim` has cut an escape sequence
+            return self.text
+
+    def pieces(self) -> "Sequence[Part]":
+        """The result of `tojson` as its punctuation and its strings. Any other value is one piece."""
+        if not self.json or self.yaml:
+            return (self,)
+        pieces = _JSON_STRING.split(self.text)
+        return [Slot(piece, json=piece) if index % 2 else piece for index, piece in enumerate(pieces) if piece]
+
+
+Part = str | Slot
+
+
 class CheckedText(Tainted):
-    """Text whose parts were checked when they were put out, and JSON. Any change to it makes it Tainted again."""
+    """Text whose `parts` tell the author's text from the values. Filters see the plain text, and their result is one value."""
+
+    __slots__ = ("parts",)
+    parts: Sequence[Part]
+
+    def __new__(cls, text: str, parts: Sequence[Part] | None = None) -> "CheckedText":
+        """Without `parts`, the whole text is one value."""
+        made = super().__new__(cls, text)
+        made.parts = (Slot(str.__str__(text)),) if parts is None else parts
+        return made
+
+
+def parts_of(text: str) -> Sequence[Part]:
+    """The author's text and the values in any string."""
+    if isinstance(text, CheckedText):
+        return text.parts
+    return (Slot(str.__str__(text)),) if isinstance(text, Tainted) else (text,)
+
+
+def concat(pieces: Iterable[str]) -> str:
+    """Pieces of output as one text, which is not tainted if it has no value."""
+    pieces = list(pieces)
+    return composed("".join(pieces), (part for piece in pieces for part in parts_of(piece)))
+
+
+def composed(text: str, parts: Iterable[Part]) -> str:
+    """The text with these parts, of which adjacent strings are joined."""
+    joined: list[Part] = []
+    run: list[str] = []
+    for part in parts:
+        if isinstance(part, str):
+            run.append(part)
+            continue
+        if between := "".join(run):
+            joined.append(between)
+        joined.append(part)
+        run = []
+    rest = "".join(run)
+    return CheckedText(text, [*joined, rest] if rest else joined) if joined else rest
+
+
+class TaintedBytes(bytes):
+    """The result of `encode()` on a tainted string."""
 
     __slots__ = ()
+
+    def __getitem__(self, key: Any) -> Any:
+        return taint(bytes.__getitem__(self, key))
 
 
 class TaintedMap(dict[Any, Any]):
@@ -69,10 +143,12 @@ class TaintedList(list[Any]):
 
 def taint(value: Any) -> Any:
     """The value with everything in it marked. Numbers, booleans and None carry no text and stay as they are."""
-    if isinstance(value, Tainted | TaintedMap | TaintedList | int | float | None):
+    if isinstance(value, Tainted | TaintedMap | TaintedList | TaintedBytes | int | float | None):
         return value
     if isinstance(value, str):
         return Tainted(value)
+    if isinstance(value, bytes):
+        return TaintedBytes(value)
     if isinstance(value, Mapping):
         return TaintedMap((taint(key), taint(item)) for key, item in value.items())
     if isinstance(value, tuple):
@@ -80,7 +156,7 @@ def taint(value: Any) -> Any:
         return value._make(items) if hasattr(value, "_make") else tuple(items)
     if isinstance(value, Iterator):
         return map(taint, value)
-    if isinstance(value, Iterable) and not isinstance(value, bytes | range) and type(value).__module__ in _PLAIN:
+    if isinstance(value, Iterable) and not isinstance(value, range) and type(value).__module__ in _PLAIN:
         return TaintedList(taint(item) for item in value)
     return value  # macros, loops, namespaces, undefined: what they hold carries its own mark
 
@@ -90,7 +166,7 @@ _PLAIN = frozenset({"builtins", "collections.abc", "_collections_abc"})
 
 def is_tainted(value: Any) -> bool:
     """Is a mark anywhere in it? Iterators have to be listed before."""
-    if isinstance(value, Tainted | TaintedMap | TaintedList):
+    if isinstance(value, Tainted | TaintedMap | TaintedList | TaintedBytes):
         return True
     if isinstance(value, str):
         return False
@@ -102,11 +178,3 @@ def is_tainted(value: Any) -> bool:
 
 
 _VIEWS = frozenset({"dict_keys", "dict_values", "dict_items"})
-
-
-def is_unsafe(value: Tainted) -> bool:
-    """May this text not stand in a text template as it is?"""
-    if isinstance(value, CheckedText):
-        return False
-    text = str.__str__(value)
-    return _HARMLESS.fullmatch(text) is None or not reads_back(text)

@@ -5,7 +5,6 @@ Unlike kubectl, this parser rejects duplicate map keys and tags other than the J
 """
 
 import math
-import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import Any
@@ -49,23 +48,39 @@ class Scalars:
     quoted: Callable[[str], Any]
 
 
-def documents(text: str, most: int, scalars: Scalars | None = None, *, limit: int = NODES) -> Iterator[tuple[int, Any]]:
+def documents(
+    text: str,
+    most: int,
+    scalars: Scalars | None = None,
+    *,
+    limit: int = NODES,
+    events: Callable[[Iterator[Any]], Iterator[Any]] = iter,
+) -> Iterator[tuple[int, Any]]:
     """Each document as (line, JSON value). `most` bounds the characters of one document, aliases expanded. Raises Unreadable.
 
     `scalars` reads them in another way than kubectl does. `limit` is the number of values that one document may have.
+    `events` may change the parser's events before they are counted and read.
     """
-    for node in nodes(text, limit):
+    for node in _roots(events(parse(text)), limit):
         yield line(node), _Reader(most, scalars or AS_KUBECTL, limit).value(node, 0)
 
 
 def nodes(text: str, limit: int = NODES) -> Iterator[Node]:
     """The root of each document, nothing in it read yet. Raises Unreadable."""
+    return _roots(parse(text), limit)
+
+
+def _roots(events: Iterator[Any], limit: int) -> Iterator[Node]:
+    for event in events:
+        if isinstance(event, DocumentStartEvent):
+            yield _Composer(events, limit).node(next(events), 0)
+
+
+def parse(text: str) -> Iterator[Any]:
+    """The parser's events. Raises Unreadable."""
     parser = CParser(str.__str__(text))  # it takes no subclass
     try:
-        parser.get_event()  # the stream begins
-        while isinstance(parser.get_event(), DocumentStartEvent):
-            yield _Composer(parser, limit).node(parser.get_event(), 0)
-            parser.get_event()  # the document ends
+        yield from iter(parser.get_event, None)
     except yaml.MarkedYAMLError as error:
         mark = error.problem_mark or error.context_mark
         raise Unreadable(mark.line + 1 if mark else 0, error.problem or "the YAML syntax is wrong") from None
@@ -78,8 +93,8 @@ def nodes(text: str, limit: int = NODES) -> Iterator[Node]:
 class _Composer:
     """The nodes of one document, counted as they come. Of two anchors with one name, an alias means the last one before it."""
 
-    def __init__(self, parser: CParser, limit: int) -> None:
-        self._parser = parser
+    def __init__(self, events: Iterator[Any], limit: int) -> None:
+        self._events = events
         self._anchors: dict[str, Node] = {}
         self._nodes = self._limit = limit
 
@@ -99,14 +114,14 @@ class _Composer:
         elif isinstance(event, SequenceStartEvent):
             made = SequenceNode(tag or f"{_TAG}seq", [], start)
             self._keep(event, made)
-            while not isinstance(item := self._parser.get_event(), SequenceEndEvent):
+            while not isinstance(item := next(self._events), SequenceEndEvent):
                 made.value.append(self.node(item, depth + 1))
         else:
             made = MappingNode(tag or f"{_TAG}map", [], start)
             self._keep(event, made)
-            while not isinstance(key := self._parser.get_event(), MappingEndEvent):
+            while not isinstance(key := next(self._events), MappingEndEvent):
                 name = self.node(key, depth + 1)
-                made.value.append((name, self.node(self._parser.get_event(), depth + 1)))
+                made.value.append((name, self.node(next(self._events), depth + 1)))
         return made
 
     def _keep(self, event: Any, node: Node) -> None:
@@ -125,24 +140,6 @@ def document(text: str, most: int, scalars: Scalars | None = None) -> Any:
     if len(found) > 1:
         raise Unreadable(1, "more than one document")
     return found[0] if found else None
-
-
-def reads_back(text: str) -> bool:
-    """Does YAML read this text, unquoted, as the same string: as an item, a value and a key, in block and in flow style?"""
-    if _FAMILIAR.fullmatch(text):
-        return isinstance(scalar(text), str)
-    if text.startswith(("---", "...")):
-        return False  # at the beginning of a line they end the document
-    key = text if len(text) <= _LONGEST_KEY else "k"
-    try:
-        value = document(f"- {text}\n- [{text}, {text}]\n- {{{key}: {text}}}\n- {key}: {text}\n", 8 * len(text) + 8)
-    except Unreadable:
-        return False
-    return bool(value == [text, [text, text], {key: text}, {key: text}] and isinstance(value[0], str))
-
-
-_LONGEST_KEY = 1000  # a longer one is an error in YAML wherever it stands, so it changes no structure
-_FAMILIAR = re.compile(r"[A-Za-z][A-Za-z0-9_./-]{0,255}")  # starts with a letter, no colon, no blank: only the words matter
 
 
 AS_KUBECTL = Scalars(plain=scalar, quoted=str)

@@ -8,7 +8,7 @@ from typing import Any
 
 from apis.problems import Invalid
 from apis.reasons import Reason
-from manager.render import functions, jinja
+from manager.render import functions, jinja, template_warnings
 from manager.render.jinja import CompiledTemplate, Failed
 
 Tree = dict[str, Any]
@@ -91,7 +91,7 @@ def leaf_of(source: str, place: str, problems: list[Invalid] | None) -> Any:
 def invalid(place: str, failure: Failed) -> Invalid:
     """The failure of a template as the author's problem."""
     line = f", line {failure.line}" if failure.line else ""
-    return Invalid(Reason.UNSAFE_VALUE if failure.unsafe else Reason.RENDER_FAILED, f"{place}{line}: {failure.message}")
+    return Invalid(Reason.RENDER_FAILED, f"{place}{line}: {failure.message}")
 
 
 class Run:
@@ -128,6 +128,8 @@ class Run:
             raise Invalid(Reason.RENDER_FAILED, f"{leaf.place}: {advice}") from None
 
     def _evaluate(self, leaf: Leaf) -> Any:
+        if warnings := self.variables.get(template_warnings.VARIABLE):
+            warnings.field = leaf.place
         try:
             return leaf.template.value(self.variables)
         except Failed as failure:

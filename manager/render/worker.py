@@ -33,6 +33,7 @@ from manager.confine import allow_cpu, confine_self, resident_memory
 from manager.render import substitute as substitution
 from manager.render import wire
 from manager.render.group import BatchVariables, CompiledGroup, check_group, compile_group, query_text, render_job
+from manager.render.template_warnings import Warnings
 from manager.render.tree import Run, Tree
 from policy.substitution import Values
 
@@ -41,7 +42,7 @@ TURN = 0.25
 
 
 def render(request: Tree, limits: wire.WorkerLimits) -> Iterator[Any]:
-    """One answer per job: its documents."""
+    """One answer per job: its documents and its warnings."""
     inputs = BatchVariables(request["objects"], request["now"])
     plans: dict[int, CompiledGroup | Problem] = {}
     for job in request["jobs"]:
@@ -49,7 +50,12 @@ def render(request: Tree, limits: wire.WorkerLimits) -> Iterator[Any]:
         if index not in plans:
             plans[index] = _attempt(lambda index=index: compile_group(request["groups"][index]))  # type: ignore[misc]
         plan = plans[index]
-        yield plan if isinstance(plan, Problem) else _attempt(lambda plan=plan, job=job: render_job(plan, job, inputs, limits))  # type: ignore[misc]
+        yield plan if isinstance(plan, Problem) else _attempt(partial(_rendered, plan, job, inputs, limits))
+
+
+def _rendered(plan: CompiledGroup, job: Tree, inputs: BatchVariables, limits: wire.WorkerLimits) -> Tree:
+    warnings = Warnings()
+    return {"documents": render_job(plan, job, inputs, limits, warnings), "warnings": list(warnings.found)}
 
 
 def queries(request: Tree, limits: wire.WorkerLimits) -> Iterator[Any]:

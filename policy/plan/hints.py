@@ -21,6 +21,7 @@ from policy.tenancy import (
     Selection,
     Tenancy,
     TenantSource,
+    Unit,
     exact_names,
     in_scope,
     matches,
@@ -220,8 +221,14 @@ def template_finding(place: str, *, rendered: bool) -> Finding:
     return Finding(place, "" if rendered else "renders no object: check its conditions and loops")
 
 
+def warning_finding(place: str, warning: str, unit: Unit) -> Finding:
+    """The finding of a template that renders, but probably not what its author meant."""
+    where = f"in namespace {unit.namespace}, " if unit.namespace else f"for Tenant {unit.tenant}, " if unit.tenant else ""
+    return Finding(place, where + warning, always=True)
+
+
 def source_hints(findings: Iterable[Finding]) -> tuple[str, ...]:
-    """One hint for each source that gave nothing. It does not depend on the order of the findings."""
+    """One hint for each source that gave nothing or has a warning. It does not depend on the order of the findings."""
     by_place: dict[str, set[Finding]] = {}
     for finding in set(findings):
         by_place.setdefault(finding.place, set()).add(finding)

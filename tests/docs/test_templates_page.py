@@ -54,7 +54,7 @@ def test_the_tables_list_exactly_what_exists(head: str, names: set[str]) -> None
 
 
 def test_the_translations_of_go_templates_render() -> None:
-    """Each one also passes the check for injected YAML in `template`."""
+    """They are rendered as in `template`, with untrusted values."""
     variables = VARIABLES | {name: taint(VARIABLES[name]) for name in group.FOREIGN}
     sources = [code(row[1]) for row in table(TEXT, "Go template, as in Helm and Capsule")]
     owners = json.dumps(VARIABLES["tenant"]["spec"], separators=(",", ":"))

@@ -96,14 +96,13 @@ def test_additional_metadata_is_rendered_and_wins_in_all_sources() -> None:
 
 
 @pytest.mark.parametrize("root", ["params", "request", "context", "namespace"])
-def test_in_text_a_value_from_others_is_unsafe_in_targets_it_is_just_a_string(root: str) -> None:
-    """Nothing is spliced into YAML there."""
+def test_an_untrusted_value_is_one_string_in_a_text_and_in_targets(root: str) -> None:
+    """Each of the four variables is untrusted."""
     evil = "x\n---\nkind: Evil"
     value: Any = {"v": [evil]} if root == "context" else {"v": evil}
     expression = "{{ context.v[0] }}" if root == "context" else f"{{{{ {root}.v }}}}"
-    with pytest.raises(Invalid, match=r"spec.resources\[0\].template, line 2: a value from params, request, context") as caught:
-        render(group(template=f"apiVersion: v1\nkind: {expression}"), **{root: value})
-    assert caught.value.reason is Reason.UNSAFE_VALUE
+    source = f"apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: x}}\ndata:\n  a: {expression}"
+    assert [manifest for manifest, _, _ in render(group(template=source), **{root: value})] == [config(a=evil)]
     assert render(group(targets=[config(a=expression)]), **{root: value})[0][0] == config(a=evil)
 
 

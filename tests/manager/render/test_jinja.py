@@ -1,13 +1,14 @@
 """Templates: what the sandbox refuses, what an expression is worth, and that marks survive whatever is done to a string."""
 
+import re
 from typing import Any
 
 import pytest
-from hypothesis import example, given
+from hypothesis import given
 from hypothesis import strategies as st
 
-from manager.render import text
 from manager.render.functions import RANDOM
+from manager.render.insertion import MARK, Draft
 from manager.render.jinja import GLOBALS, Failed, compile_template
 from manager.render.taint import CheckedText, Tainted, is_tainted, taint
 
@@ -81,6 +82,14 @@ JSON = st.recursive(
 def test_any_json_value_placed_whole_comes_back_as_it_was(given: Any) -> None:
     """Also strings that look like templates, numbers or YAML."""
     assert value("{{ tenant.value }}", tenant={"value": given}) == given
+
+
+def test_indent_refuses_a_list_and_leaves_it_unchanged() -> None:
+    """The jobs of a batch share their inputs."""
+    shared = ["a"]
+    with pytest.raises(Failed, match=r"write `toyaml \| indent`"):
+        value("{{ tenant | indent }}", tenant=shared)
+    assert shared == ["a"]
 
 
 def test_the_same_input_gives_the_same_text() -> None:
@@ -247,6 +256,7 @@ ATTACKS = [
     "{{ ('{}' ~ (params.good | tojson)).format(params.evil) }}",
     "{{ ('{}' | tojson).format(params.evil) }}",
     "{{ params.evil | b64encode | b64decode }}",
+    "{{ params.evil.encode().decode() }}",
     "{{ params.evil | toyaml }}",
     "{{ params.map | toyaml }}",
     "{{ params.map }}",
@@ -266,11 +276,15 @@ OTHER_REASONS = ("use `tojson`", "`call` needs a macro", "there is no filter `pp
 
 @pytest.mark.parametrize("source", ATTACKS)
 def test_a_string_from_others_stays_marked_whatever_is_done_to_it(source: str) -> None:
-    """It is refused as unsafe, or, in the few cases named below, the construct fails for another reason."""
-    with pytest.raises(Failed) as caught:
-        written(source)
-    assert caught.value.unsafe or any(word in caught.value.message for word in OTHER_REASONS)
-    assert "Evil" not in caught.value.message
+    """YAML does not get to read it, or, in the few cases named above, the construct fails for another reason."""
+    try:
+        seen = Draft(written(source)).text
+    except Failed as failure:
+        seen = failure.message
+        assert any(word in seen for word in OTHER_REASONS)
+    else:
+        assert re.fullmatch(rf"({MARK}\d+(v|m: 0))+", seen)
+    assert "Evil" not in seen
 
 
 @pytest.mark.parametrize(
@@ -296,63 +310,6 @@ def test_a_string_from_others_stays_marked_whatever_is_done_to_it(source: str) -
 def test_what_cannot_become_structure_is_put_out(source: str, result: str) -> None:
     """The author's own text, JSON, harmless words, and what is computed about a string."""
     assert written(source, tenant={"name": "a\nb"}) == result
-
-
-PLACES = [
-    "a: {{ params.v }}",
-    "a:\n- {{ params.v }}",
-    "{a: {{ params.v }}}",
-    "a: [{{ params.v }}]",
-    "a:\n  {{ params.v }}: 1",
-    "{{ params.v }}: 1",
-]
-HOSTILE = [
-    "\n",
-    "---",
-    "...",
-    "&a",
-    "*a",
-    "{{",
-    ": ",
-    "x: y",
-    "#",
-    " #",
-    "yes",
-    "0x1",
-    "~",
-    "!!python/x",
-    "- a",
-    "",
-    " ",
-    "=",
-    "?",
-    "1e3",
-]
-
-
-@given(st.sampled_from(PLACES), st.text(max_size=10) | st.sampled_from(HOSTILE) | st.text("ab1: .-=_@/+", max_size=6))
-@example(PLACES[0], "a:")
-@example(PLACES[2], ":0")
-@example(PLACES[-1], "... 0")
-@example(PLACES[2], "a:b")
-@example(PLACES[0], "12:30")
-@example(PLACES[0], "2020-01-01")
-def test_a_string_from_others_is_refused_or_read_back_as_the_same_string(place: str, foreign: str) -> None:
-    """In each place of a document in which a plain scalar can stand."""
-    template = compile_template(place, text=True)
-    try:
-        rendered = template.value({**GLOBALS, "params": taint({"v": foreign})})
-    except Failed:
-        return
-    (document,) = [value for _, value in text.documents(rendered, 1 << 20)]
-    assert document in ({"a": foreign}, {"a": [foreign]}, {"a": {foreign: 1}}, {foreign: 1})
-
-
-@pytest.mark.parametrize("hostile", HOSTILE)
-def test_hostile_values_pass_through_tojson_unharmed(hostile: str) -> None:
-    """The way that the message of UnsafeValue names."""
-    rendered = compile_template("a: {{ params.v | tojson }}", text=True).value({**GLOBALS, "params": taint({"v": hostile})})
-    assert text.document(rendered, 1 << 20) == {"a": hostile}
 
 
 @given(st.text(max_size=8), st.text(max_size=8), st.integers(0, 3))

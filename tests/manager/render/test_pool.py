@@ -104,7 +104,7 @@ async def test_shared_objects_travel_once() -> None:
 
     async def recorded(frame: bytes, needs: str) -> list[Any]:
         frames.append(frame)
-        return [[] for _ in range(200)]
+        return [{"documents": [], "warnings": []} for _ in range(200)]
 
     renderer._ask = recorded  # type: ignore[method-assign]
     group = Group("g", targets=(config(a="x" * 10_000),))

@@ -1,6 +1,5 @@
 """YAML as kubectl reads it, with bounded expansion."""
 
-import re
 from typing import Any
 
 import pytest
@@ -148,12 +147,3 @@ def test_what_tojson_writes_yaml_reads_as_the_same_value(value: Any) -> None:
 def test_what_toyaml_writes_yaml_reads_as_the_same_value(value: Any) -> None:
     """Shared objects become no anchors."""
     assert text.document(toyaml([value, value]), MOST) == [value, value]
-
-
-@given(st.text(alphabet=st.characters(codec="utf-8"), max_size=12))
-def test_what_reads_back_does_so_in_each_place_of_a_block_map(value: str) -> None:
-    """As value, as item and as key; among the harmless characters."""
-    if re.fullmatch("[A-Za-z0-9 _.:/@+=-]*", value) and text.reads_back(value):
-        assert read(f"a: {value}\nb:\n- {value}\nc: {{d: {value}}}\nd:\n  {value}: 1") == [
-            {"a": value, "b": [value], "c": {"d": value}, "d": {value: 1}}
-        ]

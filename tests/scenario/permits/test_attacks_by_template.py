@@ -239,34 +239,15 @@ def test_parameters_stay_text(permits: Permits) -> None:
 
 
 @pytest.mark.parametrize("quoted", [False, True], ids=["bare", "in quotes"])
-def test_parameters_in_a_text_are_text_or_refused(permits: Permits, quoted: bool) -> None:
-    """Spliced into YAML without `tojson`, a value that would be structure, or another value, is refused; all others are text."""
+def test_parameters_in_a_text_need_no_filter(permits: Permits, quoted: bool) -> None:
+    """A value that looks like structure, or like another type, is the same string in the snapshot."""
     permits.stage.manager(permits=True)
     text = _map("text", 'v: "{{ params.v }}"' if quoted else "v: {{ params.v }}")
     template = permits.template("careless", {"template": text}, paramSchema=SCHEMA)
-    asked = {payload: permits.ask(template, params={"v": payload}).expect(201).body for payload in (*PAYLOADS, "harmless")}
-    prepared = []
+    asked = {payload: permits.ask(template, params={"v": payload}).expect(201).body for payload in PAYLOADS}
     for payload, permit in asked.items():
-        status = eventually(lambda permit=permit: _settled(permits, permit))
-        if status["phase"] == "Requested":
-            targets = [one for group in status["request"]["resources"] for one in group["targets"]]
-            assert [one.get("data") for one in targets] == [{"v": payload}], payload
-            prepared.append(payload)
-        else:
-            ready = ready_of({"status": status})
-            assert ready["reason"] == "TemplateRenderingFailed", (payload, ready)
-            assert "tojson" in ready["message"], (payload, ready)
-    assert "harmless" in prepared
-    assert not set(PAYLOADS[:10]) & set(prepared)
-
-
-def _settled(permits: Permits, permit: Manifest) -> Manifest | None:
-    """The status, once it has been prepared or says why not."""
-    status: Manifest = permits.stage.read(permit).get("status") or {}
-    phase = status.get("phase")
-    if phase == "Created" and ready_of({"status": status})["reason"] == "Progressing":
-        return None
-    return status if phase else None
+        groups = permits.reaches(permit, "Requested")["status"]["request"]["resources"]
+        assert [one.get("data") for group in groups for one in group["targets"]] == [{"v": payload}], payload
 
 
 def test_a_name_of_a_user_stays_text(permits: Permits) -> None:

@@ -86,7 +86,7 @@ CRAFTY = [
 
 @pytest.mark.parametrize("text", CRAFTY)
 def test_case_101_a_parameter_is_spliced_as_what_it_is(permits: Permits, text: str) -> None:
-    """Lines, anchors, tags, templates: in targets and through `tojson` it is this very string, and elsewhere it is refused."""
+    """Lines, anchors, tags, templates: in `targets` and in `template` it is this very string."""
     stage = permits.stage
     stage.manager(permits=True)
     head = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: by-text}\ndata:\n"
@@ -96,13 +96,8 @@ def test_case_101_a_parameter_is_spliced_as_what_it_is(permits: Permits, text: s
         "metadata": {"name": "typed"},
         "data": {"it": "{{ params.text }}"},
     }
-    safe = permits.template(
-        "safe", {"targets": [typed]}, {"template": f"{head}  it: {{{{ params.text | tojson }}}}\n"}, paramSchema=TEXT
-    )
+    safe = permits.template("safe", {"targets": [typed]}, {"template": f"{head}  it: {{{{ params.text }}}}\n"}, paramSchema=TEXT)
     given(permits, safe, params={"text": text})
     for name in ("typed", "by-text"):
         assert stage.read(target(permits, name))["data"] == {"it": text}
-    unsafe = permits.template("unsafe", {"template": f"{head}  it: {{{{ params.text }}}}\n"}, paramSchema=TEXT)
-    permit = permits.ask(unsafe, params={"text": text}).expect(201).body
-    assert "tojson" in stuck(permits, permit)
     stage.api.get(target(permits, "crafty")).expect(404)

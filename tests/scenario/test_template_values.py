@@ -1,0 +1,76 @@
+"""The labels of a namespace arrive unchanged in the targets of a `template`, and the user learns of a wrong type."""
+
+from typing import Any
+
+import pytest
+
+from tests.manager.cli.test_render import NAMESPACE, PARENT, call
+from tests.scenario.test_hints import label, says
+from tests.support.api import Manifest, ref
+from tests.support.stage import Stage, config_map, group
+
+SETTINGS = """\
+{% set labels = namespace.metadata.labels %}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: app-{{ labels.port }}
+  annotations:
+    {{ labels | toyaml | indent(4) }}
+data:
+  url: http://db:{{ labels.port }}/x
+  port: {{ labels.port }}
+  absent: "{{ labels.get('x', '') }}"
+  size: "{{ labels.size | int }}"
+"""
+SERVICE = """\
+apiVersion: v1
+kind: Service
+metadata: {name: db}
+spec:
+  publishNotReadyAddresses: {{ namespace.metadata.labels.early%s }}
+  ports:
+  - port: {{ namespace.metadata.labels.port%s }}
+"""
+
+
+def in_namespace(name: str, template: str) -> dict[str, Any]:
+    """The spec of a parent with this template for one namespace."""
+    return {"resources": [group(template=template, namespaceNames={"include": [name]})], "scope": "AllNamespaces"}
+
+
+@pytest.mark.essential
+def test_labels_arrive_as_text_and_a_zero_is_reported(stage: Stage) -> None:
+    """The warning ends when the value is corrected."""
+    space = stage.namespace("dev", port="8080", size="10Gi")
+    stage.manager(patience=0)
+    parent = stage.global_resource("values", **in_namespace(space, SETTINGS))
+    says(stage, parent, 1, f"spec.resources[0].template, line 12: in namespace {space}, `int` returned 0")
+    live: Manifest = stage.read(config_map("app-8080", namespace=space))
+    assert live["data"] == {"url": "http://db:8080/x", "port": "8080", "absent": "", "size": "0"}
+    assert live["metadata"]["annotations"].items() >= {"port": "8080", "size": "10Gi"}.items()
+    label(stage, space, {"size": "10"})
+    says(stage, parent, 1)
+
+
+@pytest.mark.e2e
+def test_the_remedy_for_a_string_in_a_field_of_another_type_works(stage: Stage) -> None:
+    """A label is a string, even if it looks like a number or a boolean."""
+    space = stage.namespace("dev", port="8080", early="true")
+    stage.manager(patience=0)
+    parent = stage.global_resource("typed", **in_namespace(space, SERVICE % (' == "true"', "")))
+    assert "`value | int`" in stage.ready(parent, "False")["message"]
+    stage.edit(parent, **in_namespace(space, SERVICE % ("", " | int")))
+    assert '`value == "true"`' in stage.ready(parent, "False")["message"]
+    stage.edit(parent, **in_namespace(space, SERVICE % (' == "true"', " | int")))
+    stage.ready(parent)
+    spec = stage.read(ref("v1", "Service", "db", space))["spec"]
+    assert (spec["ports"][0]["port"], spec["publishNotReadyAddresses"]) == (8080, True)
+
+
+@pytest.mark.parametrize("command", ["render", "plan"])
+def test_the_commands_print_the_warning(command: str) -> None:
+    """It is a note, and not an error."""
+    result = call(NAMESPACE + PARENT.replace("metadata.name }}", "metadata.name | int }}"), command)
+    assert result.exit_code != 1, result.output
+    assert "targets[0].data.a, line 1: in namespace shop, `int` returned 0" in " ".join(result.output.split())
