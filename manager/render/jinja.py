@@ -106,7 +106,7 @@ class TextEnvironment(ValueEnvironment):
         super().__init__()
         # With `pass_context`, Jinja2 does not merge the result of a constant expression into the author's text.
         self.finalize = pass_context(lambda _, value: to_text(value))
-        self.concat = concat  # type: ignore[method-assign,assignment]  # declared as the method `"".join`
+        self.concat = concat  # type: ignore[method-assign]  # Jinja2 joins the output of macros and blocks with it
         self.filters = {name: _marking(name, filter) for name, filter in self.filters.items()} | template_warnings.FILTERS
 
     def call_binop(self, context: Context, operator: str, left: Any, right: Any) -> Any:

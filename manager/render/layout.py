@@ -60,7 +60,7 @@ def keeping(name: str, args: Sequence[Any], kwargs: dict[str, Any]) -> Callable[
     """The function for this call of a filter, or None if the result is one value."""
     if name == "join":  # its first argument is Jinja2's evaluation context
         plain = len(args) <= 3 and kwargs.keys() <= {"d"} and not is_tainted((args[2:], kwargs))
-        return _join if plain and isinstance(args[1], list) and all(type(item) is CheckedText for item in args[1]) else None
+        return _join if plain and isinstance(args[1], list) and set(map(type, args[1])) == {CheckedText} else None
     if name not in ("indent", "trim") or is_tainted((args[1:], kwargs)):
         return None
     if name == "indent":

@@ -152,6 +152,8 @@ def test_a_block_keeps_the_indentation_beyond_its_own(source: str, result: str) 
     ("source", "result"),
     [
         ("{{ v[0] }}{{ v[1] }}", "true"),
+        ("{{ v[4] | list | join(',') }}", ""),
+        ("[{{ v[4] | map('tojson') | join(',') }}]", []),
         ("{{ v[2] | int }}", 8080),
         ("!!int {{ v[2] }}", 8080),
         ("{{ v[2] | fromyaml }}", 8080),
