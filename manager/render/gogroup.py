@@ -101,8 +101,6 @@ def _message(error: TemplateError, place: str, *, secret: bool) -> str:
 def _instead_of(name: str) -> str:
     if name in ROOT_NAMES:
         return f"in a Go template, write `.{name}.metadata.name`"
-    if name.startswith("getResourceBy"):
-        return "select the object with `name` in context.resources, and read it with `first`"
     if reason := sprig.ABSENT.get(name) or sprig.ABSENT.get(name.lower()):
         return f"it {reason}, which templates may not do: read the value from an object in context.resources"
     return did_you_mean(name, FUNCTIONS) or "see the functions of Go templates in the template reference"

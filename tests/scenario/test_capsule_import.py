@@ -1,7 +1,11 @@
 """A converted replication creates the objects that Capsule creates, with the permissions that `--rbac` prints."""
 
+import pytest
+
+from apis.intent import Identity
 from tests.support.api import Manifest, ref
 from tests.support.capsule import capsule_manager, capsule_tenant, member_namespace
+from tests.support.controller import RunningController
 from tests.support.replications import create_all, import_capsule, printed, replication
 from tests.support.stage import RBAC, Stage, config_map
 
@@ -14,13 +18,31 @@ data:
     {{- $.tenant.status.owners | toYAML | nindent 4 }}
 """
 
+KEYS = """\
+{{- $secret := print .tenant.metadata.name "-keys" }}
+{{- $stored := index . "stored" | default (list) | getResourceByName $secret }}
+{{- $pair := generateAgeKey }}
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $secret }}
+  annotations: {rotated: {{ now | date "2006-01-02T15:04:05Z07:00" | quote }}}
+data:
+  {{ $pair.Recipient }}: {{ b64enc $pair.Identity }}
+  {{- range $recipient, $identity := get "data" $stored | default (dict) }}
+  {{ $recipient }}: {{ $identity }}
+  {{- end }}
+"""
 
-def apply_converted(stage: Stage, block: Manifest) -> None:
+
+def apply_converted(stage: Stage, block: Manifest) -> tuple[RunningController, Manifest]:
     """Convert a replication for the Tenants of this test, and wait until it is Ready."""
     manifest = replication(block, name=stage.name("imported"), tenantSelector={"matchLabels": {"plan": stage.mark}})
-    capsule_manager(stage)
+    manager = capsule_manager(stage)
     output = printed(import_capsule("--rbac", "--service-account", f"{stage.home}/replicator", documents=[manifest]))
-    stage.ready(*create_all(stage, output))
+    (parent,) = create_all(stage, output)
+    stage.ready(parent)
+    return manager, parent
 
 
 def test_placeholders_work_everywhere_with_the_printed_permissions(stage: Stage) -> None:
@@ -69,3 +91,29 @@ def test_a_generator_shares_an_object_and_follows_the_tenant_status(stage: Stage
     set_owner("bob")
     stage.becomes(target, lambda live: live["data"] == {"raw": "1", "owners": "- kind: User\n  name: bob\n"})
     assert stage.read(target)["metadata"]["labels"]["version"] == stage.read(tenant)["metadata"]["resourceVersion"]
+
+
+@pytest.mark.e2e
+def test_a_generator_rotates_a_key_and_keeps_the_earlier_ones(stage: Stage) -> None:
+    """It reads its own Secret from an optional context, as the example in Capsule's manual does."""
+    tenant = capsule_tenant(stage, plan=stage.mark)
+    secret = ref("v1", "Secret", f"{tenant['metadata']['name']}-keys", member_namespace(stage, "dev", tenant))
+    due = "object == null || now >= timestamp(object.metadata.annotations['rotated']) + duration('720h')"
+    stored = {"index": "stored", "apiVersion": "v1", "kind": "Secret", "name": "{{tenant.name}}-keys", "optional": True}
+    block = {
+        "policy": {"creation": "Owner", "force": False, "protect": True, "deletion": "Orphan", "condition": due},
+        "context": {"resources": [stored]},
+        "generators": [{"missingKey": "error", "template": KEYS}],
+    }
+    writes = {"apiGroups": [""], "resources": ["secrets"], "verbs": ["create", "patch", "delete"]}
+    stage.grant(Identity(stage.home, "replicator"), [writes])  # a file does not tell which kinds a generator renders
+    manager, parent = apply_converted(stage, block)
+    first = stage.read(secret)["data"]
+    assert [recipient[:4] for recipient in first] == ["age1"]
+    manager.clock.forward(hours=719)
+    stage.nudge(parent)
+    assert stage.read(secret)["data"] == first
+    manager.clock.forward(hours=2)
+    stage.nudge(parent)
+    second = stage.read(secret)["data"]
+    assert (len(second), first.items() <= second.items()) == (2, True)

@@ -128,6 +128,35 @@ def _dig(*parts: Any) -> Any:
     return default if found is None else found
 
 
+def _resource(budget: ExecutionBudget, objects: Any, **wanted: str) -> Any:
+    """The only object with these fields in its metadata, or an empty map."""
+    found = []
+    budget.step(len(_expected(objects, list)))
+    for index, each in enumerate(objects or ()):
+        metadata = each.get("metadata") if isinstance(each, dict) else None
+        if not isinstance(metadata, dict):
+            raise CallError(f"item {index} of the list is not an object with metadata: pass a list from context.resources")
+        if all(metadata.get(field, "") == value for field, value in wanted.items()):
+            found.append(each)
+    if len(found) > 1:
+        raise CallError("several objects have this name: select fewer in context.resources, or use getResourceByNamespacedName")
+    return found[0] if found else {}
+
+
+def _by_name(budget: ExecutionBudget, name: str, objects: Any) -> Any:
+    return _resource(budget, objects, name=name)
+
+
+def _must_by_name(budget: ExecutionBudget, name: str, objects: Any) -> Any:
+    if found := _by_name(budget, name, objects):
+        return found
+    raise CallError("no object has this name: create it, or use getResourceByName if it is optional")
+
+
+def _by_namespaced_name(budget: ExecutionBudget, namespace: str, name: str, objects: Any) -> Any:
+    return _resource(budget, objects, namespace=namespace, name=name)
+
+
 FUNCTIONS: Final[Functions] = {
     function.name: function
     for function in (
@@ -141,5 +170,8 @@ FUNCTIONS: Final[Functions] = {
         TemplateFunction("fromJsonArray", _from_json_array, (STRING,)),
         TemplateFunction("deterministicUUID", _uuid, rest=STRING),
         TemplateFunction("generateAgeKey", _age_key),
+        growing("getResourceByName", _by_name, STRING, ANY),
+        growing("mustGetResourceByName", _must_by_name, STRING, ANY),
+        growing("getResourceByNamespacedName", _by_namespaced_name, STRING, STRING, ANY),
     )
 }

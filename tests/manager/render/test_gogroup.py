@@ -48,7 +48,7 @@ async def rendered(group: Group, variables: dict[str, Any] = VARIABLES) -> Any:
     [
         (go("\n{{ if }}"), "template, line 2: missing value for if"),
         (go("kind: Secret {{ toYamll . }}"), "template, line 1: there is no function `toYamll`: did you mean `toYAML`?"),
-        (go("{{ getResourceByName 1 2 }}"), "select the object with `name`"),
+        (go("{{ getResourceByNme 1 2 }}"), "did you mean `getResourceByName`?"),
         (go("{{tenant.name}}"), "write `.tenant.metadata.name`"),
         *((go(f"{{{{ {name} }}}}"), "templates may not") for name in ("env", "expandenv", "expandEnv", "getHostByName")),
         *(

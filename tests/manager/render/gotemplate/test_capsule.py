@@ -84,6 +84,41 @@ def test_a_function_reports_its_error(action: str, message: str) -> None:
         result(action)
 
 
+OBJECTS = [
+    {"metadata": {"name": "a"}, "n": 1},
+    {"metadata": {"name": "b", "namespace": "x"}, "n": 2},
+    {"metadata": {"name": "b", "namespace": "y"}, "n": 3},
+]
+
+
+@pytest.mark.parametrize(
+    ("action", "text"),
+    [
+        ('list (getResourceByName "a" .v).n (.v | mustGetResourceByName "a").n', "[1 1]"),
+        ('list (getResourceByNamespacedName "y" "b" .v).n (getResourceByNamespacedName "" "a" .v).n', "[3 1]"),
+        ('list (getResourceByName "c" .v) (getResourceByName "a" .absent)', "[map[] map[]]"),
+    ],
+)
+def test_an_object_is_found_by_its_name(action: str, text: str) -> None:
+    """The key of a context without objects is missing."""
+    assert result(action, OBJECTS) == text
+
+
+@pytest.mark.parametrize(
+    ("action", "message"),
+    [
+        ('getResourceByName "b" .v', "several objects"),
+        ('mustGetResourceByName "c" .v', "no object has this name"),
+        ('getResourceByName "a" .map', "expected a list"),
+        ('getResourceByName "a" (list 1)', "item 0 of the list"),
+    ],
+)
+def test_a_search_by_name_reports_its_error(action: str, message: str) -> None:
+    """An ambiguous name never selects an object."""
+    with pytest.raises(TemplateError, match=message):
+        result(action, OBJECTS)
+
+
 def test_template_operator_keeps_the_functions_of_sprig() -> None:
     """It has none of the new names, and its own version of the other four."""
     shared = capsule.FUNCTIONS.keys() & gotexts.ALL.keys()
