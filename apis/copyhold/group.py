@@ -15,6 +15,7 @@ from apis.meta import Manifest
 from apis.rule import Rule, Ruled
 
 _Text = Annotated[str, Field(min_length=1)]
+_UNLESS_A_LIST = "is required: add it, unless the target is a list such as ConfigMapList"
 
 
 class _TargetMetadata(Ruled):
@@ -22,20 +23,36 @@ class _TargetMetadata(Ruled):
 
     model_config = ConfigDict(extra="allow")
 
-    name: _Text
-    """The name of the target. `generateName` is not supported, because Copyhold tracks targets by name."""
+    name: _Text | None = None
+    """The name of the target. Only a list may omit it. `generateName` is not supported: Copyhold tracks targets by name."""
 
 
 class _Target(Ruled):
     """A manifest whose strings are templates. A string that is a single expression keeps the type of its result."""
 
     model_config = ConfigDict(extra="allow")
+    rules: ClassVar[tuple[Rule, ...]] = (
+        Rule(
+            "has(self.metadata) || self.kind.endsWith('List')",
+            f"metadata {_UNLESS_A_LIST}",
+            lambda self: self.metadata is not None or self.kind.endswith("List"),
+            ("metadata",),
+            "FieldValueRequired",
+        ),
+        Rule(
+            "!has(self.metadata) || has(self.metadata.name) || self.kind.endsWith('List')",
+            f"a name {_UNLESS_A_LIST}",
+            lambda self: self.metadata is None or self.metadata.name is not None or self.kind.endswith("List"),
+            ("metadata", "name"),
+            "FieldValueRequired",
+        ),
+    )
 
     api_version: _Text
     """The group and version of the target, such as `v1` or `apps/v1`."""
     kind: _Text
-    """The kind of the target."""
-    metadata: _TargetMetadata
+    """The kind of the target. For `List` or a list such as `ConfigMapList`, each entry of `items` is a target."""
+    metadata: _TargetMetadata | None = None
     """The metadata of the target. Strings are templates."""
 
 
@@ -53,7 +70,7 @@ class _Shaped:
         return core_schema.no_info_after_validator_function(self.check, handler(source))
 
     def __get_pydantic_json_schema__(self, _: CoreSchema, handler: GetJsonSchemaHandler) -> dict[str, Any]:
-        return handler(self.model.__pydantic_core_schema__)
+        return self.model.__get_pydantic_json_schema__(self.model.__pydantic_core_schema__, handler)
 
 
 class AdditionalMetadata(Ruled):
@@ -118,7 +135,7 @@ class ResourceGroup(Ruled):
     expression keeps the type of its result."""
     template: Annotated[str, Field(max_length=262144, json_schema_extra={"pattern": r"\S"})] | None = None
     """A template that renders any number of YAML documents. Use it for loops and for conditional objects. It is a Jinja2
-    template unless `engine` is set."""
+    template unless `engine` is set. It may have 262,144 characters (256 KiB): split a longer one into several groups."""
     namespaced_items: Annotated[tuple[Reference, ...], Field(min_length=1, max_length=64)] | None = None
     """Existing objects to copy into each namespace in the scope. The copies are kept in sync with their source."""
     additional_metadata: AdditionalMetadata | None = None

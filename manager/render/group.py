@@ -45,7 +45,7 @@ def compile_group(group: Tree) -> CompiledGroup:
 
 def _without_literals(problem: Invalid, group: Tree) -> Invalid:
     """A translation from Go quotes the string literals of a template. In a group with a Secret, they may be its content."""
-    secret = "Secret" in group["template"] or any(target.get("kind") == "Secret" for target in group["targets"])
+    secret = "Secret" in group["template"] or re.search(rb'"kind":"Secret(List)?"', orjson.dumps(group["targets"]))
     return problem.reworded(re.sub(r'"(?:\\.|[^"\\])*"', '"..."', problem.message)) if secret else problem
 
 
@@ -217,17 +217,24 @@ def expand(
     kind, version = manifest.get("kind"), manifest.get("apiVersion")
     if not (isinstance(kind, str) and kind and isinstance(version, str) and version):
         raise Invalid(Reason.RENDER_FAILED, f"{prefix}{source}: apiVersion and kind must be strings that are not empty")
-    items, metadata = manifest.get("items"), manifest.get("metadata")
-    named = isinstance(metadata, dict) and "name" in metadata
-    if not kind.endswith("List") or not isinstance(items, list) or named:
+    if not _is_list(manifest):
         yield manifest, source, scalars
         return
     if depth > 2:
         raise Invalid(Reason.RENDER_FAILED, f"{prefix}{source}: the lists are nested too deeply: use one list")
-    for index, item in enumerate(items):
+    for index, item in enumerate(manifest["items"] or ()):
         whole = {"apiVersion": version, "kind": kind.removesuffix("List"), **item} if _implied(kind, item) else item
         inner = [path[2:] for path in scalars if path[:2] == ("items", index)]
         yield from expand(whole, f"{source}{', ' if ' ' in source else '.'}items[{index}]", inner, prefix, depth + 1)
+
+
+def _is_list(manifest: Tree) -> bool:
+    """Null `items` are an empty list, as for kubectl. A named object of a custom kind, such as an AllowList, is not a list."""
+    if not manifest["kind"].endswith("List") or not isinstance(manifest.get("items", ""), list | None):
+        return False
+    metadata, group = manifest.get("metadata"), manifest["apiVersion"].rpartition("/")[0]
+    built_in = "." not in group or group.endswith(".k8s.io")
+    return built_in or not (isinstance(metadata, dict) and metadata.get("name"))
 
 
 def _implied(kind: str, item: Any) -> bool:

@@ -79,6 +79,24 @@ def test_lists_are_taken_apart_item_by_item() -> None:
     ]
 
 
+@pytest.mark.parametrize(
+    ("version", "kind", "fields", "kinds"),
+    [
+        ("v1", "List", {"metadata": {"name": "all"}, "items": [config()]}, ["ConfigMap"]),
+        ("rbac.authorization.k8s.io/v1", "RoleList", {"metadata": {"name": "all"}, "items": [{}]}, ["Role"]),
+        ("v1", "ConfigMapList", {"items": None}, []),
+        ("example.com/v1", "WidgetList", {"metadata": {"resourceVersion": ""}, "items": [{}]}, ["Widget"]),
+        ("example.com/v1", "AllowList", {"metadata": {"name": "a"}, "items": ["x"]}, ["AllowList"]),
+        ("gateway.networking.k8s.io/v1", "AllowList", {"metadata": {"name": "a"}, "spec": {}}, ["AllowList"]),
+    ],
+)
+def test_only_a_list_is_replaced_by_its_items(version: str, kind: str, fields: dict[str, Any], kinds: list[str]) -> None:
+    """The name of a custom kind may end in List too."""
+    manifest = {"apiVersion": version, "kind": kind, **fields}
+    for source in (group(targets=[manifest]), group(template=orjson.dumps(manifest, option=orjson.OPT_INDENT_2).decode())):
+        assert [found["kind"] for found, _, _ in render(source)] == kinds
+
+
 def test_additional_metadata_is_rendered_and_wins_in_all_sources() -> None:
     """Scalars become strings, since labels are."""
     made = group(

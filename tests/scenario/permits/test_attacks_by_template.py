@@ -29,6 +29,7 @@ def _ways(document: Manifest) -> dict[str, Manifest]:
         "a target": {"targets": [document]},
         "a text": {"template": json.dumps(document)},
         "a List": {"template": json.dumps(listed)},
+        "a List as a target": {"targets": [listed]},
         "a list of its kind": {"template": json.dumps(lists)},
         "a parameter": {"template": "{{ params.document | tojson }}"},
         "a list of parameters": {"template": '{"apiVersion": "v1", "kind": "List", "items": [{{ params.document | tojson }}]}'},
@@ -263,7 +264,8 @@ def test_a_name_of_a_user_stays_text(permits: Permits) -> None:
     permits.reaches(permit, "Active")
     assert stage.read(ref("v1", "ConfigMap", "who", permits.home))["data"] == {"who": mallory}
     careless = permits.template("careless", {"template": _map("text", "v: {{ request.username }}")})
-    assert "tojson" in _kept(permits, permits.ask(careless, by=mallory).expect(201).body, "careless")
+    (group,) = permits.reaches(permits.ask(careless, by=mallory).expect(201).body, "Requested")["status"]["request"]["resources"]
+    assert [one["data"] for one in group["targets"]] == [{"v": mallory}]
 
 
 def test_parameters_that_the_template_did_not_ask_for_are_refused(permits: Permits) -> None:

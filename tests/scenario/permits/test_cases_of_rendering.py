@@ -84,6 +84,15 @@ CRAFTY = [
 ]
 
 
+@pytest.mark.e2e
+def test_the_items_of_a_typed_list_are_targets(permits: Permits) -> None:
+    """The list has no name, and its item has no kind."""
+    permits.stage.manager(permits=True)
+    listed = {"apiVersion": "v1", "kind": "ConfigMapList", "items": [{"metadata": {"name": "item"}, "data": {"a": "b"}}]}
+    given(permits, permits.template("listed", {"targets": [listed]}))
+    assert permits.stage.read(target(permits, "item"))["data"] == {"a": "b"}
+
+
 @pytest.mark.parametrize("text", CRAFTY)
 def test_case_101_a_parameter_is_spliced_as_what_it_is(permits: Permits, text: str) -> None:
     """Lines, anchors, tags, templates: in `targets` and in `template` it is this very string."""
