@@ -621,7 +621,6 @@ spec:
                         required:
                         - apiVersion
                         - kind
-                        - metadata
                         x-kubernetes-preserve-unknown-fields: true
                         properties:
                           apiVersion:
@@ -629,26 +628,35 @@ spec:
                             type: string
                             minLength: 1
                           kind:
-                            description: The kind of the target.
+                            description: The kind of the target. For `List` or a list such as `ConfigMapList`, each entry
+                              of `items` is a target.
                             type: string
                             minLength: 1
                           metadata:
                             description: The metadata of the target. Strings are templates.
                             type: object
-                            required:
-                            - name
                             x-kubernetes-preserve-unknown-fields: true
                             properties:
                               name:
-                                description: The name of the target. `generateName` is not supported, because Copyhold tracks
-                                  targets by name.
+                                description: 'The name of the target. Only a list may omit it. `generateName` is not supported:
+                                  Copyhold tracks targets by name.'
                                 type: string
                                 minLength: 1
+                        x-kubernetes-validations:
+                        - fieldPath: .metadata
+                          message: 'metadata is required: add it, unless the target is a list such as ConfigMapList'
+                          reason: FieldValueRequired
+                          rule: has(self.metadata) || self.kind.endsWith('List')
+                        - fieldPath: .metadata.name
+                          message: 'a name is required: add it, unless the target is a list such as ConfigMapList'
+                          reason: FieldValueRequired
+                          rule: '!has(self.metadata) || has(self.metadata.name) || self.kind.endsWith(''List'')'
                       maxItems: 256
                       minItems: 1
                     template:
-                      description: A template that renders any number of YAML documents. Use it for loops and for conditional
-                        objects. It is a Jinja2 template unless `engine` is set.
+                      description: 'A template that renders any number of YAML documents. Use it for loops and for conditional
+                        objects. It is a Jinja2 template unless `engine` is set. It may have 262,144 characters (256 KiB):
+                        split a longer one into several groups.'
                       type: string
                       pattern: \S
                       maxLength: 262144
