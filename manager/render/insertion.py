@@ -14,6 +14,7 @@ from collections.abc import Iterator, Sequence
 from functools import cached_property
 from typing import Any
 
+import orjson
 from yaml.events import MappingStartEvent, ScalarEvent, SequenceStartEvent
 
 from manager.render import text
@@ -141,6 +142,10 @@ def _line_before(parts: Sequence[Part], index: int) -> str:
 
 def _data(json: str, place: Any, *, entries: bool) -> Iterator[Any]:
     """The events of a JSON value at the place of a scalar. With `entries`, only those inside the outermost brackets."""
+    if json[0] == '"':  # the usual case, for which a parser costs more than the rest
+        place.value, place.implicit = orjson.loads(json), (False, True)
+        yield place
+        return
     events = text.parse(json)
     next(events), next(events)  # the stream and the document begin
     depth = 0

@@ -180,7 +180,7 @@ def _marking(name: str, filter: Callable[..., Any]) -> Callable[..., Any]:
         result = filter(*args, **kwargs)
         if isinstance(result, CheckedText):  # tojson
             return result
-        if not is_tainted((args, kwargs)):
+        if not any(map(is_tainted, (*args, *kwargs.values()))):
             return taint(result) if name in DECODERS else result
         if name == "toyaml":
             return CheckedText(result, (Slot(result, json=str.__str__(tojson(*args, **kwargs)), yaml=True),))

@@ -101,7 +101,10 @@ def parts_of(text: str) -> Sequence[Part]:
 def concat(pieces: Iterable[str]) -> str:
     """Pieces of output as one text, which is not tainted if it has no value."""
     pieces = list(pieces)
-    return composed("".join(pieces), (part for piece in pieces for part in parts_of(piece)))
+    parts: list[Part] = []
+    for piece in pieces:
+        parts += (piece,) if type(piece) is str else parts_of(piece)
+    return composed("".join(pieces), parts)
 
 
 def composed(text: str, parts: Iterable[Part]) -> str:
