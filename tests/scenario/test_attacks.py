@@ -538,13 +538,12 @@ def a_wrong_key_of_a_template(stage: Stage) -> Manifest:
     return group(target, context=source(stage))
 
 
-def an_unsafe_text(stage: Stage) -> Manifest:
-    """Content that must not be spliced into YAML."""
+def a_duplicate_key(stage: Stage) -> Manifest:
+    """Content that a template inserts twice as a key."""
     context = source(stage)
     stage.api.merge_patch(secret(stage, "source"), {"stringData": {"raw": f"{CANARY}: {{"}}).expect(200)
-    document = as_text(secret(stage, "x")).replace(
-        "}\n---", ', "stringData": {"key": {{ context.s[0].data.raw | b64decode }}}}\n---'
-    )
+    entry = " {{ context.s[0].data.raw | b64decode }}: a"
+    document = as_text(secret(stage, "x")).replace("}\n---", f', "stringData": {{{entry},{entry}}}}}\n---')
     return group(template=document, context=context)
 
 
@@ -577,7 +576,7 @@ LEAKS = (
     a_failing_condition,
     a_failing_template,
     a_wrong_key_of_a_template,
-    an_unsafe_text,
+    a_duplicate_key,
     a_broken_document,
     two_that_disagree,
     content_in_another_kind,

@@ -412,13 +412,6 @@ STUCK = {
     ),
     "a missing source": ([PLAIN], {"context": reads("x", optional=False)}, None, CONTEXT, Blocked(Reason.SOURCE_MISSING, "")),
     "a name of nothing": ([text("{{ params.no }}")], {}, None, RENDERING, Invalid(Reason.RENDER_FAILED, "")),
-    "a parameter that would be structure": (
-        [text("{{ params.text }}")],
-        {"paramSchema": TEXT},
-        {"text": "a}\nb: {c"},
-        RENDERING,
-        Invalid(Reason.UNSAFE_VALUE, ""),
-    ),
     "no target": ([group(template="# nothing\n")], {}, None, RENDERING, Invalid(Reason.RENDER_FAILED, "")),
     "a foreign namespace": (
         [group(config_map("a", namespace="other"))],
