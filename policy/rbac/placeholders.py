@@ -13,7 +13,8 @@ from apis.intent import Engine
 UNKNOWN = "\ue000"
 """Starts each placeholder, and alone stands for any value. It is a private character that YAML accepts without quotes."""
 
-_QUOTED = r""""(?:[^"\\\n]|\\.)*+"|'(?:[^'\\\n]|\\.)*+'|`[^`]*+`"""
+# Without the bound, each quote of an unclosed string would be followed to the end of its line.
+_QUOTED = r""""(?:[^"\\\n]++|\\.){0,64}+"|'(?:[^'\\\n]++|\\.){0,64}+'|`[^`]*+`"""
 _ACTION = rf"\{{\{{(?:{_QUOTED}|.)*?(?:\}}\}}|\Z)"
 _TAGS = {
     Engine.JINJA: re.compile(rf"{_ACTION}|\{{%(?:{_QUOTED}|.)*?(?:%\}}|\Z)|\{{#.*?(?:#\}}|\Z)", re.DOTALL),
