@@ -18,7 +18,7 @@ from apis.problems import Invalid
 from manager.cli.common import plain
 from manager.dryrun.files import STDIN, decode, parse_one, read_text
 from manager.dryrun.files import name_of as file_name
-from manager.yaml_writer import to_yaml
+from manager.yaml_writer import compact_yaml
 from policy import cel
 from policy.cel import types
 from policy.cel.times import Duration, Timestamp, from_datetime, parse_duration, parse_timestamp
@@ -183,7 +183,7 @@ def serialize(what: Mapping[str, Any], output: str) -> str:
     """A document in the form that was asked for: `json`, or else YAML."""
     if output == "json":
         return json.dumps(what, indent=2, ensure_ascii=False)
-    return to_yaml(dict(what)).rstrip("\n")
+    return compact_yaml(dict(what), width=120).rstrip("\n")
 
 
 def complaint(error: cel.CelError, text: str) -> list[str]:

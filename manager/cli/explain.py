@@ -54,7 +54,7 @@ def explain(place: str, output: str, word: str, field: str, **given: Any) -> int
       2  wrong usage
     """
     from manager.inspect.explain import explain as ask
-    from manager.yaml_writer import to_yaml
+    from manager.yaml_writer import compact_yaml
 
     async def work() -> Explanation:
         with Progress() as progress:
@@ -66,7 +66,7 @@ def explain(place: str, output: str, word: str, field: str, **given: Any) -> int
         click.echo(json.dumps(document(found), indent=2, ensure_ascii=False))
         return 0
     if output == "yaml":
-        click.echo(to_yaml(document(found)), nl=False)
+        click.echo(compact_yaml(document(found), width=120), nl=False)
         return 0
     for line in lines(found):
         click.echo(plain(line))

@@ -267,12 +267,12 @@ def plan(output: str, names: tuple[str, ...], **given: Any) -> int:
 
 
 def _print(document: dict[str, Any], output: str) -> None:
-    from manager.yaml_writer import to_yaml
+    from manager.yaml_writer import compact_yaml
 
     if output == "json":
         click.echo(json.dumps(document, indent=2, ensure_ascii=False))
     else:
-        click.echo(to_yaml(document), nl=False)
+        click.echo(compact_yaml(document, width=120), nl=False)
 
 
 def plan_with_progress(view: PlanSources, names: Sequence[str]) -> Sequence[PlanReport]:

@@ -11,7 +11,7 @@ from apis.copyhold.permitstatus import Phase
 from apis.meta import Key, Manifest
 from manager.cli.permit import grants as grant_lines
 from manager.permits.status import count_approvals, digest_of, phase_of, place_of, status_of, time_left, who
-from manager.yaml_writer import compact_yaml, to_yaml
+from manager.yaml_writer import compact_yaml
 from policy.kube.conditions import ready_of
 from policy.permits.grants import amounts_to_all
 from policy.permits.schedule import time_limit
@@ -131,7 +131,7 @@ def _manifests(status: Manifest) -> Iterator[StyledLine]:
         yield StyledLine(f"  # group {group.get('name', '')}{_policy(group.get('policy') or {})}", "dim")
         for target in group.get("targets") or ():
             yield StyledLine("  ---", "dim")
-            yield from (StyledLine(f"  {line}") for line in to_yaml(target).splitlines())
+            yield from (StyledLine(f"  {line}") for line in compact_yaml(target).splitlines())
 
 
 def _policy(policy: Manifest) -> str:

@@ -175,9 +175,9 @@ def as_json(document: Manifest, indent: int | None = None) -> str:
 
 def print_document(document: Manifest, output: str) -> None:
     """An object as `yaml` or `json`."""
-    from manager.yaml_writer import to_yaml
+    from manager.yaml_writer import compact_yaml
 
     if output == "json":
         click.echo(as_json(document, indent=2))
     else:
-        click.echo(to_yaml(document), nl=False)
+        click.echo(compact_yaml(document, width=120), nl=False)
