@@ -238,11 +238,6 @@ def with_keys(source: Manifest, keys: Collection[str]) -> Manifest:
     return kept if valid else kept | {"type": "Opaque"}
 
 
-def missing_keys(source: Manifest, keys: Collection[str]) -> list[str]:
-    """Those of the keys that a ConfigMap or Secret does not have."""
-    return [key for key in keys if not any(key in (source.get(name) or ()) for name in DATA_FIELDS)]
-
-
 def in_every_namespace(source: Manifest) -> bool:
     """Whether the cluster creates an object of this kind and name in each namespace."""
     return (_kind(source), source["metadata"].get("name")) in IN_EVERY_NAMESPACE

@@ -9,9 +9,9 @@ from apis.intent import Family, Group, Intent, Query, ScopeKind
 from apis.meta import TENANT_LABEL, Manifest, Ref
 from apis.problems import Blocked
 from apis.reasons import Reason
-from policy.copies import missing_keys
 from policy.kube.conditions import cut
 from policy.record_index import RecordIndex
+from policy.ssa.ownership import DATA_FIELDS
 from policy.tenancy import (
     CAPSULE_MEMBER,
     SYSTEM_PREFIX,
@@ -208,7 +208,7 @@ def copy_finding(place: str, namespace: str, *, copies: bool) -> Finding:
 def keys_finding(place: str, query: Query, sources: Iterable[Manifest]) -> Finding:
     """The finding of the `keys` of these sources. Raises Blocked if a key of a required source is missing."""
     for source in sources:
-        if missing := missing_keys(source, query.keys):
+        if missing := [key for key in query.keys if not any(key in (source.get(name) or ()) for name in DATA_FIELDS)]:
             gap = f"{Ref.of(source).key} has no key {_listed(missing)}: add it to the source, or remove it from keys"
             if not query.optional:
                 raise Blocked(Reason.SOURCE_MISSING, f"{place}: {gap}")
