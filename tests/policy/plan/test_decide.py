@@ -53,6 +53,7 @@ KEPT = "no | yes, with an annotation that keeps it | yes, by a v2 instance"
 LEFT_TO_OTHERS = "no | going, and only other finalizers block it | yes, by a v2 instance"
 RESTORED = "yes | yes | restored"
 INHERITED = "yes | yes | applied by the Capsule replication that it succeeds"
+TAKING = "yes, TakeOver | yes | no, or adopted"
 RESTORED_FALSE = "yes, condition false | yes | restored"
 
 # What a restore leaves: an object with a new UID, whose origin names an earlier parent with this title.
@@ -71,7 +72,27 @@ def row(of: str, given_: Item, verb: Verb, reason: Reason, why: str, *, id: str,
     return pytest.param(of, given_, verb, reason, more, why, owner, id=id)
 
 
+TAKER = want(creation="TakeOver")
+ADOPTER = hold(OTHER, "adopted")
+
 ROWS = [
+    *(
+        row(TAKING, given_, verb, Reason.TAKE_OVER, "no other parent manages it", id=name, created=True)
+        for name, given_, verb in (
+            ("an unmanaged object is taken over", item(TAKER, THEIRS), Verb.ADOPT),
+            ("an adopted object is taken over", item(TAKER, ADOPTED, record(created=False)), Verb.APPLY),
+            ("an origin that a tool has copied", item(TAKER, restored(target="ConfigMap./platform/settings")), Verb.ADOPT),
+        )
+    ),
+    *(
+        row(TAKING, given_, Verb.CONFLICT, Reason.FOREIGN, "nothing is taken from a parent", id=name)
+        for name, given_ in (
+            ("another parent has adopted it", item(TAKER, live(ADOPTER), held=(ADOPTER,))),
+            ("both have adopted it", item(TAKER, live(hold(mark="adopted"), ADOPTER), record(created=False), held=(ADOPTER,))),
+            ("it is restored before its parent", item(TAKER, restored())),
+            ("Capsule replicates it", item(TAKER, replace(THEIRS, replications=("h",)))),
+        )
+    ),
     *(
         row(
             INHERITED,
@@ -908,11 +929,12 @@ def test_nothing_is_created_over_a_live_object(of: Item) -> None:
 
 @given(items())
 def test_a_stranger_is_written_only_by_permission(of: Item) -> None:
-    """What is not ours is written under Merge or as kin, never otherwise."""
+    """What is not ours is written under Merge, under TakeOver if no parent manages it, or as kin."""
     decision = decide(of, OWNER)
     if decision.writes and of.live is not None and not _ours(of):
         assert of.desired is not None
-        assert of.kin or of.desired.policy.creation is Creation.MERGE
+        creation = of.desired.policy.creation
+        assert of.kin or creation is Creation.MERGE or (creation is Creation.TAKE_OVER and not of.held)
 
 
 @given(items())
@@ -947,7 +969,8 @@ def test_nothing_is_written_where_things_are_going(of: Item) -> None:
 @given(items(), DESIRED, LIVES)
 def test_a_record_that_says_what_is_live_and_desired_gives_skip(of: Item, desired: Desired, there: Live) -> None:
     """After a success, the second look is Skip Unchanged and writes nothing."""
-    mine = hold(mark="created" if decide(of, OWNER).created else "adopted")
+    created = decide(of, OWNER).created or desired.policy.creation is Creation.TAKE_OVER
+    mine = hold(mark="created" if created else "adopted")
     there = replace(there, terminating=False, holdings=(mine, *there.others(OWNER.manager)))
     remembered = record(desired, uid=there.uid, created=mine.mark == "created", fields=mine.fields)
     decision = decide(item(desired, there, remembered), OWNER)
