@@ -31,6 +31,7 @@ def unhurried(read: Example) -> Example:
 
 
 @each
+@pytest.mark.usefixtures("own_namespaces")
 async def test_an_example_comes_true(server: Access, api: Api, family_crds: object, policies: object, folder: Path) -> None:
     """Beside whatever else uses that server: an example touches nothing but its own."""
     # Examples run side by side on the real server, and one that creates a shared role would delete it at its end.

@@ -66,6 +66,7 @@ def with_printed_rbac(folder: Path) -> Example:
         for each in FOLDERS
     ],
 )
+@pytest.mark.usefixtures("own_namespaces")
 def test_an_example_needs_only_the_printed_rbac(
     server: Access, api: Api, families_access: Access, policies: object, folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
