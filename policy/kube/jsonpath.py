@@ -94,7 +94,7 @@ def parse(text: str) -> JsonPath:
 _LITERAL = re.compile(r"\\.|'[^']*'|\"[^\"]*\"")
 _MANY = re.compile(r"\.[.*]|\[[^\]]*[*?:,]")
 _NAME = re.compile(r"(?:\\.|[^.\[\]\\])+")
-_SLICE = re.compile(r"(-?\d*)(?::(-?\d*))?(?::(-?\d*))?")
+_SLICE = re.compile(r"(-?\d+)?(?::(-?\d+)?)?(?::(-?\d+)?)?")
 _FILTER = re.compile(r"\?\((.*)\)")
 _COMPARISON = re.compile(r"([^!<>=]+)([!<>=]+)(.+)")
 
@@ -154,7 +154,7 @@ def _of_bracket(inside: str) -> Step:
         return _union([_of_bracket(part) for part in inside.split(",")])
     if slice_ := _SLICE.fullmatch(inside):
         return _slice(*(int(part) if part else None for part in slice_.groups()), single=":" not in inside)
-    raise BadPath(f"[{inside}] is not a valid subscript")
+    raise BadPath(f"[{inside}] is not a valid subscript: write one like [0], [-1], [0:2], [*], ['key'] or [?(@.a==1)]")
 
 
 def _inner(path: JsonPath) -> Step:
@@ -265,7 +265,7 @@ def _exists(path: JsonPath) -> Callable[[Any, VisitBudget], bool]:
 
 def _compares(left: str, operator: str, right: str) -> Callable[[Any, VisitBudget], bool]:
     if operator not in _OPERATORS:
-        raise BadPath(f"{operator} is not an operator")
+        raise BadPath(f"{operator} is not an operator: use one of {' '.join(_OPERATORS)}")
     test, first, second = _OPERATORS[operator], _operand(left), _operand(right)
 
     def keep(each: Any, budget: VisitBudget) -> bool:
@@ -307,4 +307,4 @@ def _constant(text: str) -> Any:
     try:
         return float(text) if "." in text else int(text)
     except ValueError:
-        raise BadPath(f"{text} is not a valid value") from None
+        raise BadPath(f"{text} is not a valid value: put a string in quotes") from None

@@ -1,8 +1,11 @@
 """JSONPath: what paths find was taken from a real server; what a user may write is bounded."""
 
+from contextlib import suppress
 from typing import Any
 
 import pytest
+from hypothesis import example, given, settings
+from hypothesis import strategies as st
 
 from policy.kube.jsonpath import BadPath, TooMuch, parse
 
@@ -113,3 +116,23 @@ def test_path_matches_one_value_at_most(path: str):
 def test_a_path_knows_whether_it_chooses():
     """What is chosen by a condition may rightly be nothing."""
     assert [parse(path).filters for path in (".items[*].a", ".items[?(@.a)].b")] == [False, True]
+
+
+@pytest.mark.parametrize("inside", ["-", "-:", "0:-", "::-", "0,-"])
+def test_a_sign_without_a_number_is_no_subscript(inside: str):
+    """The message shows valid subscripts."""
+    with pytest.raises(BadPath, match=r"is not a valid subscript: write .*\[-1\]"):
+        parse(f".items[{inside}]")
+
+
+PIECES = [*".[]()?@$*-:,'\"\\{} 01=<!", "..", "list", "x", "²", "٣", "9" * 400, "1.e999", "==", "[?(@", ")]"]
+GARBAGE = st.lists(st.sampled_from(PIECES), max_size=6).map("".join)
+
+
+@settings(max_examples=500)
+@given(st.sampled_from(["%s", ".list[%s]", ".list[?(%s)]", ".list[?(@.n<%s)]", "['%s']"]), GARBAGE)
+@example(".items[%s]", "-")
+def test_any_text_is_a_path_or_a_bad_path(form: str, garbage: str):
+    """No other error leaves the parser, and a parsed path can be followed."""
+    with suppress(BadPath):
+        assert isinstance(parse(form % garbage).find(ROOT), list)
