@@ -175,8 +175,8 @@ def up(
 ) -> int:
     """Start a local cluster with Copyhold, to try it with kubectl.
 
-    The cluster is an API server inside this process. It needs no Docker and runs no containers. The first line of the output is
-    the `export KUBECONFIG=...` command for a second terminal. Another line has the address of a web console, in which you can
+    The cluster is an API server inside this process. It needs no Docker and runs no containers. When the files are loaded, the
+    command prints `export KUBECONFIG=...` for a second terminal. Another line has the address of a web console, in which you can
     act as each user of the loaded files. After that, the command shows what the controller does, until you press Ctrl-C.
 
     --load reads folders recursively, applies Namespaces and CRDs first, and reports each file that it skips.

@@ -1,4 +1,4 @@
-"""The command `copyhold up`: runs an embedded cluster. Imports are deferred so that the kubectl hint is printed immediately."""
+"""The command `copyhold up`: runs an embedded cluster."""
 
 import os
 import shlex
@@ -6,6 +6,7 @@ import sys
 from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 
 import click
@@ -17,10 +18,13 @@ from apis.problems import Invalid
 from apis.reasons import Reason
 from manager.app.connect import endpoint
 from manager.cli.common import say, until_signal
+from manager.cli.up_stack import live
+from manager.controller.controller import Options
 from manager.embedded import kubeconfig
 from manager.embedded.cluster import Embedded
 from manager.embedded.storage.journal import InUse
 from manager.examples.load import Load, example_tenants, example_users, load
+from manager.render.helm.charts import Charts
 from manager.render.wire import TEMPLATE_STEPS
 from manager.transport.endpoint import As, Endpoint
 from policy.account import Accounts, by_family
@@ -65,10 +69,6 @@ async def up(settings: UpSettings) -> int:
 
 async def _work(settings: UpSettings, loaded: Load, place: Path) -> None:
     async with _served(settings) as cluster, _pointed(settings, cluster, place):
-        from manager.cli.up_stack import live
-        from manager.controller.controller import Options
-        from manager.render.helm.charts import Charts
-
         for note in loaded.notes:
             say(f"copyhold: {note}")
         for family in sorted(loaded.families - settings.families):
@@ -86,7 +86,8 @@ async def _work(settings: UpSettings, loaded: Load, place: Path) -> None:
             options = Options(accounts, families=settings.families | loaded.families, tenants=tenants)
             head = f"{_export(place)}   {cluster.url}"
             async with _console(settings, loaded, where) as console_line:
-                await live(head, where, options, [loaded.setup], charts, settings.max_template_steps, console_line)
+                announce = partial(_announce, settings, cluster, place, console_line)
+                await live(head, where, options, [loaded.setup], charts, settings.max_template_steps, console_line, announce)
         finally:
             await charts.close()
 
@@ -107,7 +108,6 @@ async def _console(settings: UpSettings, loaded: Load, where: Endpoint) -> Async
     viewers = {user: Viewer(each, namespaces, settings.namespace) for user, each in endpoints.items()}
     line = "# web console: {}".format
     async with serving(viewers, lambda address: click.echo(line(address), sys.stdout)) as guard:  # the live view wraps stdout
-        click.echo(line(guard.address))
         yield lambda: line(guard.address)
 
 
@@ -130,17 +130,21 @@ async def _served(settings: UpSettings) -> AsyncIterator[Embedded]:
 
 @asynccontextmanager
 async def _pointed(settings: UpSettings, cluster: Embedded, place: Path) -> AsyncIterator[None]:
-    """A kubeconfig for the cluster, which goes with it unless the cluster can come back; and two lines that say so."""
+    """A kubeconfig for the cluster, which goes with it unless the cluster can come back."""
     config = kubeconfig.document(cluster.url, cluster.ca, cluster.token)
     kubeconfig.write(place, config)
-    kept = f"in {settings.data}" if settings.data is not None else "in memory"
-    click.echo(_export(place))
-    click.echo(f"# an embedded cluster at {cluster.url}, {kept}, with the Copyhold controller; press Ctrl-C to stop it")
     try:
         yield
     finally:
         if settings.data is None:
             kubeconfig.remove(place, config)
+
+
+def _announce(settings: UpSettings, cluster: Embedded, place: Path, console_line: Callable[[], str]) -> None:
+    kept = f"in {settings.data}" if settings.data is not None else "in memory"
+    click.echo(_export(place))
+    click.echo(f"# an embedded cluster at {cluster.url}, {kept}, with the Copyhold controller; press Ctrl-C to stop it")
+    click.echo(console_line())
 
 
 def _export(place: Path) -> str:

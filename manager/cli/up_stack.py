@@ -17,7 +17,7 @@ from apis.kind import Parent
 from apis.meta import Manifest, Ref
 from apis.problems import Blocked, Forbidden, Invalid, Problem
 from apis.reasons import Reason
-from manager.app.inprocess import InProcess, Wiring, in_process
+from manager.app.inprocess import InProcess, Wiring, in_process, rest
 from manager.app.local_webhook import LocalWebhook
 from manager.cli.common import say
 from manager.cli.up_dashboard import ActivityLine, Watcher, board, rows
@@ -37,10 +37,20 @@ from manager.telemetry.events import EventType, Notice, Recorder
 from manager.telemetry.metrics import Metrics
 from manager.transport.client import Client
 from manager.transport.endpoint import Endpoint
+from policy.ssa.payload import LAST_APPLIED
 from policy.tenancy import TenantSource
 
 MANAGER = "copyhold-up"
-"""The field manager of what is loaded."""
+"""The field manager of what the command adds to the files."""
+
+KUBECTL = "kubectl"
+"""The field manager of the files, so that `kubectl apply` can continue from them, on the client or on the server side.
+
+For this manager, the API server replaces the annotation `LAST_APPLIED` with the applied object, or drops it if that is too large.
+"""
+
+FIRST_RECONCILE = 10.0
+"""Seconds after which the command is announced although the controller is still busy with the loaded parents."""
 
 REFRESH = 1.0
 """Seconds between two drawings when nothing happens: ages grow."""
@@ -57,8 +67,12 @@ async def live(
     charts: Charts,
     max_template_steps: int = TEMPLATE_STEPS,
     console_line: Callable[[], str] = str,
+    announce: Callable[[], object] = str,
 ) -> None:
-    """Work until it is cancelled. The view starts with `head` and `console_line`. Raises the problems that stop it."""
+    """Work until it is cancelled. Raises the problems that stop it.
+
+    `announce` is called when the setups are applied and reconciled. The view then starts, with `head` and `console_line`.
+    """
     client = Client(endpoint)
     try:
         cluster = ApiCluster(client)
@@ -79,8 +93,16 @@ async def live(
             charts=charts,
             max_template_steps=max_template_steps,
         )
+
+        async def load_and_show(controller: InProcess) -> None:
+            await _load(DynamicClient(cluster), setups, options.tenants)
+            with contextlib.suppress(TimeoutError):  # the view shows what is still in progress
+                await asyncio.wait_for(rest(controller), FIRST_RECONCILE)
+            announce()
+            await view.show(controller)
+
         async with in_process(wiring) as controller:
-            await _together(recorder.run(), view.show(controller), _load(DynamicClient(cluster), setups, options.tenants))
+            await _together(recorder.run(), load_and_show(controller))
     finally:
         await client.close(1.0)
 
@@ -120,7 +142,10 @@ async def _load(client: DynamicClient, setups: Iterable[Setup], tenants: TenantS
     """Apply the objects in order, and overwrite existing ones. An error names the file and the line."""
 
     async def apply(manifest: Manifest, where: str, *, awaited: bool) -> None:
-        await _apply(client, await admitted(client, manifest) if capsule else manifest, where, awaited=awaited)
+        await _apply(client, manifest, where, awaited=awaited)
+        if capsule and (member := await admitted(client, manifest)) != manifest:
+            metadata = {field: member["metadata"][field] for field in ("name", "ownerReferences")}
+            await client.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}, manager=MANAGER, force=True)
 
     capsule = tenants is TenantSource.CAPSULE
     for setup in [await with_tenants_first(client, each) for each in setups] if capsule else setups:
@@ -150,8 +175,9 @@ async def _apply(client: DynamicClient, manifest: Manifest, where: str, *, await
         say(f"copyhold: created the Namespace {namespace}, because {where} needs it")
     metadata = {name: value for name, value in manifest["metadata"].items() if name != "namespace"}
     metadata |= {"namespace": namespace} if namespace else {}
+    metadata["annotations"] = (metadata.get("annotations") or {}) | {LAST_APPLIED: "{}"}
     try:
-        await client.apply(manifest | {"metadata": metadata}, manager=MANAGER, force=True)
+        await client.apply(manifest | {"metadata": metadata}, manager=KUBECTL, force=True)
     except Blocked as problem:
         # A permit can be refused until its template is Ready. Any other invalid spec stays invalid, so it is not retried.
         if problem.reason != Reason.REFUSED or isinstance(problem, Forbidden) or ref.kind == PERMIT.kind:

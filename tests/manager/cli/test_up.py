@@ -1,6 +1,7 @@
 """`copyhold up` as a process: what it prints, what can be done with it, and how it ends."""
 
 import base64
+import json
 import os
 import pty
 import re
@@ -26,6 +27,7 @@ from manager.embedded import kubeconfig
 from manager.kube.dynamic import DynamicClient
 from tests.support.api import Api, eventually, ref
 from tests.support.console import signed_in
+from tests.support.kubectl import Kubectl
 from tests.support.tether import tethered
 from tests.support.timeouts import scaled
 
@@ -139,7 +141,9 @@ def _stop(process: subprocess.Popen[bytes]) -> None:
 def test_a_folder_is_loaded_told_and_repaired_and_a_signal_ends_it(start: Callable[..., Up], number: int) -> None:
     """Line by line in a pipe; the kubeconfig is its owner's alone and goes with the cluster. Exit code 0."""
     up = start("--load", QUOTA)
-    assert up.says(r"^export KUBECONFIG=(\S+)\n")[1] == str(up.kubeconfig)
+    assert up.says(r"(?m)^export KUBECONFIG=(\S+)\n")[1] == str(up.kubeconfig)
+    with up.api() as api:
+        api.get(ref("v1", "ConfigMap", "tenant", "solar-dev")).expect(200)  # at once, as in the README
     assert stat.S_IMODE(up.kubeconfig.stat().st_mode) == 0o600
     up.says(r"\d\d:\d\d:\d\d Created ConfigMap solar-dev/tenant: by GlobalTenantResource baseline\n")
     up.says(r"Succeeded GlobalTenantResource baseline: reconciled 6 targets\n")
@@ -163,8 +167,30 @@ def test_a_terminal_gets_a_live_view(start: Callable[..., Up]) -> None:
     up = start("--load", QUOTA, "--load", ROOT / "examples" / "ordered", terminal=True)
     up.says(r"GlobalTenantResource baseline.*Ready")
     up.says(r"DependencyNotReady: .*schema is not Ready")
-    up.says(r"Conflict.*ConfigMap depot/schema.*Foreign")
+    up.says(r"Foreign.*ConfigMap depot/schema")
     up.says(r"Ready.*ConfigMap solar-dev/tenant.*created")
+    assert up.end() == 0
+
+
+def test_kubectl_apply_continues_from_the_loaded_files(start: Callable[..., Up], kubectl: Path, tmp_path: Path) -> None:
+    """It changes one key and removes another, without a warning or a conflict. A large object has no room for the annotation."""
+    flags = {"client": "", "server": "--server-side", "large": "--server-side"}
+
+    def write(name: str, **data: str) -> dict[str, str]:
+        data |= {"padding": "x" * 300_000} if name == "large" else {}
+        (tmp_path / f"{name}.json").write_text(json.dumps(ref("v1", "ConfigMap", name) | {"data": data}))
+        return data
+
+    for name in flags:
+        write(name, changed="1", dropped="1")
+    up = start(*(f"--load={tmp_path / name}.json" for name in flags))
+    up.says("export KUBECONFIG")
+    with up.api() as api:
+        for value, (name, flag) in enumerate([*flags.items(), ("client", "--server-side")], 2):
+            data = write(name, changed=str(value))
+            output = Kubectl(kubectl, up.kubeconfig, tmp_path).run(f"apply {flag} -f {name}.json")
+            assert (output.code, output.err) == (0, ""), output
+            assert api.get(ref("v1", "ConfigMap", name, "default")).body["data"] == data
     assert up.end() == 0
 
 
