@@ -24,7 +24,7 @@ LONGEST = 80
 
 
 @click.command()
-@click.option("-n", "place", default="", metavar="NAMESPACE", help="The namespace of the object, if it is namespaced.")
+@click.option("-n", "place", default="", metavar="NAMESPACE", help="The namespace of the object, and the default for the files.")
 @source_options
 @click.option(
     "-o", "--output", type=click.Choice(["text", "json", "yaml"]), default="text", show_default=True, help="The output format."
@@ -58,7 +58,7 @@ def explain(place: str, output: str, word: str, field: str, **given: Any) -> int
 
     async def work() -> Explanation:
         with Progress() as progress:
-            async with looking(PlanSources(**given), progress) as planner:
+            async with looking(PlanSources(files_namespace=place, **given), progress) as planner:
                 return await ask(planner, word, place, field)
 
     found = in_loop(work())

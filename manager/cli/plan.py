@@ -63,6 +63,14 @@ files_option = click.option(
     help="A file or folder of manifests, or - for standard input. Can be repeated. With a cluster, only the parents, Templates, "
     "Tenants, Namespaces and CRDs in the files are used, as if they were applied.",
 )
+files_namespace_option = click.option(
+    "-n",
+    "files_namespace",
+    default="",
+    metavar="NAMESPACE",
+    help="The namespace of the objects in the files that name none. As in kubectl, an object in another namespace is an error. "
+    "Default: the namespace of the kubeconfig context, or `default`.",
+)
 validate_option = click.option(
     "--validate/--no-validate",
     default=True,
@@ -86,6 +94,7 @@ class PlanSources:
     """The options of a read-only command. With `render_only`, no write is tried on the cluster."""
 
     paths: tuple[str, ...] = ()
+    files_namespace: str = ""
     kubeconfig: str | None = None
     context: str | None = None
     default_account: Identity | None = None
@@ -172,12 +181,15 @@ def _read(view: PlanSources, *, needs_parent: bool) -> list[Found]:
     """The objects of the files. Raises Invalid for a mistake that would otherwise look like an empty plan."""
     from manager.dryrun.files import name_of
     from manager.dryrun.manifests import read
-    from manager.inspect.inputs import check_fields, check_served, copyhold_objects, offline_notes
+    from manager.inspect.inputs import check_fields, check_namespace, check_served, copyhold_objects, offline_notes
 
     found = read(view.paths)
     check_served(found)
+    found = _with_namespaces(found, view)
     if not needs_parent:
         return found
+    if view.files_namespace:
+        check_namespace(found, view.files_namespace)
     check_fields(found)
     names = ", ".join(map(name_of, view.paths))
     parents = [(item, kind) for item, kind in copyhold_objects(found) if kind.lower is not None]
@@ -194,6 +206,19 @@ def _read(view: PlanSources, *, needs_parent: bool) -> list[Found]:
     for note in offline_notes(found) if view.offline else ():
         say(f"copyhold: note: {note}")
     return found
+
+
+def _with_namespaces(found: list[Found], view: PlanSources) -> list[Found]:
+    from manager.inspect.inputs import in_namespace, namespaced
+    from manager.kube.config import context_namespace
+
+    lacking = {id(item) for item in namespaced(found) if not item.manifest["metadata"].get("namespace")}
+    if not lacking:
+        return found
+    name = view.files_namespace or context_namespace(view.kubeconfig, view.context)
+    if not view.files_namespace:
+        say(f"copyhold: note: objects without metadata.namespace are in the namespace {name}: to choose another, add -n")
+    return [in_namespace(item, name) if id(item) in lacking else item for item in found]
 
 
 def _note_ignored_tenants(found: Sequence[Found], used: TenantSource) -> None:
@@ -222,6 +247,7 @@ async def _check_permit_templates(found: Sequence[Found], renderer: Renderer) ->
 
 @click.command(cls=Strict)
 @source_options
+@files_namespace_option
 @validate_option
 @click.option(
     "-o", "--output", type=click.Choice(["text", "json", "yaml"]), default="text", show_default=True, help="The output format."

@@ -6,11 +6,12 @@ from typing import Any
 import click
 
 from manager.cli.common import failing_plainly, plain, say
-from manager.cli.plan import PlanSources, plan_with_progress, source_options, validate_option
+from manager.cli.plan import PlanSources, files_namespace_option, plan_with_progress, source_options, validate_option
 
 
 @click.command()
 @source_options
+@files_namespace_option
 @validate_option
 @click.option("--show-secrets", is_flag=True, help="Print the values of Secrets, and of objects that are rendered from Secrets.")
 @click.option("-o", "--output", type=click.Choice(["yaml", "json"]), default="yaml", show_default=True, help="The output format.")

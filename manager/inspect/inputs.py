@@ -1,6 +1,7 @@
 """Checks the objects in a user's files, so that a mistake in a kind or an API group cannot hide a parent from a command."""
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
+from dataclasses import replace
 
 from apis.copyhold.common import KIN
 from apis.intent import Family
@@ -53,6 +54,25 @@ def check_enabled(found: Iterable[Found], served: Collection[tuple[str, str]]) -
             for item, kind in copyhold_objects(found)
             if kind.family is not Family.NATIVE and (kind.group, kind.kind) not in served
         )
+
+
+def namespaced(found: Sequence[Found]) -> list[Found]:
+    """The objects whose kind is known to be namespaced."""
+    declared = declared_kinds(item.manifest for item in found if is_crd(item.manifest))
+    scoped = {(each.group, each.kind) for each in (*well_known(), *declared) if each.namespaced}
+    return [item for item in found if Ref.of(item.manifest).key[:2] in scoped]
+
+
+def check_namespace(found: Sequence[Found], namespace: str) -> None:
+    """Raise InputErrors for the objects of another namespace, as `kubectl apply -n` refuses them."""
+    refs = ((item, Ref.of(item.manifest)) for item in namespaced(found))
+    why = f"metadata.namespace differs from -n {namespace}: omit -n, or read only the files for that namespace"
+    _raise((item, f"{ref}: {why}") for item, ref in refs if ref.namespace not in ("", namespace))
+
+
+def in_namespace(item: Found, namespace: str) -> Found:
+    """The object with this namespace."""
+    return replace(item, manifest=item.manifest | {"metadata": item.manifest["metadata"] | {"namespace": namespace}})
 
 
 def offline_notes(found: Sequence[Found]) -> Iterator[str]:

@@ -14,6 +14,7 @@ from typing import Any, cast
 
 from apis.problems import Invalid, Problem, Unavailable
 from apis.reasons import Reason
+from manager.kube.auth.files import select
 from manager.kube.auth.plugin import EXEC_TIMEOUT
 from manager.kube.auth.renewal import PACE, RENEW_MARGIN, REREAD, ClusterTls, Kubeconfig, TokenFile
 from manager.kube.auth.resolve import read_authority, resolve
@@ -50,6 +51,17 @@ async def load(
     if not named and context is None and host and (ACCOUNT / "token").exists():
         return in_cluster(host, int(os.environ.get("KUBERNETES_SERVICE_PORT") or 443))
     return await from_kubeconfig(named or DEFAULT, context, allow_as=allow_as, warn=warn)
+
+
+def context_namespace(kubeconfig: str | None, context: str | None) -> str:
+    """The namespace that kubectl would use. It contacts no server, and runs no exec plugin."""
+    named, home = kubeconfig or os.environ.get("KUBECONFIG"), ACCOUNT / "namespace"
+    if not named and context is None and home.exists():
+        return home.read_text().strip() or "default"
+    try:
+        return select(named or DEFAULT, context).namespace or "default"
+    except Invalid:  # files need no kubeconfig, and `load` reports the error to a command that needs one
+        return "default"
 
 
 def in_cluster(host: str, port: int, account: Path = ACCOUNT) -> Endpoint:
