@@ -203,14 +203,27 @@ _VARIABLES = {
     "kind": "request.kind.kind + (request.kind.group == '' ? '' : '.' + request.kind.group)",
     "where": "variables.place == '' ? '' : ' --namespace ' + request.namespace",
     "permits": "variables.known.filter(t, t[0] == 'ResourcePermit')",
+    # The kind of a library's owner has its API group in the title. Such an owner has no policy in its spec.
+    "there": (
+        "(variables.known.exists(t, t[0].contains('.')) ? 'the groups that the operator passes for ' : 'the spec of ')"
+        " + (variables.holders.size() > 1 ? 'each parent' : 'the parent')"
+    ),
+    "change": (
+        "variables.subresource != '' ? 'leave the labels, annotations and managedFields entries of Copyhold unchanged'"
+        " : object == null ? 'remove the object from ' + variables.there"
+        " + '. To delete it and have it created again, set policy.protect: false there'"
+        f" : variables.fieldsKept ? 'to allow changes of other fields, set policy.protection: {Protection.FIELDS} in '"
+        " + variables.there : 'make the change in ' + variables.there + ', or in the source of a copy. '"
+        " + 'To edit the object by hand from now on, set policy.protect: false and policy.condition: object == null there'"
+    ),
     "remedy": (
         "(variables.known.size() == variables.holders.size() ? '' : 'find its name with `copyhold explain '"
         " + variables.kind + '/' + variables.name + variables.where + '`; ')"
         " + (variables.permits.size() > 0 || variables.holder.contains('the resourcepermit ')"
         " ? 'the object cannot be changed while the permit is active. To end the permit, run: copyhold permit expire '"
         " + (variables.permits.map(t, t[2] + ' --namespace ' + t[1]) + ['NAME --namespace NAMESPACE'])[0]"
-        " : 'make the change in the spec of the parent, or set policy.protect: false there. '"
-        " + 'If the parent no longer exists, run: copyhold release ' + variables.kind + ' ' + variables.name + variables.where)"
+        " : variables.change + '. If the parent no longer exists, run: copyhold release '"
+        " + variables.kind + ' ' + variables.name + variables.where)"
     ),
 }
 

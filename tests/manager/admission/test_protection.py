@@ -132,9 +132,15 @@ def test_a_refusal_names_object_parent_and_remedy(bench: Bench, settings: Manife
     assert message.partition("request: ")[2] == (
         f"ConfigMap settings in namespace {bench.namespace} is protected by the tenantresource with UID f00d: "
         f"find its name with `copyhold explain ConfigMap/settings --namespace {bench.namespace}`; "
-        "make the change in the spec of the parent, or set policy.protect: false there. "
+        "remove the object from the spec of the parent. To delete it and have it created again, set policy.protect: false there. "
         f"If the parent no longer exists, run: copyhold release ConfigMap settings --namespace {bench.namespace}"
     )
+
+
+@pytest.mark.parametrize(("attack", "advice"), [("add a value", "protection: Fields"), ("edit a value", "protect: false")])
+def test_a_refusal_advises_the_least_change(bench: Bench, settings: Manifest, attack: str, advice: str) -> None:
+    """`tests/scenario/remedies` follows the advice."""
+    assert f"set policy.{advice}" in refused(ATTACKS[attack](bench.user, settings), NAME)
 
 
 def test_a_refusal_names_every_parent(bench: Bench) -> None:

@@ -278,8 +278,9 @@ def test_a_refusal_says_who_holds_the_object_and_what_helps() -> None:
     assert denied.value.message == (
         "configmaps \"c\" is forbidden: ValidatingAdmissionPolicy 'copyhold-protection' with binding 'copyhold-protection'"
         " denied request: ConfigMap c in namespace blue is protected by the tenantresource with UID f00d:"
-        " find its name with `copyhold explain ConfigMap/c --namespace blue`; make the change in the spec of the parent,"
-        " or set policy.protect: false there. If the parent no longer exists, run: copyhold release ConfigMap c --namespace blue"
+        " find its name with `copyhold explain ConfigMap/c --namespace blue`; to allow changes of other fields,"
+        " set policy.protection: Fields in the spec of the parent."
+        " If the parent no longer exists, run: copyhold release ConfigMap c --namespace blue"
     )
 
 

@@ -67,6 +67,7 @@ def test_the_documented_permissions_protect_a_target(installed: Shop, account: s
     assert (result.ready, result.warnings) == (True, [])
     said = refused(shop.api.merge_patch(shop.find("a"), {"data": {"b": "2"}}), "copyhold-protection")
     assert f"is protected by Database.library.example.com {shop.home}/orders" in said
+    assert "set policy.protection: Fields in the groups that the operator passes" in said
     assert shop.settled(owner, Group("maps", [config_map("a", {"a": "2"})], Policy(protection="Fields")), **options).ready
     shop.api.merge_patch(shop.find("a"), {"data": {"b": "2"}}).expect(200)
     refused(shop.api.merge_patch(shop.find("a"), {"data": {"a": "3"}}), "copyhold-protection")
