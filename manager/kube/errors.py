@@ -274,7 +274,7 @@ _IMMUTABLE = re.compile(
 )
 """The API server has no reason code for an immutable field, and each kind has its own words."""
 
-ANEW = "it cannot be changed on the live object: give the target another name"
+ANEW = "it cannot be changed on the live object: revert the change, or give the target another name"
 """The remedy for an immutable field that works for every target."""
 
 

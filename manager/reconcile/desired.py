@@ -5,7 +5,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 
-from apis.intent import Group, Intent
+from apis.intent import Group, Intent, ScopeKind
 from apis.meta import Key, Ref
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
@@ -91,6 +91,10 @@ async def render(
             documents.append((document, where))
     targets = await _placed(plan_ctx, documents, result, records)
     result.desired, clashes = distinct(targets)
+    by_namespace = intent.scope.kind in (ScopeKind.NAMESPACE, ScopeKind.ALL_NAMESPACES)
+    for key, use in inputs.uses().items():
+        if key in result.desired:
+            result.desired[key] = replace(result.desired[key], as_source=replace(use, shared=use.shared and by_namespace))
     for target in targets if clashes else ():
         if target.key in clashes:
             _fault(result, target.ref, target.unit, target.tenant, target.sources[0], clashes[target.key], records)

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 
 from apis.intent import Engine, Group, Identity, Intent, Pace, Query
 from apis.kind import Parent
-from apis.meta import Manifest
+from apis.meta import Key, Manifest, split_api_version
 from apis.problems import Blocked, Forbidden, Invalid, Problem
 from apis.reasons import Reason
 from manager.kube.interfaces import Actor, ClusterReader, Resource
@@ -17,6 +17,7 @@ from manager.render.documents import Copy, Job, visible
 from manager.render.pool import Renderer
 from manager.render.requests import query_problem
 from policy.plan.hints import Finding, copy_finding, keys_finding, query_finding
+from policy.ssa.payload import SourceUse
 from policy.tenancy import Tenancy, TenantSource, Unit, check_reference
 
 
@@ -54,6 +55,7 @@ class Inputs:
     _seen: dict[int, tuple[list[Manifest], list[Manifest]]] = field(default_factory=dict)
     _denials: Denials = field(default_factory=Denials)
     _reads: Reads = field(default_factory=dict)
+    _uses: dict[tuple[Source, SourceUse], list[Manifest]] = field(default_factory=dict)
     common: Reads | None = None  # the sources of all units, if several batches share them
     readers: dict[Source, set[tuple[str, str]]] = field(default_factory=dict)  # the units and places that read a `common` source
 
@@ -139,12 +141,28 @@ class Inputs:
             items = await self.read(source, unit.key if follows else "", watched, newest=newest)
         if query.name and not items and not query.optional:
             message = f"{place}: {query.kind} {f'{namespace}/' if namespace else ''}{query.name} does not exist"
-            raise Blocked(Reason.SOURCE_MISSING, f"{message}: create it, or set optional: true")
+            effect = "which prunes its copies" if copied else "and handle the empty list in the templates"
+            raise Blocked(Reason.SOURCE_MISSING, f"{message}: create it, or set optional: true, {effect}")
+        self._uses.setdefault((source, SourceUse(place, shared=copied or (bool(namespace) and not follows))), items)
         if query.name and not items:
             self.note(f"{query.kind} {f'{namespace}/' if namespace else ''}{query.name} does not exist and is optional: skipped")
         if not (copied and items):  # whether a source gives a copy depends on its namespace too
             self.found(unit, query_finding(place, query, namespace, found=bool(items), copied=copied))
         return items
+
+    def uses(self) -> dict[Key, SourceUse]:
+        """The objects that were read, and those that the spec names for other units."""
+        found = {
+            Key(source.resource.group, source.resource.kind, item["metadata"].get("namespace", ""), item["metadata"]["name"]): use
+            for (source, use), items in sorted(self._uses.items(), key=lambda each: (each[0][1].shared, each[0][1].place))
+            for item in items
+        }
+        for index, group in enumerate(self.intent.groups):
+            for name, queries in (("context.resources", group.context), ("namespacedItems", group.copies)):
+                for at, query in enumerate(queries):
+                    key = Key(split_api_version(query.api_version)[0], query.kind, query.namespace, query.name)
+                    found[key] = SourceUse(f"spec.resources[{index}].{name}[{at}]", shared=bool(query.namespace))
+        return found
 
     def found(self, unit: Unit, finding: Finding) -> None:
         """Record what a source or a template gave for a unit."""

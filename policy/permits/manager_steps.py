@@ -5,6 +5,7 @@ from datetime import datetime
 from apis.copyhold.duration import extended_seconds
 from apis.copyhold.permitstatus import FailureStage, Phase
 from apis.meta import Manifest
+from apis.reasons import Reason
 from policy.kube.timestamps import format_time, later, parse_time
 from policy.permits import reasons, restore
 from policy.permits.actors import SYSTEM, requester_of
@@ -13,6 +14,9 @@ from policy.permits.reasons import TransitionReason
 from policy.permits.schedule import kept_until, phase_of, rules_of, time_limit
 from policy.permits.snapshot import Snapshot
 from policy.permits.transition import Transition
+
+AFTER_A_FIX = "after a fix in the cluster, run `copyhold permit retry`; after a fix of the template, request a new permit"
+"""A retry uses the stored snapshot."""
 
 Stepped = tuple[Manifest, Transition]
 
@@ -55,6 +59,7 @@ def fail(status: Manifest, reason: str, message: str, now: datetime, snapshot: S
     failure = {"stage": str(stage), "retryPhase": str(back), "reason": reason, "message": message}
     changed = enter_phase(_not_begun(known) | {"failure": failure}, Phase.FAILED, now)
     text = f"{READY_BY_PHASE[Phase.FAILED][2]}: {message}"
+    text += f"; {AFTER_A_FIX}" if reason in (Reason.DRY_RUN_FAILED, reasons.APPLY_FAILED) else ""
     return with_ready(changed, now, "False", reason, text), Transition(Phase.FAILED, SYSTEM, reason, message)
 
 

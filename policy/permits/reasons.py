@@ -4,6 +4,8 @@ from collections.abc import Mapping
 from enum import StrEnum
 from typing import Any
 
+APPLY_FAILED = "ResourceApplyFailed"
+
 NOT_APPROVABLE = "NotApprovable"
 """The reason of a permit that failed because no reviewer could approve its grants."""
 

@@ -42,6 +42,7 @@ from apis.reasons import Reason
 from apis.record import Record
 from apis.stakater.marks import DELETION_POLICY, OUTPUT_FINALIZER
 from policy.kube.cluster_objects import belongs_to_cluster
+from policy.plan.remedies import foreign
 from policy.ssa.dropped import has_dropped_keys
 from policy.ssa.origin import Origin
 from policy.ssa.ownership import Holding, Live, field_manager, is_library
@@ -67,7 +68,6 @@ WRITES = frozenset({Verb.CREATE, Verb.ADOPT, Verb.APPLY, Verb.REMOVE, Verb.RELEA
 PRUNES = frozenset({Verb.REMOVE, Verb.RELEASE, Verb.ORPHAN})
 
 
-FOREIGN = "the object exists and was not created by this parent: delete it, or set policy.creation: Merge to adopt it"
 REPLICATED = "a Capsule replication has applied the object: take it over with `copyhold import capsule --hand-over`, or delete it"
 
 NOT_TAKEN = (
@@ -314,7 +314,8 @@ def _claim(item: Item, desired: Desired, live: Live, owner: Owner) -> Decision:
         return _refused(item, desired, live, created=created) or Decision(item, Verb.ADOPT, Reason.FOREIGN, created=created)
     if desired.policy.creation is Creation.TAKE_OVER and not live.replications:
         return _take_over(item, live, Verb.ADOPT, owner)
-    return Decision(item, Verb.CONFLICT, Reason.FOREIGN, REPLICATED if live.replications else FOREIGN)
+    message = REPLICATED if live.replications else foreign(desired, disposable=not (item.held or owner.temporary))
+    return Decision(item, Verb.CONFLICT, Reason.FOREIGN, message)
 
 
 def _take_over(item: Item, live: Live, verb: Verb, owner: Owner) -> Decision:

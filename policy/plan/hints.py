@@ -66,7 +66,7 @@ def scope_hints(
         return ScopeHints(unclear)
     scope = _Scope(intent, world, selection, reserved)
     if not selection.units and not scope.withheld and not intent.scope.home:
-        empty = f"the selected Tenants have no namespaces ({_listed(selection.tenants)}): {_assign(world)}"
+        empty = f"the selected Tenants have no namespaces ({_listed(selection.tenants)}): {_assign(intent, world)}"
         return ScopeHints((*unclear, empty if selection.tenants else "no namespace exists: create one"))
     groups = intent.groups
     return ScopeHints(
@@ -80,10 +80,15 @@ def _or_capsule(world: Tenancy) -> str:
     return f"; {USE_CAPSULE}" if world.has_capsule and world.source is TenantSource.COPYHOLD else ""
 
 
-def _assign(world: Tenancy) -> str:
+def _rescope(intent: Intent, scope: str) -> str:
+    """The CRD refuses a tenantSelector in a scope without Tenants."""
+    return f"{'' if intent.scope.tenants is None else 'remove spec.tenantSelector and '}set spec.scope: {scope}"
+
+
+def _assign(intent: Intent, world: Tenancy) -> str:
     capsule = world.source is TenantSource.CAPSULE
     how = f"they need {CAPSULE_MEMBER}" if capsule else f"by default with the label {TENANT_LABEL}=<tenant>"
-    return f"add namespaces to a Tenant ({how}), or set spec.scope: AllNamespaces{_or_capsule(world)}"
+    return f"add namespaces to a Tenant ({how}), or {_rescope(intent, 'AllNamespaces')}{_or_capsule(world)}"
 
 
 def _no_tenant(intent: Intent, world: Tenancy) -> str:
@@ -91,7 +96,7 @@ def _no_tenant(intent: Intent, world: Tenancy) -> str:
     if any(not terminating(tenant) for tenant in world.tenants.values()):
         return f"spec.tenantSelector {_quoted(intent.scope.tenants)} matches no {noun}: correct it, or label a Tenant"
     other = "AllNamespaces" if intent.scope.kind == ScopeKind.NAMESPACE else "None"
-    return f"no {noun} exists, and scope {intent.scope.kind} serves only Tenants: create a Tenant, or set spec.scope: {other}"
+    return f"no {noun} exists, and scope {intent.scope.kind} serves only Tenants: create a Tenant, or {_rescope(intent, other)}"
 
 
 class _Scope:
@@ -121,7 +126,8 @@ class _Scope:
             return f"matches no namespace of Tenant {self._selection.tenants[0]}: correct it"
         found = sorted(name for name, each in self._world.namespaces.items() if not terminating(each) and matches(group, each))
         if free := [name for name in found if name not in self._world.owner]:
-            return f"matches namespaces without a Tenant ({_listed(free)}), which are not served: {_assign(self._world)}"
+            remedy = _assign(self._intent, self._world)
+            return f"matches namespaces without a Tenant ({_listed(free)}), which are not served: {remedy}"
         if found:
             return f"matches only namespaces of Tenants that are not selected ({_listed(found)}): check spec.tenantSelector"
         return "matches no namespace: correct it, or create a namespace that matches"
@@ -130,7 +136,7 @@ class _Scope:
         if self._intent.scope.home:
             return f"are not in Tenant {self._selection.tenants[0]}: correct the names"
         if self._intent.scope.kind == ScopeKind.NAMESPACE and any(name in self._world.namespaces for name in names):
-            return f"are not in a selected Tenant: {_assign(self._world)}"
+            return f"are not in a selected Tenant: {_assign(self._intent, self._world)}"
         return "do not exist: correct the names, or create the namespaces"
 
     def expected(self, group: Group) -> frozenset[str]:
@@ -148,12 +154,15 @@ class _Scope:
             yield f"left out {_listed(left)}: a TenantResource never serves reserved namespaces; use a GlobalTenantResource"
             return
         if system := [name for name in left if name not in self._reserved]:
+            listing = group.namespace_names is not None and group.namespace_names.include
+            others = "" if listing else ', beside "*" for the other namespaces'  # or their targets would be pruned
             yield (
                 f"left out {_listed(system)}: to serve a namespace that starts with {SYSTEM_PREFIX}, "
-                "list its exact name in namespaceNames.include"
+                f"list its exact name in namespaceNames.include{others}"
             )
         if own := [name for name in left if name in self._reserved]:
-            yield f"left out {_listed(own)}, the controller's namespace: to write there, use scope None and metadata.namespace"
+            how = "use another parent with scope None and metadata.namespace"
+            yield f"left out {_listed(own)}, the controller's namespace: to write there, {how}"
 
 
 def _filters(group: Group) -> str:

@@ -184,7 +184,9 @@ def _namespace(ref: Ref, served: KindInfo, where: Place, what: str) -> str:
         if ref.namespace and where.elsewhere:
             return ref.namespace
         if ref.namespace and ref.namespace != where.unit.namespace:
-            remedy = "remove it from the Template" if where.trusted else "remove it, or use scope Tenant or None"
+            other = "" if where.namespaced_parent else ", or use another GlobalTenantResource with scope Tenant or None"
+            remedy = f"remove it, and select the namespaces with namespaceNames{other}"
+            remedy = "remove it from the Template" if where.trusted else remedy
             message = (
                 f"{what}: metadata.namespace is {ref.namespace}, but the target is rendered for namespace "
                 f"{where.unit.namespace}: {remedy}"

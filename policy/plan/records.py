@@ -8,6 +8,7 @@ from apis.reasons import KEPT, Reason
 from apis.record import Record
 from policy.kube.conditions import cut
 from policy.plan.decide import TRIED, Decision, Owner, Verb, conflict_basis
+from policy.plan.remedies import field_taken
 from policy.ssa.ownership import Live
 from policy.ssa.payload import Desired
 
@@ -183,7 +184,7 @@ def _unfinished(decision: Decision, desired: Desired, owner: Owner, problem: Pro
         seen=conflict_basis(desired, live) if problem.reason in TRIED and live is not None else "",
         ok=False,
         reason=problem.reason if refused else Reason.STALE,
-        message=_cut(_conflict(problem) if isinstance(problem, Conflict) else str(problem)),
+        message=_cut(_conflict(problem, desired, owner) if isinstance(problem, Conflict) else str(problem)),
     )
 
 
@@ -196,9 +197,9 @@ def _may_have_landed(problem: Problem) -> bool:
     return bool(getattr(problem, "maybe_done", False))
 
 
-def _conflict(problem: Conflict) -> str:
+def _conflict(problem: Conflict, desired: Desired, owner: Owner) -> str:
     held = "; ".join(f"{field} is owned by field manager {manager!r}" for field, manager in sorted(problem.fields.items()))
-    return f"{held}: remove the field from the template, or set policy.force: true to overwrite it"
+    return f"{held}: {field_taken(desired, problem.fields.values(), permit=owner.temporary)}"
 
 
 def _cut(message: str) -> str:

@@ -5,6 +5,7 @@ from typing import Any
 
 from apis.meta import Manifest
 from apis.problems import Rejected
+from policy.kube.contents import is_stateless
 from policy.plan.decide import Decision, Owner
 from policy.plan.removal import is_orphaning, may_recreate
 from policy.ssa.entries import UNKNOWN, below, entries_of, field_set, granted, is_own, own_entry, pinned, replacing, revoked
@@ -68,6 +69,7 @@ def with_remedy(decision: Decision, owner: Owner, problem: Rejected) -> Rejected
     desired = decision.item.desired
     if not problem.immutable or desired is None:
         return problem
+    stateless = is_stateless(decision.key)
     if may_recreate(decision, owner):
         remedy = ", or set policy.recreate: true to delete and create it"
     elif owner.recreates and decision.created and is_orphaning(decision):
@@ -78,5 +80,8 @@ def with_remedy(decision: Decision, owner: Owner, problem: Rejected) -> Rejected
         remedy = "; policy.recreate applies only to an object that this parent created and manages alone"
         remedy = remedy if owner.recreates else ""
     else:
-        remedy = ", or delete the object, and Copyhold creates it again"
+        remedy = ", or delete the object, and Copyhold creates it again" if decision.created and stateless else ""
+    if decision.created and not stateless and not is_orphaning(decision):
+        keep = ": to keep it, first apply deletion: Orphan without this change" if owner.recreates else ""
+        remedy += f"; the old object is then deleted with its data{keep}"
     return Rejected(f"{problem}{remedy}", problem.fields, immutable=True)

@@ -55,6 +55,14 @@ PLAIN = WriteOptions()
 
 
 @dataclass(frozen=True, slots=True)
+class SourceUse:
+    """The place in the spec that reads an object. It is `shared` if the other namespaces of the parent are rendered from it."""
+
+    place: str
+    shared: bool
+
+
+@dataclass(frozen=True, slots=True)
 class Desired:
     """One target as its parent wants it."""
 
@@ -73,6 +81,7 @@ class Desired:
     own_unit: bool = False  # the target is the Namespace that it was rendered for
     states_orphan: bool = False  # it has `deletion: Orphan` in an annotation, because nothing guards its parent's inventory
     peers: tuple[tuple[str, tuple[str, ...]], ...] = ()  # other parents' field managers, and where their manifests differ
+    as_source: SourceUse | None = None  # set if the parent also reads the object
 
     @property
     def key(self) -> Key:

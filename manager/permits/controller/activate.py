@@ -27,12 +27,11 @@ from policy.permits.approvals import recheck
 from policy.permits.conditions import READY_BY_PHASE, with_ready
 from policy.permits.errors import Refused
 from policy.permits.extension import ended_early
-from policy.permits.reasons import TransitionReason
+from policy.permits.reasons import APPLY_FAILED, TransitionReason
 from policy.permits.snapshot import Snapshot
 from policy.permits.transition import Transition
 from policy.plan.order import Plan
 
-APPLY_FAILED = "ResourceApplyFailed"
 APPROVAL_INVALID = "ApprovalInvalid"
 
 TRANSIENT = frozenset({Reason.UNAVAILABLE, Reason.STALE, Reason.PROGRESSING, Reason.WAITING, Reason.TERMINATING})

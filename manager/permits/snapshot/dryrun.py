@@ -33,6 +33,7 @@ from manager.reconcile.planner import Proposal, propose
 from policy.permits.grants import RBAC
 from policy.permits.roles import BINDINGS, Binding
 from policy.plan.decide import Decision, Verb
+from policy.plan.remedies import field_taken
 
 MAX_CONCURRENT_DRY_RUNS = 16
 """Targets that are tried at once."""
@@ -172,7 +173,7 @@ def foreseen(decision: Decision, preview: Preview) -> Manifest:
         return row(desired.ref, "Forbidden", message=str(problem))
     if taken and not desired.policy.force:
         held = "; ".join(f"{path} is owned by field manager {manager}" for path, manager in sorted(preview.taken.items()))
-        remedy = "remove the field from the template, or set policy.force: true"
+        remedy = field_taken(desired, preview.taken.values(), permit=False)  # the failure of the permit says the rest
         return row(desired.ref, "Conflict", taken=taken, message=f"{held}: {remedy}")
     message = str(problem) if problem is not None else _objection(decision)
     return row(desired.ref, _VERBS[decision.verb], paths=paths, taken=taken, message=message)

@@ -163,7 +163,8 @@ def test_a_failure_says_where_a_retry_leads(status: Manifest, stage: str, back: 
     condition = ready_of(changed)
     assert (condition["reason"], condition["message"]) == (
         "ResourceApplyFailed",
-        "request failed and may be retried or expired: no",
+        "request failed and may be retried or expired: no; after a fix in the cluster, run `copyhold permit retry`; "
+        "after a fix of the template, request a new permit",
     )
 
 

@@ -815,7 +815,8 @@ def test_every_verb_comes_out_of_the_table() -> None:
 def test_a_refusal_says_what_to_do() -> None:
     """A Conflict names both ways out; the object is named where it is shown."""
     message = decide(item(WANT, THEIRS), OWNER).message
-    assert message == "the object exists and was not created by this parent: delete it, or set policy.creation: Merge to adopt it"
+    remedy = "set policy.creation: Merge to adopt it, or delete it if you do not need it"
+    assert message == "the object exists and was not created by this parent: " + remedy
 
 
 def test_a_waiting_conflict_keeps_its_message() -> None:

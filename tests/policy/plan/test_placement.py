@@ -98,7 +98,8 @@ def test_what_a_placed_document_knows() -> None:
             where(),
             Reason.FOREIGN_NAMESPACE,
             "v1/ConfigMap settings: metadata.namespace is lunar-dev, but the target is rendered for namespace solar-dev: "
-            "remove it, or use scope Tenant or None",
+            "remove it, and select the namespaces with namespaceNames, "
+            "or use another GlobalTenantResource with scope Tenant or None",
             id="another namespace",
         ),
         pytest.param(
@@ -107,7 +108,8 @@ def test_what_a_placed_document_knows() -> None:
             where(ScopeKind.ALL_NAMESPACES),
             Reason.FOREIGN_NAMESPACE,
             "v1/ConfigMap settings: metadata.namespace is kube-system, but the target is rendered for namespace solar-dev: "
-            "remove it, or use scope Tenant or None",
+            "remove it, and select the namespaces with namespaceNames, "
+            "or use another GlobalTenantResource with scope Tenant or None",
             id="another namespace, all namespaces",
         ),
         pytest.param(

@@ -42,7 +42,7 @@ TAKEN = Preview(taken={".data.a": "kubectl"})
                 "verb": "Conflict",
                 "taken": [".data.a"],
                 "message": "ConfigMap solar-dev/settings: .data.a is owned by field manager kubectl: "
-                "remove the field from the template, or set policy.force: true",
+                "remove the field from the template, or set policy.force: true to overwrite it",
             },
             id="a field is held",
         ),

@@ -1,0 +1,37 @@
+"""Chooses the advice for a conflict. It names only what works for this target and this kind of parent, and loses no data."""
+
+from collections.abc import Collection
+
+from apis.meta import GROUP
+from policy.kube.contents import is_stateless
+from policy.ssa.payload import Desired
+
+RENAME = "give the target another name"
+ADOPT = "set policy.creation: Merge to adopt it"
+
+
+def foreign(desired: Desired, *, disposable: bool) -> str:
+    """The message for an existing object that the parent does not manage.
+
+    It is not `disposable` if another parent manages it, or if it may be a source of a permit, whose snapshot does not name them.
+    """
+    if (source := desired.as_source) is not None:
+        what = f"the object is a source, which {source.place} reads"
+        if source.shared:
+            group = desired.sources[0].partition("]")[0]
+            return f"{what}: add {desired.key.namespace} to {group}].namespaceNames.exclude, or {RENAME}"
+        return f"{what}: {RENAME}, or set policy.creation: Merge if this parent is meant to change and protect its source"
+    other = "delete it if you do not need it" if disposable and is_stateless(desired.key) else RENAME
+    return f"the object exists and was not created by this parent: {ADOPT}, or {other}"
+
+
+def field_taken(desired: Desired, managers: Collection[str], *, permit: bool) -> str:
+    """The remedy for fields that these field managers own. Against another parent, `force` would only move the conflict."""
+    force = "set policy.force: true to overwrite it"
+    if any(manager.startswith(f"{GROUP}/") for manager in managers):
+        remedy = "set the same value in both parents, or remove the field from one"
+    elif all(".namespacedItems[" in source for source in desired.sources):
+        remedy = force
+    else:
+        remedy = f"remove the field from the template, or {force}"
+    return f"restore the field's value; for new permits, {remedy}" if permit else remedy
