@@ -1,0 +1,74 @@
+"""Each reason has a row in `rows.py`, or is listed here with the test that follows its advice, or with why there is none."""
+
+from apis.reasons import Reason
+from tests.docs.pages import ROOT
+from tests.scenario.remedies.rows import ROWS
+
+FOLLOWED = {
+    "test_accounts.py::test_without_any_account_the_parent_is_blocked_and_says_how_to_go_on": "AccountMissing",
+    "test_capsule_tenants.py::test_a_cordoned_namespace_waits_and_the_others_continue": "NamespaceCordoned",
+    "test_capsule_tenants.py::test_nothing_is_pruned_while_tenants_are_unknown": "TenantsUnknown",
+    "test_drift.py::test_two_writers_that_fight_are_slowed_down_and_reported": "Contested",
+    "test_health.py::test_ready_and_dependants_follow_the_health_of_a_deployment": "Unhealthy",
+    "test_rollout_commands.py::test_the_commands_steer_a_rollout": "RolloutPaused RolloutPromotionNeeded",
+    "test_rollout_halts.py::test_a_replaced_owner_loses_access_during_a_halt": "TargetsMissing",
+    "test_rollout_halts.py::test_each_kind_of_fix_ends_a_halt": "RolloutHalted",
+    "test_rollout_waves.py::test_stages_a_pause_and_a_promotion_with_annotations": "RolloutPromotionIgnored",
+    "test_upgrade.py::test_a_blocked_parent_keeps_a_namespace_that_left_before_the_upgrade": "KeptSinceUpgrade",
+    "remedies/test_refusals.py::test_the_command_in_an_event_unlocks_the_targets": "TargetsLeftBehind",
+    "permits/test_acceptance_c.py::test_10_4_18_a_template_that_is_mended_lets_the_permit_go_on": "TemplateRenderingFailed",
+    "permits/test_attacks_meanwhile.py::test_a_finalizer_does_not_prolong_the_access": "RevocationIncomplete",
+    "permits/test_remedies.py::test_a_fix_in_the_cluster_needs_a_retry": "ResourceDryRunFailed",
+    "permits/test_remedies.py::test_a_permit_continues_when_a_missing_object_is_created": (
+        "ImpersonationFailed TemplateContextFailed"
+    ),
+    "stakater/test_processes.py::test_a_family_does_not_start_beside_its_original": "OriginalAlive",
+    "stakater/test_remedies.py::test_the_advice_to_an_instance_works": (
+        "InvalidParameter OverrideNotAllowed ParameterResolutionFailed InvalidDeletionPolicy"
+    ),
+    "stakater/v1/test_mapped.py::test_an_original_that_comes_later_is_copied_then": "ErrorMappingResources",
+    "stakater/v1/test_rendered.py::test_what_the_namespace_does_not_say_is_waited_for": "ErrorReplaceParameters",
+    "stakater/v1/test_statuses.py::test_a_template_that_comes_later_is_waited_for": "TemplateNotFound",
+    "stakater/v2/guides/test_orphan_resource_handling.py::"
+    "test_case_b29_a_refused_deletion_fails_the_instance_until_it_is_allowed": ("DisposalFailed"),
+    "stakater/v2/test_lifecycle.py::test_what_another_living_instance_holds_is_not_taken_from_it": "TakenOver",
+    "stakater/v2/test_lifecycle_page.py::"
+    "test_lifecycle_page_a_template_stays_while_three_instances_refer_to_it": "DeletionBlocked",
+    "stakater/v2/test_parameters.py::"
+    "test_a_refused_instance_is_admitted_when_its_namespace_gets_the_label": "NamespaceNotPermitted",
+    "stakater/v2/test_reading.py::test_named_service_account_reads_the_sources": "ServiceAccountNotFound ParameterAccessDenied",
+}
+"""Tests below `tests/scenario`. Each follows at least one alternative."""
+
+NO_ADVICE = """
+    Missing Drifted Changed Unchanged Terminating ConditionNotMet NotWanted HeldByAnother Replaced Absent Waiting Restored
+    AwaitingRestore ClusterObject RolloutPending Unavailable Stale VersionGone RemovedByManager Created ReviewNeeded
+    ApprovalRecorded Approved Denied Activating Activated Retrying Expired RolloutWaveStarted RolloutResumed RolloutPromoted
+    RolloutCompleted Progressing Active Deleting
+"""
+"""These report progress, or end by themselves."""
+
+QUOTING = """
+    Failed ApplyFailed Refused StatusNotWritten ErrorRenderingGoTemplate ErrorParsingGoTemplate ErrorRenderingHelmChart
+    TemplateExecutionFailed
+"""
+"""These repeat the message of another reason, of the API server, or of a template engine."""
+
+NOT_FOLLOWED = """
+    AccountRefused ApplyUnsupported ClosedSinceUpgrade ControllerTaken ImpersonationNotPermitted NamespaceSelectorMatchedZero
+    OrphanUnmatched RepositoryUnreachable SecretInPlainTarget SnapshotTooLarge TemplateResolutionFailed TrailBroken Unresolved
+    UnsafeValue WatchForbidden
+"""
+"""No scenario follows their advice yet. Do not add to this list."""
+
+
+def test_each_reason_is_in_one_list() -> None:
+    """For a new reason, add a row that follows its advice."""
+    listed = " ".join((*FOLLOWED.values(), NO_ADVICE, QUOTING, NOT_FOLLOWED)).split()
+    assert sorted([*listed, *{row.reason for row in ROWS.values()}]) == sorted(Reason)
+
+
+def test_the_named_tests_exist() -> None:
+    """A renamed test must be renamed here too."""
+    places = (name.split("::") for name in FOLLOWED)
+    assert [test for file, test in places if f"def {test}(" not in (ROOT / "tests/scenario" / file).read_text()] == []

@@ -1,0 +1,126 @@
+"""A refused request to a protected object names the least change that lets it pass."""
+
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from manager.cli.commands import main
+from tests.realserver.access import Access
+from tests.scenario.remedies.rows import X, Y, in_a
+from tests.scenario.remedies.scene import GLOBAL, LOCAL, Scene
+from tests.support.api import Reply, ref
+from tests.support.missing_account import left_behind, let_pass
+from tests.support.policies import refused
+from tests.support.stage import Stage, group
+
+PROTECTION = "copyhold-protection"
+Request = Callable[[Scene], Reply]
+
+
+def add_key(scene: Scene) -> Reply:
+    """Change nothing that the parent applies."""
+    return scene.api.merge_patch(in_a(scene, X), {"data": {"theirs": "1"}})
+
+
+def change_key(scene: Scene) -> Reply:
+    """Change a field that the parent applies."""
+    return scene.api.merge_patch(in_a(scene, X), {"data": {"ours": "2"}})
+
+
+def delete(scene: Scene) -> Reply:
+    """Delete the target."""
+    return scene.api.delete(in_a(scene, X))
+
+
+def run(message: str, server: Access, folder: Path) -> None:
+    """Run the command at the end of a message as the administrator, and confirm it."""
+    words = message.partition("run: copyhold ")[2].split()
+    result = CliRunner().invoke(main, [*words, "--yes", "--kubeconfig", str(server.kubeconfig(folder / "kubeconfig"))])
+    assert result.exit_code == 0, result.output
+
+
+BY_HAND = "set policy.protect: false and policy.condition: object == null", {"protect": False, "condition": "object == null"}
+SOAK = pytest.mark.soak
+
+
+@pytest.mark.essential
+@pytest.mark.parametrize("kind", [GLOBAL, pytest.param(LOCAL, marks=SOAK)])
+@pytest.mark.parametrize(
+    ("protection", "send", "advice", "policy"),
+    [
+        pytest.param("Object", add_key, "set policy.protection: Fields", {"protection": "Fields"}, id="other field"),
+        pytest.param("Object", change_key, *BY_HAND, id="applied field"),
+        pytest.param("Fields", change_key, *BY_HAND, id="applied field under Fields", marks=SOAK),
+        pytest.param("Object", delete, "set policy.protect: false", {"protect": False}, id="deletion"),
+        pytest.param("Fields", delete, "set policy.protect: false", {"protect": False}, id="deletion under Fields", marks=SOAK),
+    ],
+)
+def test_the_advised_policy_lets_the_request_pass(
+    stage: Stage, kind: str, protection: str, send: Request, advice: str, policy: dict[str, object]
+) -> None:
+    """The parent stays Ready, and does not undo an edit."""
+    scene = Scene(stage, kind)
+    scene.ready(group(X, policy={"protection": protection}))
+    message = refused(send(scene), PROTECTION)
+    assert (advice in message, "protect: false" in message, "Fields" in message) == (True, send != add_key, send == add_key)
+    scene.regroup(policy=policy)
+    scene.check_ready()
+    answer = send(scene).expect(200).body
+    assert stage.nudge(scene.parent)["status"] == "True"
+    assert stage.there(in_a(scene, X))["data"] == answer.get("data", X["data"])
+
+
+@SOAK
+def test_a_change_in_the_parent_has_the_effect_of_the_request(stage: Stage) -> None:
+    """This is the first alternative for an applied field, and for a deletion."""
+    scene = Scene(stage)
+    scene.ready(group(X, Y))
+    assert "make the change in the spec of the parent" in refused(change_key(scene), PROTECTION)
+    scene.regroup(targets=[X | {"data": {"ours": "2"}}, Y])
+    stage.becomes(in_a(scene, X), lambda live: live["data"] == {"ours": "2"})
+    assert "remove the object from the spec of the parent" in refused(delete(scene), PROTECTION)
+    scene.regroup(targets=[Y])
+    stage.gone(in_a(scene, X))
+
+
+@SOAK
+def test_each_of_two_parents_needs_the_change(stage: Stage) -> None:
+    """One is not enough."""
+    scene = Scene(stage)
+    scene.ready(group(X), word="first")
+    scene.ready(group(X))
+    for parent in (scene.parent, *scene.others):
+        assert "set policy.protection: Fields in the spec of each parent" in refused(add_key(scene), PROTECTION)
+        stage.ready(stage.edit(parent, resources=[group(X, policy={"protection": "Fields"})]))
+    add_key(scene).expect(200)
+
+
+@SOAK
+def test_the_command_in_a_refusal_unlocks_the_target_of_a_deleted_parent(stage: Stage, server: Access, tmp_path: Path) -> None:
+    """The content stays."""
+    scene = Scene(stage)
+    scene.ready(group(X))
+    stage.stack.close()
+    stage.api.delete(scene.parent).expect(200, 202)
+    stage.api.merge_patch(scene.parent, {"metadata": {"finalizers": None}}).expect(200)
+    run(refused(add_key(scene), PROTECTION), server, tmp_path)
+    assert add_key(scene).expect(200).body["data"] == {"ours": "1", "theirs": "1"}
+
+
+@SOAK
+def test_the_command_in_an_event_unlocks_the_targets(stage: Stage, server: Access, tmp_path: Path) -> None:
+    """The ServiceAccount and its binding were deleted before the parent."""
+    scene, account = Scene(stage), stage.service_account("brief", cluster_admin=True)
+    scene.ready(group(X), serviceAccount={"name": account.name, "namespace": account.namespace})
+    stage.delete([each for each in stage.made if each["kind"] == "ClusterRoleBinding"][-1])
+    stage.delete(ref("v1", "ServiceAccount", account.name, account.namespace))
+    stage.api.delete(scene.parent).expect(200, 202)
+    manager = stage.managers[0]
+    stage.becomes(scene.parent, lambda live: "leaves the target behind" in str(live["status"]))
+    let_pass(stage, manager, scene.parent, 3600)
+    stage.gone(scene.parent)
+    [note] = left_behind(manager)
+    run(note, server, tmp_path)
+    assert add_key(scene).expect(200).body["data"] == {"ours": "1", "theirs": "1"}
