@@ -10,7 +10,7 @@
 | yes | no | - | Create Missing; Skip Terminating for the Namespace that it was rendered for |
 | yes | yes | applied by the Capsule replication that it succeeds | Adopt Foreign; only marks if the condition is false |
 | yes | yes | restored | Apply Restored |
-| yes, TakeOver | yes | no, or adopted | Adopt or Apply TakeOver, as created; Conflict Foreign if another parent manages it |
+| yes, TakeOver | yes | no, or adopted | Adopt or Apply TakeOver, as created; Conflict Foreign for a source or another parent's |
 | yes | yes | no | Adopt Foreign under Merge (Conflict FieldTaken); Conflict Foreign under Owner; as ours if kin created it |
 | yes | yes | yes | Apply Drifted or Changed; Conflict FieldTaken; Skip Unchanged, Terminating |
 | yes | yes | by the shared manager, for another living parent | Conflict TakenOver |
@@ -42,7 +42,7 @@ from apis.reasons import Reason
 from apis.record import Record
 from apis.stakater.marks import DELETION_POLICY, OUTPUT_FINALIZER
 from policy.kube.cluster_objects import belongs_to_cluster
-from policy.plan.remedies import foreign
+from policy.plan.remedies import NOT_TAKEN, foreign
 from policy.ssa.dropped import has_dropped_keys
 from policy.ssa.origin import Origin
 from policy.ssa.ownership import Holding, Live, field_manager, is_library
@@ -70,10 +70,6 @@ PRUNES = frozenset({Verb.REMOVE, Verb.RELEASE, Verb.ORPHAN})
 
 REPLICATED = "a Capsule replication has applied the object: take it over with `copyhold import capsule --hand-over`, or delete it"
 
-NOT_TAKEN = (
-    "another parent manages the object, and creation: TakeOver never takes from a parent: `copyhold explain` shows that parent; "
-    "remove the target there with deletion: Orphan, or set policy.creation: Merge to share the object"
-)
 _TAKING = "the object keeps its UID, and counts as created from now on"
 
 TAKEN_OVER = "another instance manages the object: use another name, or delete that instance"
@@ -237,7 +233,7 @@ def _keep(item: Item, desired: Desired, owner: Owner) -> Decision:
         return _claim(item, desired, live, owner)
     created = _created(item, owner) if ours else True
     if not created and desired.policy.creation is Creation.TAKE_OVER:
-        return _take_over(item, live, Verb.APPLY, owner)
+        return _take_over(item, desired, live, Verb.APPLY, owner)
     mine = live.held_by(owner.manager)
     if _restored(item, owner) is not None:
         changed = Decision(item, Verb.APPLY, Reason.RESTORED, created=created)
@@ -313,17 +309,18 @@ def _claim(item: Item, desired: Desired, live: Live, owner: Owner) -> Decision:
         created = desired.write_options.take
         return _refused(item, desired, live, created=created) or Decision(item, Verb.ADOPT, Reason.FOREIGN, created=created)
     if desired.policy.creation is Creation.TAKE_OVER and not live.replications:
-        return _take_over(item, live, Verb.ADOPT, owner)
+        return _take_over(item, desired, live, Verb.ADOPT, owner)
     message = REPLICATED if live.replications else foreign(desired, disposable=not (item.held or owner.temporary))
     return Decision(item, Verb.CONFLICT, Reason.FOREIGN, message)
 
 
-def _take_over(item: Item, live: Live, verb: Verb, owner: Owner) -> Decision:
-    """After a restore, only its origin shows that an object has another parent."""
-    if item.held or any(
-        one.is_about(item.key) and one.parent != owner.parent and one.title != owner.title for one in live.origins
-    ):
+def _take_over(item: Item, desired: Desired, live: Live, verb: Verb, owner: Owner) -> Decision:
+    """Take neither the original of the copies, nor another parent's object. After a restore, only its origin names that."""
+    others = (one for one in live.origins if one.parent != owner.parent and one.title != owner.title)
+    if item.held or any(one.is_about(item.key) for one in others):
         return Decision(item, Verb.CONFLICT, Reason.FOREIGN, NOT_TAKEN)
+    if desired.as_source is not None and desired.as_source.shared:
+        return Decision(item, Verb.CONFLICT, Reason.FOREIGN, foreign(desired, disposable=False))
     return Decision(item, verb, Reason.TAKE_OVER, _TAKING, created=True)
 
 

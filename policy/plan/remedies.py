@@ -8,6 +8,12 @@ from policy.ssa.payload import Desired
 
 RENAME = "give the target another name"
 ADOPT = "set policy.creation: Merge to adopt it"
+TAKE = "set policy.creation: TakeOver to move it in from another tool"
+
+NOT_TAKEN = (
+    "another parent manages the object, and creation: TakeOver never takes from a parent: `copyhold explain` shows that parent; "
+    "remove the target there with deletion: Orphan, or set policy.creation: Merge to share the object"
+)
 
 
 def foreign(desired: Desired, *, disposable: bool) -> str:
@@ -22,7 +28,8 @@ def foreign(desired: Desired, *, disposable: bool) -> str:
             return f"{what}: add {desired.key.namespace} to {group}].namespaceNames.exclude, or {RENAME}"
         return f"{what}: {RENAME}, or set policy.creation: Merge if this parent is meant to change and protect its source"
     other = "delete it if you do not need it" if disposable and is_stateless(desired.key) else RENAME
-    return f"the object exists and was not created by this parent: {ADOPT}, or {other}"
+    take = f", {TAKE}" if disposable and not desired.own_unit else ""
+    return f"the object exists and was not created by this parent: {ADOPT}{take}, or {other}"
 
 
 def field_taken(desired: Desired, managers: Collection[str], *, permit: bool) -> str:

@@ -815,7 +815,8 @@ def test_every_verb_comes_out_of_the_table() -> None:
 def test_a_refusal_says_what_to_do() -> None:
     """A Conflict names both ways out; the object is named where it is shown."""
     message = decide(item(WANT, THEIRS), OWNER).message
-    remedy = "set policy.creation: Merge to adopt it, or delete it if you do not need it"
+    take = "set policy.creation: TakeOver to move it in from another tool"
+    remedy = f"set policy.creation: Merge to adopt it, {take}, or delete it if you do not need it"
     assert message == "the object exists and was not created by this parent: " + remedy
 
 

@@ -271,12 +271,21 @@ def _force(scene: Scene) -> None:
 
 
 EXCLUDE = {"add {a} to spec.resources[0].namespaceNames.exclude": exclude_a, "give the target another name": _rename}
-HARMFUL = ("delete it", "Merge to adopt")
+HARMFUL = ("delete it", "Merge to adopt", "TakeOver to")
+TAKE = {"creation": "TakeOver"}
 
 ROWS = {
     "source in all namespaces": Row(Reason.FOREIGN, source_in_all_namespaces, EXCLUDE, HARMFUL, (GLOBAL,)),
     "source by template": Row(Reason.FOREIGN, source_by_template, EXCLUDE, HARMFUL),
     "source of another group": Row(Reason.FOREIGN, source_of_another_group, EXCLUDE, HARMFUL),
+    "source under TakeOver": Row(
+        Reason.FOREIGN, lambda scene: (source_by_template(scene), scene.regroup(policy=TAKE)), EXCLUDE, HARMFUL
+    ),
+    "TakeOver from another parent": Row(
+        Reason.FOREIGN,
+        lambda scene: (adopted_by_another(scene), scene.regroup(policy=TAKE)),
+        {"set policy.creation: Merge to share the object": _merge},
+    ),
     "own target as source": Row(
         Reason.FOREIGN,
         read_own_target,
@@ -288,6 +297,7 @@ ROWS = {
         unmanaged,
         {
             "set policy.creation: Merge to adopt it": lambda scene: (scene.keep(in_a(scene, X)), _merge(scene)),
+            "set policy.creation: TakeOver": lambda scene: (scene.keep(in_a(scene, X)), scene.regroup(policy=TAKE)),
             "delete it if you do not need it": lambda scene: scene.api.delete(in_a(scene, X)).expect(200),
         },
     ),

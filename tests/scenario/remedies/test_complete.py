@@ -8,8 +8,10 @@ FOLLOWED = {
     "test_accounts.py::test_without_any_account_the_parent_is_blocked_and_says_how_to_go_on": "AccountMissing",
     "test_capsule_tenants.py::test_a_cordoned_namespace_waits_and_the_others_continue": "NamespaceCordoned",
     "test_capsule_tenants.py::test_nothing_is_pruned_while_tenants_are_unknown": "TenantsUnknown",
+    "test_cleaned_up_jobs.py::test_a_job_runs_again_only_when_its_manifest_changes": "CleanedUp",
     "test_drift.py::test_two_writers_that_fight_are_slowed_down_and_reported": "Contested",
     "test_health.py::test_ready_and_dependants_follow_the_health_of_a_deployment": "Unhealthy",
+    "test_rbac_remedies.py::test_a_kind_that_the_controller_may_not_watch": "WatchForbidden",
     "test_rollout_commands.py::test_the_commands_steer_a_rollout": "RolloutPaused RolloutPromotionNeeded",
     "test_rollout_halts.py::test_a_replaced_owner_loses_access_during_a_halt": "TargetsMissing",
     "test_rollout_halts.py::test_each_kind_of_fix_ends_a_halt": "RolloutHalted",
@@ -44,9 +46,9 @@ NO_ADVICE = """
     Missing Drifted Changed Unchanged Terminating ConditionNotMet NotWanted HeldByAnother Replaced Absent Waiting Restored
     AwaitingRestore ClusterObject RolloutPending Unavailable Stale VersionGone RemovedByManager Created ReviewNeeded
     ApprovalRecorded Approved Denied Activating Activated Retrying Expired RolloutWaveStarted RolloutResumed RolloutPromoted
-    RolloutCompleted Progressing Active Deleting
+    RolloutCompleted Progressing Active Deleting TakeOver UnsafeValue
 """
-"""These report progress, or end by themselves."""
+"""These report progress, end by themselves, or come only from earlier releases."""
 
 QUOTING = """
     Failed ApplyFailed Refused StatusNotWritten ErrorRenderingGoTemplate ErrorParsingGoTemplate ErrorRenderingHelmChart
@@ -57,7 +59,6 @@ QUOTING = """
 NOT_FOLLOWED = """
     AccountRefused ApplyUnsupported ClosedSinceUpgrade ControllerTaken ImpersonationNotPermitted NamespaceSelectorMatchedZero
     OrphanUnmatched RepositoryUnreachable SecretInPlainTarget SnapshotTooLarge TemplateResolutionFailed TrailBroken Unresolved
-    UnsafeValue WatchForbidden
 """
 """No scenario follows their advice yet. Do not add to this list."""
 
