@@ -83,5 +83,5 @@ def with_remedy(decision: Decision, owner: Owner, problem: Rejected) -> Rejected
         remedy = ", or delete the object, and Copyhold creates it again" if decision.created and stateless else ""
     if decision.created and not stateless and not is_orphaning(decision):
         keep = ": to keep it, first apply deletion: Orphan without this change" if owner.recreates else ""
-        remedy += f"; the old object is then deleted with its data{keep}"
+        remedy += f"; Copyhold then deletes the old object and any data in it{keep}"
     return Rejected(f"{problem}{remedy}", problem.fields, immutable=True)

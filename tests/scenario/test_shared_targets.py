@@ -125,7 +125,7 @@ def test_a_second_parent_with_another_value_fails_and_the_first_value_stays(stag
     assert item["reason"] == "FieldTaken"
     assert ".data.a" in item["message"]
     assert manager_of(first) in item["message"]
-    assert "policy.force: true" in item["message"]
+    assert "set the same value in both parents" in item["message"]
     live = stage.read(config_map("x", namespace=namespace))
     assert live["data"] == {"a": "1"}
     assert live["metadata"]["labels"]["copyhold.dev/managed"] == "true"

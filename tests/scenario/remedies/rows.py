@@ -9,8 +9,8 @@ from tests.scenario.remedies.scene import GLOBAL, LOCAL, Row, Scene
 from tests.support.api import Manifest, ref
 from tests.support.stage import RBAC, VERSION, config_map, group
 
-X = config_map("x", {"ours": "1"})
-Y = config_map("y", {"ours": "1"})
+X = config_map("x", {"applied": "1"})
+Y = config_map("y", {"applied": "1"})
 OPEN = {"protect": False}
 MERGE = {"creation": "Merge"}
 
@@ -106,7 +106,7 @@ def adopted_by_another(scene: Scene) -> None:
 def edited_by_hand(scene: Scene, **fields: Any) -> None:
     """A user changes a field of an unprotected target."""
     scene.ready(group(policy=OPEN, **fields or {"targets": [X]}))
-    scene.api.merge_patch(config_map("x", namespace=scene.b), {"data": {"ours": "2", "theirs": "2"}}).expect(200)
+    scene.api.merge_patch(config_map("x", namespace=scene.b), {"data": {"applied": "2", "theirs": "2"}}).expect(200)
 
 
 def edited_copy(scene: Scene) -> None:
@@ -117,7 +117,7 @@ def edited_copy(scene: Scene) -> None:
 
 def two_parents_differ(scene: Scene) -> None:
     """`force` would move the conflict to the other parent."""
-    scene.ready(group(config_map("x", {"ours": "0"})), word="first")
+    scene.ready(group(config_map("x", {"applied": "0"})), word="first")
     scene.keep(in_a(scene, X))
     scene.create(group(X))
 
@@ -320,7 +320,7 @@ ROWS = {
         Reason.FIELD_TAKEN,
         two_parents_differ,
         {
-            "set the same value in both parents": lambda scene: scene.regroup(targets=[config_map("x", {"ours": "0"})]),
+            "set the same value in both parents": lambda scene: scene.regroup(targets=[config_map("x", {"applied": "0"})]),
             "remove the field from one": lambda scene: scene.regroup(targets=[config_map("x")]),
         },
         ("force: true",),
@@ -382,7 +382,7 @@ ROWS = {
     ),
     "two renderings": Row(
         Reason.DUPLICATE_TARGET,
-        lambda scene: scene.create(group(config_map("x", {"ours": "2"})), group(X)),
+        lambda scene: scene.create(group(config_map("x", {"applied": "2"})), group(X)),
         {"rename one": _rename, "make them equal": lambda scene: scene.regroup(targets=[X])},
     ),
     "namespace in a global target": Row(
@@ -452,10 +452,14 @@ ROWS = {
     ),
     "condition on a missing object": Row(
         Reason.CONDITION_FAILED,
-        lambda scene: scene.create(group(X, policy={"condition": "object.data.ours == '1'"})),
+        lambda scene: scene.create(group(X, policy={"condition": "object.data.applied == '1'"})),
         {
-            "`object == null ||`": lambda scene: scene.regroup(policy={"condition": "object == null || object.data.ours == '1'"}),
-            "`object != null &&`": lambda scene: scene.regroup(policy={"condition": "object != null && object.data.ours == '1'"}),
+            "`object == null ||`": lambda scene: scene.regroup(
+                policy={"condition": "object == null || object.data.applied == '1'"}
+            ),
+            "`object != null &&`": lambda scene: scene.regroup(
+                policy={"condition": "object != null && object.data.applied == '1'"}
+            ),
         },
     ),
     "missing dependency": Row(
@@ -483,7 +487,7 @@ ROWS = {
         },
         kinds=(GLOBAL,),
     ),
-    "missing permission": Row(Reason.FORBIDDEN, weak_account, {"configmaps": grant}),
+    "missing permission": Row(Reason.FORBIDDEN, weak_account, {"Forbidden": grant}),
     "missing label": Row(
         Reason.RENDER_FAILED,
         lambda scene: scene.create(group(first_value("namespace.metadata.labels.team"))),

@@ -26,7 +26,7 @@ def add_key(scene: Scene) -> Reply:
 
 def change_key(scene: Scene) -> Reply:
     """Change a field that the parent applies."""
-    return scene.api.merge_patch(in_a(scene, X), {"data": {"ours": "2"}})
+    return scene.api.merge_patch(in_a(scene, X), {"data": {"applied": "2"}})
 
 
 def delete(scene: Scene) -> Reply:
@@ -78,8 +78,8 @@ def test_a_change_in_the_parent_has_the_effect_of_the_request(stage: Stage) -> N
     scene = Scene(stage)
     scene.ready(group(X, Y))
     assert "make the change in the spec of the parent" in refused(change_key(scene), PROTECTION)
-    scene.regroup(targets=[X | {"data": {"ours": "2"}}, Y])
-    stage.becomes(in_a(scene, X), lambda live: live["data"] == {"ours": "2"})
+    scene.regroup(targets=[X | {"data": {"applied": "2"}}, Y])
+    stage.becomes(in_a(scene, X), lambda live: live["data"] == {"applied": "2"})
     assert "remove the object from the spec of the parent" in refused(delete(scene), PROTECTION)
     scene.regroup(targets=[Y])
     stage.gone(in_a(scene, X))
@@ -106,7 +106,7 @@ def test_the_command_in_a_refusal_unlocks_the_target_of_a_deleted_parent(stage: 
     stage.api.delete(scene.parent).expect(200, 202)
     stage.api.merge_patch(scene.parent, {"metadata": {"finalizers": None}}).expect(200)
     run(refused(add_key(scene), PROTECTION), server, tmp_path)
-    assert add_key(scene).expect(200).body["data"] == {"ours": "1", "theirs": "1"}
+    assert add_key(scene).expect(200).body["data"] == {"applied": "1", "theirs": "1"}
 
 
 @SOAK
@@ -123,4 +123,4 @@ def test_the_command_in_an_event_unlocks_the_targets(stage: Stage, server: Acces
     stage.gone(scene.parent)
     [note] = left_behind(manager)
     run(note, server, tmp_path)
-    assert add_key(scene).expect(200).body["data"] == {"ours": "1", "theirs": "1"}
+    assert add_key(scene).expect(200).body["data"] == {"applied": "1", "theirs": "1"}
