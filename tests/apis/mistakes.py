@@ -169,7 +169,7 @@ MISTAKES = (
         "in quotes",
     ),
     # Policy
-    Mistake("an unknown creation", _policy("creation", "Adopt"), "spec.resources[0].policy.creation", "'Owner' or 'Merge'"),
+    Mistake("an unknown creation", _policy("creation", "Adopt"), "spec.resources[0].policy.creation", "'Merge' or 'TakeOver'"),
     Mistake("an unknown deletion", _policy("deletion", "Delete"), "spec.resources[0].policy.deletion", "'Remove' or 'Orphan'"),
     Mistake("protect as text", _policy("protect", "yes"), "spec.resources[0].policy.protect", "true or false"),
     Mistake("an unknown policy field", _policy("prune", True), "spec.resources[0].policy.prune", "unknown field"),

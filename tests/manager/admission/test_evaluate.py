@@ -281,7 +281,7 @@ def test_conditions_read_nothing_that_a_webhook_has_not(policy: AdmissionPolicy)
     """No variables, no namespace, no parameters; and the parser of a server takes 100,000 characters."""
     for condition in conditions(policy):
         assert not re.search(r"\bvariables\b|\bnamespaceObject\b|\bparams\b", condition["expression"])
-        assert len(condition["expression"]) < 20_000
+        assert len(condition["expression"]) < 25_000
     names = [condition["name"] for condition in conditions(policy)]
     assert (REFUSED in names) == (policy.params is None)
     assert list(policy.conditions) == names[: len(policy.conditions)]

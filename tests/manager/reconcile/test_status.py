@@ -252,11 +252,13 @@ def test_conditions_are_well_formed_and_keep_their_times(first: StatusInput, sec
     before = _aged(report(first))
     changed = StatusInput(**{**_fields(second), "parent": parent(generation=2, status=before)})
     after = report(changed)
-    assert [condition["type"] for condition in after["conditions"]] == ["Ready", "Reconciling", "Stalled", "Cordoned"]
+    types = [condition["type"] for condition in after["conditions"]]
+    assert types[:4] == ["Ready", "Reconciling", "Stalled", "Cordoned"]  # a kept target adds a condition of its own
+    assert len(types) == len(set(types))
     for name, condition in conditions(after).items():
         assert condition["status"] in ("True", "False", "Unknown")
         assert condition["reason"]
-        same = conditions(before)[name]["status"] == condition["status"]
+        same = conditions(before).get(name, {}).get("status") == condition["status"]
         assert condition["lastTransitionTime"] == (EARLIER if same else NOW)
 
 
