@@ -21,6 +21,7 @@ _MESSAGES = {
     Ending.FAILED: "the Job has failed, and Kubernetes has deleted it",
     Ending.UNKNOWN: "the Job was deleted while no watch was running, so its result is unknown",
 }
+_STORED = {ending.value: ending for ending in Ending}  # a later release may store other words
 _NOT_HEALTHY = {Ending.FAILED: Reason.UNHEALTHY, Ending.UNKNOWN: Reason.PROGRESSING}
 
 
@@ -37,7 +38,7 @@ def unless_cleaned_up(decision: Decision, endings: Callable[[str], Ending], name
     stored, _, earlier = record.fields.rpartition("/")
     if (earlier != digest) if stored else (record.payload != desired.digest):
         return replace(decision, reason=Reason.CHANGED) if decision.verb == Verb.CREATE else decision
-    ending = _ending(desired, record, endings(record.uid), Ending(stored or Ending.UNKNOWN))
+    ending = _ending(desired, record, endings(record.uid), _STORED.get(stored, Ending.UNKNOWN))
     item = replace(item, record=replace(record, fields=f"{ending}/{digest}", payload=desired.digest))
     if ending is Ending.UNFINISHED:
         return replace(decision, item=item)

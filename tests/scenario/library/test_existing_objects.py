@@ -1,0 +1,34 @@
+"""Calls of the library for an object that another tool has created, and for a Job that Kubernetes has deleted."""
+
+import pytest
+
+from copyhold import Group, Policy
+from tests.support.stage import config_map
+from tests.support.workloads import clean_up, job
+
+pytestmark = pytest.mark.e2e
+
+
+def test_an_owner_takes_an_object_from_a_tool_but_not_from_another_owner(shop):
+    """The plan shows the takeover, and pruning deletes the object."""
+    uid = shop.stage.create(config_map("a", {"a": "old"}, shop.home))["metadata"]["uid"]
+    owner, taking = (
+        shop.owner(),
+        Group("maps", [config_map("a", {"a": "new"})], policy=Policy(creation="TakeOver", protect=False)),
+    )
+    assert [(change.action, change.reason) for change in shop.plan(owner, taking)] == [("Adopt", "TakeOver")]
+    assert shop.settled(owner, taking).ready
+    assert not shop.reconcile(shop.owner("other"), taking).ready
+    assert (shop.find("a")["metadata"]["uid"], shop.find("a")["data"]) == (uid, {"a": "new"})
+    shop.reconcile(owner)
+    assert shop.find("a") is None
+
+
+def test_a_job_that_was_cleaned_up_between_two_calls_is_not_created_again(shop):
+    """The library has no watch that could see its end."""
+    owner, jobs = shop.owner(), Group("jobs", [job(ttlSecondsAfterFinished=0)], policy=Policy(protect=False))
+    shop.reconcile(owner, jobs)
+    clean_up(shop.stage, shop.home)
+    shop.stage.gone(job(shop.home))
+    assert shop.settled(owner, jobs).ready
+    shop.api.get(job(shop.home)).expect(404)
