@@ -135,7 +135,8 @@ async def _release_many(cluster: ApiCluster, namespace: str, parent: str, *, del
     found = await search(cluster, f"{PARENT_PREFIX}{parent}" if parent else MANAGED, namespace)
     left = await select(cluster, found, parent, delete=delete)
     if parent and found.objects and not left:
-        say(f"copyhold: the parent with UID {parent} still exists, or its kind cannot be listed: delete the parent first")
+        remedy = "delete the parent first" + ("" if delete else ", with --cascade=orphan to keep its targets")
+        say(f"copyhold: the parent with UID {parent} still exists, or its kind cannot be listed: {remedy}")
         return 1
     for target in left:
         click.echo(plain(f"{target.ref.key} of the deleted parent {', '.join(target.owned.dead)}: {target.cleanup}"))

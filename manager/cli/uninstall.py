@@ -268,7 +268,7 @@ def _check_usage(
     if mode == REMOVE and families:
         raise click.UsageError("--family works only with --keep and --hand-over: to remove targets, delete their instances")
     if crds and families:
-        raise click.UsageError("--crds deletes the CRDs of all API groups: leave out --family")
+        raise click.UsageError("--crds deletes the CRDs of all API groups, not only those of --family: leave out --crds")
 
 
 async def _runs(cluster: ApiCluster, namespace: str, families: frozenset[Family]) -> bool:
@@ -284,8 +284,8 @@ async def _runs(cluster: ApiCluster, namespace: str, families: frozenset[Family]
         )
     elif running:
         say(
-            f"copyhold: a controller is running ({running}) and would apply the targets again: stop it "
-            f"(kubectl -n {namespace} scale deployment --all --replicas=0), or add --force"
+            f"copyhold: a controller is running ({running}) and would apply the targets again: "
+            "stop it, or add --stop with the name of its Deployment, or add --force"
         )
     return bool(running)
 

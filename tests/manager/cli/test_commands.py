@@ -366,7 +366,7 @@ def test_run_refuses_what_it_cannot_mean(started: list[Any], words: list[str], s
         pytest.param(["uninstall"], "--keep or --remove", id="uninstall without a mode"),
         pytest.param(["uninstall", "--hand-over"], "add --family", id="nothing to hand over"),
         pytest.param(["uninstall", "--remove", "--family", "stakater-v1"], "--family works only with --keep", id="half"),
-        pytest.param(["uninstall", "--keep", "--crds", "--family", "stakater-v1"], "leave out --family", id="all kinds of one"),
+        pytest.param(["uninstall", "--keep", "--crds", "--family", "stakater-v1"], "leave out --crds", id="all kinds of one"),
         pytest.param(
             ["uninstall", "--hand-over", "--stop", "x", "--family", "stakater-v1"], "--stop works only with --keep", id="stop"
         ),

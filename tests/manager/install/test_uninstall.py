@@ -283,12 +283,15 @@ def call(*words: str) -> Result:
 
 
 def test_keep_refuses_while_a_manager_runs(stage: Stage, kubeconfig: str) -> None:
-    """It would apply again what is let go; the remedy is in the message."""
+    """It would apply the targets again. The advice must not stop the other Deployments of the namespace."""
     held(stage, "pod-1")
     result = call("uninstall", "--keep", "--namespace", stage.home, "--kubeconfig", kubeconfig)
     assert result.exit_code == 1
     assert "a controller is running (pod-1)" in result.stderr
-    assert f"kubectl -n {stage.home} scale" in result.stderr
+    assert ("add --stop with the name of its Deployment" in result.stderr, "--all" in result.stderr) == (True, False)
+    for flags in (["--stop", "copyhold"], ["--force"]):
+        advised = call("uninstall", "--keep", *flags, "--namespace", stage.home, "--kubeconfig", kubeconfig)
+        assert (advised.exit_code, "not confirmed" in advised.stderr) == (2, True)
 
 
 def test_permits_cannot_be_both_removed_and_kept(kubeconfig: str) -> None:

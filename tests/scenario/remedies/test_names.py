@@ -16,7 +16,7 @@ from tests.docs.pages import ROOT
 KUBERNETES = ("manager/embedded/", "policy/cel/")
 """These packages repeat the messages of Kubernetes."""
 
-OTHER_FLAGS = {"--field-selector", "--for", "--replicas", "--server-side", "--show-managed-fields"}
+OTHER_FLAGS = {"--cascade", "--field-selector", "--for", "--replicas", "--server-side", "--show-managed-fields"}
 """Flags of kubectl."""
 
 OTHER_FIELDS = {
