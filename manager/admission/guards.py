@@ -57,7 +57,8 @@ def accounts(*, manager_namespace: str, allowed: Sequence[str] = ()) -> Admissio
                 ),
                 message="the ServiceAccount is in a reserved namespace",
                 explain=(
-                    "variables.who + ' is in a reserved namespace: name another one in spec.' + variables.field"
+                    "variables.who + ' is in a reserved namespace: ' + (object.metadata.?namespace.orValue('') == ''"
+                    " ? 'name another one in spec.' + variables.field : 'create the parent in another namespace')"
                     " + ', or ask the administrator to allow this one (flag --allow-service-account)'"
                 ),
             ),

@@ -33,6 +33,7 @@ from apis.copyhold.permitstatus import ActorType, Phase
 from apis.kind import Kind
 from apis.meta import FINALIZER, GROUP, PARENT_EXTRA
 from manager.admission.policies import NOT_SYSTEM, AdmissionPolicy, ResourceRule, Validation
+from policy.permits.schedule import UNDECIDED
 
 PLURAL = "resourcepermits"
 
@@ -89,7 +90,9 @@ def deletion() -> AdmissionPolicy:
                 message="only the requester can withdraw a ResourcePermit",
                 explain=(
                     "'ResourcePermit ' + oldObject.metadata.name + ' can be withdrawn only by its requester, '"
-                    " + oldObject.spec.requester.name + ': a reviewer can deny it with: copyhold permit deny '"
+                    f" + oldObject.spec.requester.name + (variables.phase in {_list(sorted(UNDECIDED))}"
+                    " ? ': a reviewer can deny it with: copyhold permit deny '"
+                    " : ': a reviewer can end it with: copyhold permit expire ')"
                     " + oldObject.metadata.name + ' --namespace ' + oldObject.metadata.namespace"
                 ),
             ),
