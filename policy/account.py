@@ -78,8 +78,10 @@ def resolve_account(named: Identity | None, namespace: str, accounts: Accounts, 
         raise Blocked(Reason.ACCOUNT_MISSING, message)
     allowed = chosen in accounts.allowed or chosen == accounts.default
     if chosen.namespace in accounts.guarded and not allowed:
+        # A namespaced parent can name only the ServiceAccounts of its own namespace.
+        remedy = "create the parent in another namespace" if namespace else f"name another one in {field}"
         message = (
-            f"ServiceAccount {chosen.namespace}/{chosen.name} is in a reserved namespace: name another one in {field}, "
+            f"ServiceAccount {chosen.namespace}/{chosen.name} is in a reserved namespace: {remedy}, "
             f"or allow it with --allow-service-account {chosen.namespace}/{chosen.name}"
         )
         raise Blocked(Reason.ACCOUNT_REFUSED, message)

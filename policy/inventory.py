@@ -78,7 +78,8 @@ def records_of(items: Iterable[Manifest]) -> dict[Key, Record]:
 def unreadable(what: str) -> Blocked:
     """The problem of a memory that cannot be read: nothing is concluded from it, least of all that it is empty."""
     remedy = (
-        "nothing is applied or removed until it is restored from a backup, or the targets are unlocked with `copyhold release`"
+        "nothing is applied or removed until you restore it from a backup; without a backup, delete the parent with "
+        "--cascade=orphan, remove Copyhold's finalizer from it, and unlock its targets with `copyhold release --all`"
     )
     return Blocked(Reason.UNRESOLVED, f"{what}; {remedy}")
 

@@ -320,7 +320,8 @@ def _gone(answer: _Answer) -> Problem:
 def _unsupported(answer: _Answer) -> Problem:
     if answer.request.apply:
         why = "the server of this kind does not support server-side apply"
-        return Invalid(Reason.APPLY_UNSUPPORTED, f"{answer.request.subject}: {why}")
+        remedy = "remove the target, and create the object with kubectl"
+        return Invalid(Reason.APPLY_UNSUPPORTED, f"{answer.request.subject}: {why}: {remedy}")
     return Invalid(Reason.INVALID, answer.message)
 
 

@@ -13,7 +13,7 @@ from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.sample import sample
 from policy.plan.departure import departures
 from policy.plan.mentions import Mention, Mentions
-from policy.plan.orphaning import UNMATCHED, guess, orphan_groups
+from policy.plan.orphaning import UNMATCHED, UNREADABLE, guess, orphan_groups
 
 
 async def match_orphans(
@@ -26,7 +26,7 @@ async def match_orphans(
     try:
         intent = parent.intent()
     except Invalid as problem:
-        return {}, dict.fromkeys(removable, UNMATCHED.format(cause=problem))
+        return {}, dict.fromkeys(removable, UNREADABLE.format(cause=problem))
     orphaning = [group for group in intent.groups if group.policy.deletion is Deletion.ORPHAN]
     others = [group for group in intent.groups if group.policy.deletion is Deletion.REMOVE]
     in_orphaning, in_others = list(map(Mentions, orphaning)), list(map(Mentions, others))

@@ -184,7 +184,7 @@ def _warnings(ctx: ReconcileContext, state: ParentState) -> tuple[tuple[Reason, 
     with suppress(Invalid):  # Ready reports it, and only an edit corrects it
         if stays_closed(state.parent) and (closed := closed_namespaces(state.parent.intent(), state.records.units)):
             message = f"as in release 0.1.0, nothing is applied to {', '.join(sorted(closed))}: the next edit of spec applies it"
-            found.append((Reason.CLOSED_SINCE_UPGRADE, f"{message}, unless you remove these names from namespaceSelector"))
+            found.append((Reason.CLOSED_SINCE_UPGRADE, f"{message}, unless you add these names to namespaceNames.exclude"))
     if unwatched := ctx.scheduler.unwatched(state):
         message = (
             f"the controller may not watch {', '.join(unwatched)}, so it detects changes only at the resync: grant it "

@@ -7,10 +7,8 @@ from policy.plan.mentions import Mention
 from policy.ssa.fields import at
 from policy.ssa.payload import digest_of
 
-UNMATCHED = (
-    "it is kept, because it may belong to a group with deletion: Orphan ({cause}): "
-    "correct that, or set the same deletion policy in all groups"
-)
+UNREADABLE = "it is kept, because it may belong to a group with deletion: Orphan ({cause}): correct that"
+UNMATCHED = f"{UNREADABLE}, or set policy.deletion in all groups: Orphan to keep it, or Remove to delete it"
 
 
 def orphan_groups(parent: Parent) -> str:

@@ -49,7 +49,7 @@ _REASONS: Mapping[Reason, tuple[State, str]] = {
     Reason.REPLACEMENT_PENDING: (State.WAITING, "Correct the new or changed target. Copyhold then prunes this one."),
     Reason.HANDOVER_PENDING: (State.WAITING, "Check the status of the other parent, or remove the target from it."),
     Reason.KEPT_SINCE_UPGRADE: (State.SKIPPED, "Edit the spec of the parent to remove what an earlier release kept."),
-    Reason.CONTROLLER_TAKEN: (State.FAILED, "Remove the other controller from the owner references, or use another name."),
+    Reason.CONTROLLER_TAKEN: (State.FAILED, "Remove the other controller from the owner references, or rename the target."),
     Reason.TAKEN_OVER: (State.FAILED, "Use another name, because another instance manages the object."),
     Reason.WAITING: (State.WAITING, "Wait. Copyhold has not applied the target yet."),
     Reason.PROGRESSING: (State.WAITING, "Wait. If the target does not become healthy, run kubectl describe on it."),

@@ -232,7 +232,7 @@ def _owned(decision: Decision, desired: Desired, found: Manifest) -> tuple[bool,
         return False, []
     message = (
         f"{decision.key}: metadata.ownerReferences: {controller['kind']} {controller['name']} is already its controller: "
-        "use another name, or remove that owner reference"
+        "give the target another name, or remove that owner reference"
     )
     raise Blocked(Reason.CONTROLLER_TAKEN, message)
 

@@ -62,7 +62,7 @@ def test_an_account_is_chosen(named: Identity | None, namespace: str, accounts: 
             id="the manager's own, installed elsewhere",
         ),
         pytest.param(
-            None, "kube-system", Accounts(), Reason.ACCOUNT_REFUSED, "spec.serviceAccount", id="a parent in a guarded namespace"
+            None, "kube-system", Accounts(), Reason.ACCOUNT_REFUSED, "another namespace", id="a parent in a guarded namespace"
         ),
         pytest.param(
             Identity("kube-system", "y"),

@@ -138,7 +138,8 @@ def check_secrecy(reading: GroupContext, documents: Sequence[Document], blind: S
         if not is_secret(manifest):
             name = (manifest.get("metadata") or {}).get("name", "")
             message = f"{_source(reading, document)}: {manifest['kind']} {name} is in a group that reads Secrets"
-            raise _in_plain(message, "render only Secrets in it, and everything else in another group")
+            shared = "a Secret in spec.context counts for all groups, so move that query to the context of its group"
+            raise _in_plain(message, f"render only Secrets in it, and everything else in another group; {shared}")
     if isinstance(blind, Problem) or list(_plain(documents)) != list(_plain(blind)):
         message = f"{reading.title}: a field outside data and stringData depends on the Secrets that the group reads"
         raise _in_plain(message, "use their values in data and stringData only")

@@ -222,7 +222,7 @@ def test_what_our_owner_controls_already_counts_as_created() -> None:
 def test_a_second_controller_is_named() -> None:
     """Nothing is sent: the server would refuse it."""
     found = stored(applied(ME), ownerReferences=[{**LEGACY, "kind": "Deployment", "name": "web"}])
-    with pytest.raises(Blocked, match=r"ownerReferences: Deployment web is already its controller: use another") as caught:
+    with pytest.raises(Blocked, match=r"ownerReferences: Deployment web is already its controller: give the target") as caught:
         sent(desired({"data": {}}, WriteOptions(retain=True, owner=OWNED)), found)
     assert caught.value.reason is Reason.CONTROLLER_TAKEN
 

@@ -1,33 +1,18 @@
 """The advice in the messages of a permit works, although a permit keeps the snapshot of its template."""
 
-from collections.abc import Callable
-from pathlib import Path
-
 import pytest
-from click.testing import CliRunner
 
 from apis.intent import Identity
-from manager.cli.commands import main
-from tests.realserver.access import Access
+from tests.scenario.permits.tampering import as_the_manager, look
+from tests.scenario.remedies.commands import Run, run
 from tests.support import stage as stages
 from tests.support.api import Manifest, eventually, ref
 from tests.support.permits import Permits, config_map
 from tests.support.policies import refused
 
+__all__ = ["run"]
+
 pytestmark = pytest.mark.soak
-
-Run = Callable[..., None]
-
-
-@pytest.fixture
-def run(server: Access, tmp_path: Path) -> Run:
-    """Runs `copyhold` as the administrator."""
-
-    def command(*words: str) -> None:
-        result = CliRunner().invoke(main, [*words, "--kubeconfig", str(server.kubeconfig(tmp_path / "kubeconfig"))])
-        assert result.exit_code == 0, result.output
-
-    return command
 
 
 def says(permits: Permits, permit: Manifest, *texts: str) -> str:
@@ -111,3 +96,116 @@ def test_a_permit_continues_when_a_missing_object_is_created(permits: Permits, m
     stage.grant(Identity(permits.home, "late"), [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["*"]}])
     stage.create(ref("v1", missing, "late", permits.home))
     activate(permits, permit)
+
+
+READS = {"resources": [{"index": "s", "apiVersion": "v1", "kind": "Secret", "name": "source"}]}
+VALUE = "{{ context.s[0].data.key }}"
+COPY = ref("v1", "Secret", "copy") | {"data": {"key": VALUE}}
+PLAIN = stages.config_map("plain")
+
+
+@pytest.mark.parametrize(
+    ("before", "advice", "after"),
+    [
+        (
+            {"resources": [stages.group(COPY, PLAIN, context=READS)]},
+            "render only Secrets in it, and everything else in another group",
+            {"resources": [stages.group(COPY, context=READS), stages.group(PLAIN)]},
+        ),
+        (
+            {"context": READS, "resources": [stages.group(COPY), stages.group(PLAIN)]},
+            "a Secret in spec.context counts for all groups, so move that query to the context of its group",
+            {"context": None, "resources": [stages.group(COPY, context=READS), stages.group(PLAIN)]},
+        ),
+        (
+            {"resources": [stages.group(COPY | {"metadata": {"name": "copy", "annotations": {"a": VALUE}}}, context=READS)]},
+            "use their values in data and stringData only",
+            {"resources": [stages.group(COPY, context=READS)]},
+        ),
+    ],
+    ids=["context of the group", "context of the template", "annotation"],
+)
+def test_a_permit_continues_when_its_template_hides_the_secret(
+    permits: Permits, before: Manifest, advice: str, after: Manifest
+) -> None:
+    """It has no snapshot yet, so it uses the corrected template."""
+    stage = permits.stage
+    source = stage.create(ref("v1", "Secret", "source", permits.home) | {"stringData": {"key": "hidden"}})
+    stage.manager(permits=True)
+    template = permits.template("copy", **before)
+    permit = permits.asked(template, "Created")
+    says(permits, permit, advice)
+    stage.edit(template, **after)
+    activate(permits, permit)
+    assert stage.read(ref("v1", "Secret", "copy", permits.home))["data"] == source["data"]
+
+
+@pytest.mark.parametrize("advice", ["render fewer or smaller targets", "divide the template into several"])
+def test_a_permit_continues_when_its_snapshot_fits(permits: Permits, advice: str) -> None:
+    """Each half fits alone."""
+    stage = permits.stage
+    first, second = (stages.group(stages.config_map(name, {"a": "{{ 'x' * 300000 }}"})) for name in ("first", "second"))
+    stage.manager(permits=True)
+    template = permits.template("large", first, second)
+    permit = permits.asked(template, "Created")
+    says(permits, permit, advice)
+    stage.edit(template, resources=[first])
+    activate(permits, permit)
+    if advice.startswith("divide"):
+        activate(permits, permits.asked(permits.template("rest", second)))
+
+
+@pytest.mark.parametrize("advice", ["create it", "expire the permit"])
+def test_a_permit_whose_template_was_deleted_before_its_review(permits: Permits, run: Run, advice: str) -> None:
+    """The controller was down between the request and the deletion."""
+    stage = permits.stage
+    manager = stage.manager(permits=True)
+    template = permits.template()
+    manager.stop()
+    permit = permits.ask(template).expect(201).body
+    stage.delete(template)
+    manager.start()
+    says(permits, permit, "there is no ResourcePermitTemplate", advice)
+    if advice == "create it":
+        permits.template()
+        activate(permits, permit)
+    else:
+        run("permit", "expire", permit["metadata"]["name"], "-n", permits.home)
+        permits.over(permit)
+
+
+def test_an_approved_permit_whose_template_was_deleted(permits: Permits) -> None:
+    """The failed permit does not block the target of the new one."""
+    permits.stage.manager(permits=True)
+    template = permits.template()
+    permit = permits.asked(template)
+    permits.stage.delete(template)
+    says(permits, permits.approve(permit), "request a permit from another template")
+    activate(permits, permits.asked(permits.template("other")))
+
+
+def test_a_permit_that_fails_verification_is_replaced(permits: Permits, run: Run) -> None:
+    """The new permit creates the same target again."""
+    stage, target = permits.stage, ref("v1", "ConfigMap", "temporary", permits.home)
+    manager = stage.manager(permits=True)
+    template = permits.template(defaultDuration="1h")
+    permit = activate(permits, permits.asked(template))
+    as_the_manager(permits, permit, active={"until": "2099-01-01T00:00:00Z"})
+    look(manager)
+    says(permits, permit, "expire the permit, and request a new one")
+    run("permit", "expire", permit["metadata"]["name"], "-n", permits.home)
+    permits.over(permit)
+    new = activate(permits, permits.asked(template))
+    assert stage.read(target)["data"] == {"for": new["metadata"]["name"]}
+
+
+def test_the_commands_lead_from_a_wrong_template_name_to_a_permit(permits: Permits, run: Run) -> None:
+    """Each output names the next command."""
+
+    def advised(output: str, before: str, after: str) -> list[str]:
+        return output.partition(f"{before}copyhold ")[2].partition(after)[0].split()
+
+    permits.stage.manager(permits=True)
+    name = permits.template()["metadata"]["name"]
+    assert name in run(*advised(run("permit", "request", "wrong", "-n", permits.home, code=3), "`", "`"))
+    assert name in run(*advised(run("permit", "request", name, "-n", permits.home), "run: ", "\n"))

@@ -17,6 +17,11 @@ FOLLOWED = {
     "test_rollout_halts.py::test_each_kind_of_fix_ends_a_halt": "RolloutHalted",
     "test_rollout_waves.py::test_stages_a_pause_and_a_promotion_with_annotations": "RolloutPromotionIgnored",
     "test_upgrade.py::test_a_blocked_parent_keeps_a_namespace_that_left_before_the_upgrade": "KeptSinceUpgrade",
+    "test_upgrade.py::test_a_system_namespace_stays_closed_until_an_edit": "ClosedSinceUpgrade",
+    "remedies/test_blocked.py::test_a_parent_without_its_target_record_is_replaced": "Unresolved",
+    "remedies/test_blocked.py::test_a_service_account_in_a_reserved_namespace": "AccountRefused",
+    "remedies/test_blocked.py::test_a_target_that_may_belong_to_an_orphan_group": "OrphanUnmatched",
+    "remedies/test_blocked.py::test_a_target_without_server_side_apply_is_removed": "ApplyUnsupported",
     "remedies/test_refusals.py::test_the_command_in_an_event_unlocks_the_targets": "TargetsLeftBehind",
     "permits/test_acceptance_c.py::test_10_4_18_a_template_that_is_mended_lets_the_permit_go_on": "TemplateRenderingFailed",
     "permits/test_attacks_meanwhile.py::test_a_finalizer_does_not_prolong_the_access": "RevocationIncomplete",
@@ -24,13 +29,21 @@ FOLLOWED = {
     "permits/test_remedies.py::test_a_permit_continues_when_a_missing_object_is_created": (
         "ImpersonationFailed TemplateContextFailed"
     ),
+    "permits/test_remedies.py::test_a_permit_continues_when_its_snapshot_fits": "SnapshotTooLarge",
+    "permits/test_remedies.py::test_a_permit_continues_when_its_template_hides_the_secret": "SecretInPlainTarget",
+    "permits/test_remedies.py::test_a_permit_that_fails_verification_is_replaced": "TrailBroken",
+    "permits/test_remedies.py::test_a_permit_whose_template_was_deleted_before_its_review": "TemplateResolutionFailed",
     "stakater/test_processes.py::test_a_family_does_not_start_beside_its_original": "OriginalAlive",
+    "stakater/test_remedies.py::test_an_object_with_another_controller": "ControllerTaken",
+    "stakater/test_remedies.py::test_the_controller_is_granted_the_impersonation_of_a_reader": "ImpersonationNotPermitted",
     "stakater/test_remedies.py::test_the_advice_to_an_instance_works": (
-        "InvalidParameter OverrideNotAllowed ParameterResolutionFailed InvalidDeletionPolicy"
+        "InvalidParameter OverrideNotAllowed ParameterResolutionFailed InvalidDeletionPolicy NamespaceSelectorMatchedZero"
     ),
     "stakater/v1/test_mapped.py::test_an_original_that_comes_later_is_copied_then": "ErrorMappingResources",
     "stakater/v1/test_rendered.py::test_what_the_namespace_does_not_say_is_waited_for": "ErrorReplaceParameters",
     "stakater/v1/test_statuses.py::test_a_template_that_comes_later_is_waited_for": "TemplateNotFound",
+    "stakater/v2/guides/test_deploying_private_helm_charts.py::"
+    "test_the_advice_for_a_chart_that_cannot_be_pulled_works": "RepositoryUnreachable",
     "stakater/v2/guides/test_orphan_resource_handling.py::"
     "test_case_b29_a_refused_deletion_fails_the_instance_until_it_is_allowed": ("DisposalFailed"),
     "stakater/v2/test_lifecycle.py::test_what_another_living_instance_holds_is_not_taken_from_it": "TakenOver",
@@ -56,16 +69,10 @@ QUOTING = """
 """
 """These repeat the message of another reason, of the API server, or of a template engine."""
 
-NOT_FOLLOWED = """
-    AccountRefused ApplyUnsupported ClosedSinceUpgrade ControllerTaken ImpersonationNotPermitted NamespaceSelectorMatchedZero
-    OrphanUnmatched RepositoryUnreachable SecretInPlainTarget SnapshotTooLarge TemplateResolutionFailed TrailBroken Unresolved
-"""
-"""No scenario follows their advice yet. Do not add to this list."""
-
 
 def test_each_reason_is_in_one_list() -> None:
     """For a new reason, add a row that follows its advice."""
-    listed = " ".join((*FOLLOWED.values(), NO_ADVICE, QUOTING, NOT_FOLLOWED)).split()
+    listed = " ".join((*FOLLOWED.values(), NO_ADVICE, QUOTING)).split()
     assert sorted([*listed, *{row.reason for row in ROWS.values()}]) == sorted(Reason)
 
 

@@ -7,6 +7,7 @@ import pytest
 from tests.scenario.stakater.v2.guides.manifests import create, instance_of
 from tests.support.chart_hosts import Serve, Start
 from tests.support.charts import Login, Registry, Repository, chart
+from tests.support.missing_account import let_pass
 from tests.support.templates import TemplateStage
 from tests.support.v2 import conditions, config, message
 
@@ -101,3 +102,24 @@ def test_a_wrong_malformed_or_missing_secret_is_an_error_of_the_template(
         assert text in said
         assert "wrong-horse" not in said
         assert "secret page" not in said
+
+
+@pytest.mark.soak
+def test_the_advice_for_a_chart_that_cannot_be_pulled_works(stage: TemplateStage, helm: Start, serve: Serve) -> None:
+    """First helm is missing, then the Secret, and then its keys. The controller checks again after 60 seconds."""
+
+    def says(advice: str) -> None:
+        stage.becomes(template, lambda live: advice in str(live.get("status")), PATIENCE)
+
+    manager, url = stage.manager(), private_url(serve, "https")
+    (template,) = create(stage, TEMPLATE, name="ledger", url=url)
+    says("pass its path with --helm")
+    manager.stop()
+    manager = stage.manager(charts=helm)
+    says("create it in the namespace of the Template")
+    (secret,) = create(stage, SECRET, name="ledger", data="{other: key}")
+    let_pass(stage, manager, template, 60)
+    says("add the keys username and password")
+    stage.api.merge_patch(secret, {"stringData": json.loads(credentials(url, LOGIN, None))}).expect(200)
+    let_pass(stage, manager, template, 60)
+    stage.phase(template, "Valid", PATIENCE)

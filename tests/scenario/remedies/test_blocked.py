@@ -1,0 +1,130 @@
+"""Advice in a parent's status that needs more than an edit to provoke or to follow, such as a restart or a restore."""
+
+from dataclasses import replace
+
+import pytest
+
+from apis.intent import Identity
+from apis.meta import MANAGED
+from manager.kube.errors import RequestInfo, problem
+from policy.account import Accounts
+from tests.scenario.remedies.commands import Run, run
+from tests.scenario.remedies.records import delete_as_advised, lose_a_target_record
+from tests.scenario.remedies.rows import X, Y, in_a
+from tests.scenario.remedies.scene import GLOBAL, LOCAL, Scene
+from tests.support.api import Manifest, eventually, ref
+from tests.support.edits import MISSING, OLD, ORPHAN, OTHER, Edits
+from tests.support.faults import Faulty, fail
+from tests.support.stage import Stage, config_map, group
+
+__all__ = ["run"]
+
+pytestmark = pytest.mark.soak
+
+
+def restart(scene: Scene, accounts: Accounts) -> None:
+    """Start the controller with other flags."""
+    [manager] = scene.stage.managers
+    manager.stop()
+    manager.options = replace(manager.options, accounts=accounts)
+    manager.start()
+
+
+@pytest.mark.parametrize(
+    ("kind", "advice"),
+    [
+        (GLOBAL, "name another one in spec.serviceAccount"),
+        (GLOBAL, "allow it with --allow-service-account"),
+        (LOCAL, "create the parent in another namespace"),
+        (LOCAL, "allow it with --allow-service-account"),
+    ],
+)
+def test_a_service_account_in_a_reserved_namespace(stage: Stage, kind: str, advice: str) -> None:
+    """A TenantResource can name only the ServiceAccounts of its own namespace, and all of them are refused."""
+    scene = Scene(stage, kind)
+    account, accounts = stage.service_account("deployer", scene.a, cluster_admin=True), Accounts(manager_namespace=scene.a)
+    restart(scene, accounts)
+    scene.create(group(X), serviceAccount={"name": account.name} | ({"namespace": scene.a} if kind == GLOBAL else {}))
+    status = scene.says("AccountRefused", advice)
+    assert ("name another one" in status) == (kind == GLOBAL)
+    if advice.startswith("allow"):
+        flag = status.partition("--allow-service-account ")[2].partition('"')[0]
+        restart(scene, replace(accounts, allowed=frozenset({Identity(*flag.split("/"))})))
+    elif kind == GLOBAL:
+        scene.edit(serviceAccount={"name": stage.account.name, "namespace": stage.account.namespace})
+    else:
+        stage.service_account("default", scene.b, cluster_admin=True)
+        scene.parent = stage.tenant_resource("app", scene.b, group(X))
+    stage.ready(scene.parent)
+    stage.there(config_map("x", namespace=scene.b))
+
+
+def without_inventory(scene: Scene, monkeypatch: pytest.MonkeyPatch) -> Manifest:
+    """A Ready parent loses a TargetRecord. Returns its backup."""
+    monkeypatch.setattr("policy.inventory.INLINE", 1)
+    scene.ready(group(X, Y))
+    scene.keep(in_a(scene, X))
+    return lose_a_target_record(scene.stage, scene.parent)
+
+
+@pytest.mark.parametrize("kind", [GLOBAL, LOCAL])
+def test_a_lost_target_record_is_restored(stage: Stage, monkeypatch: pytest.MonkeyPatch, kind: str) -> None:
+    """The parent continues without an edit."""
+    scene = Scene(stage, kind)
+    backup = without_inventory(scene, monkeypatch)
+    scene.says("Unresolved", "restore it from a backup")
+    stage.create(backup)
+    scene.check_ready()
+
+
+@pytest.mark.parametrize("kind", [GLOBAL, LOCAL])
+def test_a_parent_without_its_target_record_is_replaced(
+    stage: Stage, monkeypatch: pytest.MonkeyPatch, run: Run, kind: str
+) -> None:
+    """The targets survive, and a new parent takes them over."""
+    scene = Scene(stage, kind)
+    without_inventory(scene, monkeypatch)
+    delete_as_advised(stage, scene.parent)
+    for namespace in (scene.a, scene.b):  # other tests share the server
+        run("release", "--all", "--yes", "--namespace", namespace)
+    assert MANAGED not in stage.read(in_a(scene, X))["metadata"].get("labels", {})
+    scene.parent = {}
+    scene.create(group(X, Y, policy={"creation": "TakeOver"}))
+    scene.check_ready()
+
+
+@pytest.mark.parametrize(
+    ("advice", "stays"), [("correct that", True), ("Orphan to keep it", True), ("Remove to delete it", False)]
+)
+def test_a_target_that_may_belong_to_an_orphan_group(stage: Stage, advice: str, stays: bool) -> None:
+    """Each alternative ends the deletion of the parent, and says what becomes of the target."""
+    it, opaque = Edits(stage), {"template": "apiVersion: v1\nkind: Config{{ 'Map' }}\nmetadata: {name: old}"}
+    parent = it.parent("a", opaque, group(OTHER))
+    uid, failing = it.uid(OLD), opaque | {"context": MISSING}
+    stage.edit(parent, resources=[failing | {"policy": ORPHAN}, group(OTHER)])
+    stage.api.delete(parent).expect(200, 202)
+    it.reports(parent, OLD, "OrphanUnmatched")
+    assert advice in str(stage.read(parent)["status"])
+    if advice == "correct that":
+        stage.create(ref("v1", "Secret", "missing", it.space))
+    else:
+        policy = {"policy": {"deletion": advice.split()[0]}}
+        stage.edit(parent, resources=[failing | policy, group(OTHER) | policy])
+    stage.gone(parent, timeout=40)
+    eventually(lambda: it.uid(OLD) == (uid if stays else None), timeout=10)
+
+
+def test_a_target_without_server_side_apply_is_removed(stage: Stage) -> None:
+    """The answer is that of an aggregated API server. The other target stays."""
+    request = RequestInfo("PATCH", "ConfigMap y", "configmaps", apply=True)
+    unsupported = fail(problem(request, 415, b'{"kind": "Status", "status": "Failure", "message": "unsupported"}'))
+    scene = Scene(stage)
+    [manager] = stage.managers
+    manager.wrap = lambda cluster: Faulty(cluster, lambda call: unsupported if call.writes and call.name == "y" else None)
+    manager.restart()
+    scene.create(group(X, Y))
+    scene.says("ApplyUnsupported", "remove the target, and create the object with kubectl")
+    scene.keep(in_a(scene, X))
+    scene.regroup(targets=[X])
+    scene.keep(stage.create(in_a(scene, Y)), locked=False)
+    scene.check_ready()
