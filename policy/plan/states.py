@@ -34,8 +34,8 @@ _DELETED = State.WAITING, "Wait for the deletion. If it lasts, check the finaliz
 _FORGOTTEN = State.WAITING, "None. The target no longer exists, and Copyhold removes it from the inventory."
 _REASONS: Mapping[Reason, tuple[State, str]] = {
     **dict.fromkeys(AUTHOR, (State.FAILED, "Correct the parent or its Template. Copyhold does not retry until then.")),
-    Reason.FOREIGN: (State.FAILED, "Follow the message. The object may be a source, or contain data."),
-    Reason.FIELD_TAKEN: (State.FAILED, "Follow the message. It names the field manager that owns the field."),
+    Reason.FOREIGN: (State.FAILED, "Rename the target, or set policy.creation: Merge if the message offers that."),
+    Reason.FIELD_TAKEN: (State.FAILED, "Stop applying the field, or set policy.force: true if the message offers that."),
     Reason.FORBIDDEN: (State.FAILED, "Create the ServiceAccount and its roles with `copyhold rbac KIND/NAME`."),
     Reason.ACCOUNT_MISSING: (State.FAILED, "Create the ServiceAccount, or set spec.serviceAccount."),
     Reason.REFUSED: (State.FAILED, "Change the target, or the admission rule or quota that refuses it."),

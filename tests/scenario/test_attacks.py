@@ -337,7 +337,7 @@ def test_a_parent_gives_no_rights_that_its_account_lacks(stage: Stage, kind: str
     item = stage.items(parent)[f"{kind} {stage.home if kind == 'Role' else ''}/{role['metadata']['name']}"]["status"]
     assert item["reason"] == "Forbidden"
     assert "attempting to grant RBAC permissions not currently held" in item["message"]
-    assert account.user in item["message"]
+    assert f"ServiceAccount {account.namespace}/{account.name}" in item["message"]
     assert "secrets" in item["message"]
     assert "not currently held" in ready["message"]
     assert stage.condition(parent, "Stalled")["status"] == "False"
