@@ -12,6 +12,7 @@ class Observer:
 
     def __init__(self, cluster):
         self.before = self.after = World()
+        self.burst = ()
         self.violations = []
         self.cluster = cluster
         self.created = set()  # UIDs
@@ -82,7 +83,8 @@ class Requests:
         after = self._observer.after
         if parent not in after.parents or key[0] not in after.scope(parent) or key[1] == IMMUTABLE:
             return None
-        if any(is_immediate(world, parent, key) for world in (self._observer.before, after)):
+        briefly = any(step[1:3] == (parent, key[1]) and "immediate" in step[-1] for step in self._observer.burst)
+        if briefly or any(is_immediate(world, parent, key) for world in (self._observer.before, after)):
             return None
         namespace, status = self._cluster.spaces[key[0]], (await self._read(self._cluster.parent(parent))).get("status", {})
         waves = "rollout" in after.parents[parent] and "deleted" not in after.parents[parent]

@@ -27,7 +27,7 @@ def run(api, access, history, kills=0):
         controller, objects = Settling(stage, observer.wrap, kills), {}
         controller.start()
         for at, (burst, world) in enumerate(zip(history, worlds, strict=True)):
-            observer.before, observer.after = observer.after, world
+            observer.before, observer.after, observer.burst = observer.after, world, burst
             try:
                 _perform(cluster, controller, burst, observer.before, world.denied)
                 controller.settle()

@@ -63,7 +63,8 @@ def _ends_halt(world, kind, parent, name=None, *_):
     halt = world.halts[parent]
     if kind == "policy" and name == halt.name:
         need("cordoned" not in world.parents[parent])  # the health at the end of the cordon would decide
-        return "immediate" in world.targets[parent, name].policy or is_failing(world, parent)
+        others = [space for space, target in waiting(world, parent) if target == name and space != halt.space]
+        return "immediate" in world.targets[parent, name].policy or is_failing(world, parent) or not others
     return kind in ("delete", "rollout") or (kind == "set" and name == halt.name) or (parent, halt.name) not in world.targets
 
 

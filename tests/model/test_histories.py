@@ -28,6 +28,7 @@ REGRESSIONS = [
     "add a x 1 default + add a secret 1 default; halt a x 2; source none; policy a secret immediate",
     "add a x 1 default; halt a x 2; up a; policy a x force; down a; policy a x default",
     "add a x 1 default; leave n2; halt a x 2; cordon a; join n2; add a y 1 default; uncordon a",
+    "add b api 1 default; halt b api 2; leave n2; up b; policy b api orphan",
 ]
 """When a fault is fixed, add its histories here."""
 
