@@ -92,7 +92,7 @@ def test_a_permit_continues_when_a_missing_object_is_created(permits: Permits, m
     query = {"index": "s", "apiVersion": "v1", "kind": "ConfigMap", "name": "late", "optional": False}
     spec = {"context": {"resources": [query]}} if missing == "ConfigMap" else {"impersonation": {"name": "late"}}
     permit = permits.asked(permits.template("waiting", **spec), "Created")
-    says(permits, permit, "late does not exist: create it")
+    says(permits, permit, "late does not exist: ", "create it")
     stage.grant(Identity(permits.home, "late"), [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["*"]}])
     stage.create(ref("v1", missing, "late", permits.home))
     activate(permits, permit)
