@@ -61,16 +61,29 @@ class Approvals(Ruled):
             ("required",),
             "FieldValueForbidden",
         ),
+        Rule(
+            "!has(self.auto) || !self.auto || !has(self.autoIf)",
+            "auto approves every request, so autoIf would have no effect: remove one of them",
+            lambda self: not (self.auto and self.auto_if),
+            ("autoIf",),
+            "FieldValueForbidden",
+        ),
     )
 
     auto: Annotated[bool, Strict()] = False
     """Approves permits without a reviewer. If `conditions` is set and none of them is true, the permit cannot be created."""
+    auto_if: Expression | None = None
+    """A CEL expression over `request`, `requester`, `grants` and `now`. If it is true, the permit is approved without a reviewer.
+    Otherwise it is reviewed."""
     required: Annotated[int, Strict(), Field(ge=1, le=20)] = 1
     """How many different reviewers must approve."""
     self_approval: SelfApproval = SelfApproval.DENY
     """With `Deny`, neither the requester nor a user to whom the permit grants access by name can approve it."""
     deadline: Length | None = None
     """How long after its creation a permit may wait for approval before it expires."""
+    max_start_delay: Length | None = None
+    """How long after its creation a permit may start. If omitted, the limit is 24 hours for an automatic approval, and there is
+    none for a reviewer. It does not limit the start time of a follow-up."""
     valid_for: Length = "24h"
     """How long an approval stays valid, counted from the approval or the start time, whichever is later."""
     require_digest: Annotated[bool, Strict()] = False
@@ -82,7 +95,7 @@ class Approvals(Ruled):
     approvers: Annotated[tuple[Approver, ...], Field(min_length=1, max_length=64)] | None = None
     """The subjects that may approve. Defaults to every user who has the RBAC permission to review the permit."""
     conditions: Annotated[tuple[Expression, ...], Field(min_length=1, max_length=16)] | None = None
-    """CEL expressions that can use `request`, `requester`, `reviewer` and `grants`. An approval needs at least one to be true."""
+    """CEL expressions over `request`, `requester`, `reviewer`, `grants` and `now`. An approval needs at least one to be true."""
 
 
 def _no_group(spec: "PermitTemplateSpec", field: str) -> bool:
@@ -156,6 +169,8 @@ class PermitTemplateSpec(Ruled):
         Rule("", "defaultDuration is longer than maxDuration: shorten it", _capped, ("defaultDuration",)),
     )
 
+    description: Annotated[str, Field(max_length=1024)] | None = None
+    """What the template is for. Requesters see it in `copyhold permit templates` and in the web console."""
     param_schema: Annotated[dict[str, Any], Field(json_schema_extra={"x-kubernetes-preserve-unknown-fields": True})] | None = None
     """A structural JSON Schema for a permit's `params`. It may use `x-kubernetes-validations`. If omitted, the template has no
     parameters."""
@@ -166,7 +181,8 @@ class PermitTemplateSpec(Ruled):
     max_duration: Length | None = None
     """The maximum duration of a permit."""
     keep_for: Length | None = None
-    """How long a permit is kept for auditing after it ends or is denied. If omitted, it is deleted at once."""
+    """How long a permit is kept for auditing after it ends or is denied. If omitted, a denied permit is kept for a day, and
+    an ended permit is deleted at once."""
     approvals: Approvals = Approvals()
     """Who may approve a permit, and under which conditions."""
     resources: Annotated[tuple[ResourceGroup, ...], Field(min_length=1, max_length=100)]

@@ -59,6 +59,10 @@ spec:
             required:
             - resources
             properties:
+              description:
+                description: What the template is for. Requesters see it in `copyhold permit templates` and in the web console.
+                type: string
+                maxLength: 1024
               paramSchema:
                 description: A structural JSON Schema for a permit's `params`. It may use `x-kubernetes-validations`. If omitted,
                   the template has no parameters.
@@ -192,8 +196,8 @@ spec:
                 pattern: ^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h|d|w))+)$
                 maxLength: 32
               keepFor:
-                description: How long a permit is kept for auditing after it ends or is denied. If omitted, it is deleted
-                  at once.
+                description: How long a permit is kept for auditing after it ends or is denied. If omitted, a denied permit
+                  is kept for a day, and an ended permit is deleted at once.
                 type: string
                 pattern: ^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h|d|w))+)$
                 maxLength: 32
@@ -207,6 +211,13 @@ spec:
                       permit cannot be created.
                     type: boolean
                     default: false
+                  autoIf:
+                    description: A CEL expression over `request`, `requester`, `grants` and `now`. If it is true, the permit
+                      is approved without a reviewer. Otherwise it is reviewed.
+                    type: string
+                    pattern: \S
+                    maxLength: 4096
+                    minLength: 1
                   required:
                     description: How many different reviewers must approve.
                     type: integer
@@ -224,6 +235,12 @@ spec:
                     default: Deny
                   deadline:
                     description: How long after its creation a permit may wait for approval before it expires.
+                    type: string
+                    pattern: ^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h|d|w))+)$
+                    maxLength: 32
+                  maxStartDelay:
+                    description: How long after its creation a permit may start. If omitted, the limit is 24 hours for an
+                      automatic approval, and there is none for a reviewer. It does not limit the start time of a follow-up.
                     type: string
                     pattern: ^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h|d|w))+)$
                     maxLength: 32
@@ -274,7 +291,7 @@ spec:
                     maxItems: 64
                     minItems: 1
                   conditions:
-                    description: CEL expressions that can use `request`, `requester`, `reviewer` and `grants`. An approval
+                    description: CEL expressions over `request`, `requester`, `reviewer`, `grants` and `now`. An approval
                       needs at least one to be true.
                     type: array
                     items:
@@ -290,6 +307,10 @@ spec:
                     1'
                   reason: FieldValueForbidden
                   rule: '!has(self.auto) || !self.auto || !has(self.required) || self.required <= 1'
+                - fieldPath: .autoIf
+                  message: 'auto approves every request, so autoIf would have no effect: remove one of them'
+                  reason: FieldValueForbidden
+                  rule: '!has(self.auto) || !self.auto || !has(self.autoIf)'
               resources:
                 description: Groups of targets (the objects to apply). They are rendered once, before the approval, and only
                   that result is applied.

@@ -48,7 +48,7 @@ async def available(connection: Session, note: Callable[[str], None]) -> list[Ma
 
 async def _readable(connection: Session, note: Callable[[str], None]) -> list[Manifest]:
     """The templates of the namespace that the user may list, in the form of `offered`. Raises Forbidden if that is no kind."""
-    from manager.permits.validation.permit import offers  # it loads the schema validator, which `request` does not need
+    from manager.permits.validation.offers import offers  # it loads the schema validator, which `request` does not need
 
     found: list[Manifest] = []
     refusals = []

@@ -7,7 +7,6 @@
 5. An approval is possible. Whatever depends on the grants is checked later, after rendering.
 """
 
-from collections.abc import Iterable
 from datetime import datetime
 from typing import Any
 
@@ -22,8 +21,6 @@ from policy.kube.timestamps import parse_time
 from policy.permits.approvable import check_approvable, check_reason
 from policy.permits.approvals import demand, needs_grants
 from policy.permits.errors import Refused
-
-_PUBLIC = ("paramSchema", "defaultDuration", "maxDuration", "keepFor", "approvals")
 
 
 def spec_of(permit: Manifest) -> ResourcePermitSpec:
@@ -48,19 +45,6 @@ def check_creation(permit: Manifest, template: Manifest, now: datetime) -> None:
         check_approvable(approvals, permit | {"status": {}}, name)
     elif not any(map(needs_grants, approvals.get("conditions") or ())):
         demand(approvals, permit, None, (), name)
-
-
-def offers(templates: Iterable[Manifest], namespace: str) -> list[Manifest]:
-    """What a requester may see of the templates that permits in a namespace can use: not their targets or other namespaces."""
-    found = []
-    for template in templates:
-        try:
-            check_offered(template, namespace)
-        except Refused:
-            continue  # it cannot be requested here
-        spec = {field: template["spec"][field] for field in _PUBLIC if field in template["spec"]}
-        found.append({"kind": template["kind"], "metadata": {"name": template["metadata"]["name"]}, "spec": spec})
-    return found
 
 
 def check_offered(template: Manifest, namespace: str) -> None:

@@ -23,7 +23,8 @@ from apis.copyhold.resourcepermit import KIND, LIST_TEMPLATES, TRANSITION, Templ
 from apis.meta import GROUP, PARENT_EXTRA, Manifest
 from apis.problems import Invalid, Unavailable
 from manager.admission.specs import needs_check, unchecked
-from manager.permits.validation.permit import check_creation, offers, spec_of
+from manager.permits.validation.offers import offers
+from manager.permits.validation.permit import check_creation, spec_of
 from manager.permits.validation.template import KINDS, Check, TemplateOf, judge, warnings
 from manager.permits.webhook.lookups import Lookups
 from policy.kube.timestamps import format_time
