@@ -21,7 +21,7 @@ from policy.permits.roles import BINDINGS, ROLES, Binding, Role, RoleKey, laid_o
 MOST_ROLES: Final = 100
 """Roles that are read for one permit; the rights of further ones count as unresolved."""
 
-_RESOURCES: Final = {
+RBAC_RESOURCES: Final = {
     kind: Resource(RBAC, "v1", kind, f"{kind.lower()}s", not kind.startswith("Cluster")) for kind in (*ROLES, *BINDINGS)
 }
 
@@ -68,7 +68,7 @@ async def _part(reader: ClusterReader, target: Manifest, actor: Actor | None) ->
         return RbacObjects(rows=(told,))
     try:
         if ref.group == RBAC:
-            live = await reader.get(_RESOURCES[ref.kind], ref.namespace, ref.name)
+            live = await reader.get(RBAC_RESOURCES[ref.kind], ref.namespace, ref.name)
         elif needs_live(target):
             live = await reader.get(await reader.resource(ref.api_version, ref.kind), ref.namespace, ref.name, actor=actor)
         else:
@@ -134,7 +134,7 @@ async def _one(reader: ClusterReader, key: RoleKey) -> Manifest | str:
     if key.kind not in ROLES:
         return f"{key}: a binding refers to a Role or a ClusterRole"
     try:
-        found = await reader.get(_RESOURCES[key.kind], key.namespace, key.name)
+        found = await reader.get(RBAC_RESOURCES[key.kind], key.namespace, key.name)
     except _UNREADABLE as problem:
         return f"{key} could not be read: {problem}"
     return found or f"{key} does not exist, so its permissions are unknown: create it first, or add it to the template"
@@ -142,7 +142,7 @@ async def _one(reader: ClusterReader, key: RoleKey) -> Manifest | str:
 
 async def _all(reader: ClusterReader, kind: str, namespace: str) -> list[Manifest] | Problem:
     try:
-        return (await reader.list(_RESOURCES[kind], namespace)).items
+        return (await reader.list(RBAC_RESOURCES[kind], namespace)).items
     except _UNREADABLE as problem:
         return problem
 

@@ -1,0 +1,69 @@
+"""A requester needs a permission to create permits that no permit grants."""
+
+import pytest
+
+from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, MANAGED, PARENT_PREFIX, Manifest
+from policy.permits.requester import bindings_of, may_request
+from policy.ssa.origin import PERMIT_MANAGER
+from tests.policy.permits.build import ALICE, BOT, UID
+
+CREATE = {"apiGroups": ["copyhold.dev"], "resources": ["resourcepermits"], "verbs": ["create"]}
+AGGREGATION = {"clusterRoleSelectors": [{"matchLabels": {"to": "edit"}}]}
+
+
+def rbac(kind: str, name: str, labels: Manifest | None = None, **fields: object) -> Manifest:
+    """An RBAC object."""
+    metadata = {"name": name, "labels": labels or {}} | ({} if kind.startswith("Cluster") else {"namespace": "ci"})
+    return {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": kind, "metadata": metadata, **fields}
+
+
+def binding(role: Manifest, kind: str = "User", name: str = "alice") -> Manifest:
+    """A RoleBinding of the role."""
+    reference = {"kind": role["kind"], "name": role["metadata"]["name"]}
+    return rbac("RoleBinding", "b", roleRef=reference, subjects=[{"kind": kind, "name": name}])
+
+
+def granted(manifest: Manifest) -> Manifest:
+    """The object as a target of a permit."""
+    metadata = manifest["metadata"]
+    marks = {
+        "labels": metadata["labels"] | {MANAGED: "true", f"{PARENT_PREFIX}{UID}": "created"},
+        "annotations": {f"{ACCOUNT_PREFIX}{UID}": "runner", f"{ACTIVE_UNTIL_PREFIX}{UID}": "2026-08-31T11:00:00Z"},
+        "managedFields": [{"manager": f"{PERMIT_MANAGER}{UID}", "operation": "Apply"}],
+    }
+    return manifest | {"metadata": metadata | marks}
+
+
+ROLE = rbac("Role", "requester", rules=[CREATE])
+PART = rbac("ClusterRole", "part", {"to": "edit"}, rules=[CREATE])
+EDIT = rbac("ClusterRole", "edit", rules=[CREATE], aggregationRule=AGGREGATION)
+
+
+@pytest.mark.parametrize(
+    ("bindings", "roles", "allowed"),
+    [
+        ([binding(ROLE)], [ROLE], True),
+        ([binding(ROLE, "Group", "dev")], [ROLE], True),
+        ([binding(ROLE, "Group", "alice")], [ROLE], False),
+        ([binding(ROLE)], [], False),
+        ([granted(binding(ROLE))], [ROLE], False),
+        ([granted(binding(ROLE, "Group", "dev"))], [ROLE], False),
+        ([granted(binding(ROLE)), binding(ROLE)], [ROLE], True),
+        ([binding(ROLE)], [granted(ROLE)], False),
+        ([binding(EDIT)], [EDIT, PART], True),
+        ([binding(EDIT)], [EDIT, granted(PART)], False),
+        ([binding(ROLE)], [ROLE | {"rules": [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]}]}], True),
+        ([binding(ROLE)], [ROLE | {"rules": [CREATE | {"verbs": ["get"]}]}], False),
+        ([binding(ROLE)], [ROLE | {"rules": [CREATE | {"resourceNames": ["incident"]}]}], True),
+        ([binding(ROLE)], [ROLE | {"rules": [CREATE | {"resourceNames": ["another"]}]}], False),
+    ],
+)
+def test_only_lasting_bindings_and_roles_count(bindings: list[Manifest], roles: list[Manifest], allowed: bool) -> None:
+    """A permit can grant the permission with a binding, with a bound role, or with a part of an aggregated role."""
+    assert may_request("incident", bindings_of(ALICE, bindings), roles) == allowed
+
+
+def test_a_service_account_is_found_by_its_kind_and_by_its_user_name() -> None:
+    """RBAC accepts both."""
+    bindings = [binding(ROLE, "ServiceAccount", "bot"), binding(ROLE, "User", BOT["name"])]
+    assert bindings_of(BOT, [*bindings, binding(ROLE, "User", "bot")]) == bindings
