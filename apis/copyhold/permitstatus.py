@@ -206,6 +206,8 @@ class Review(_Wide):
     """The snapshot digest that the reviewer specified."""
     approvals: tuple[Approval, ...] = ()
     """The approvals so far. The permit becomes Approved when it has the required number."""
+    required: int | None = None
+    """The required number of approvals, if it differs from the snapshot's: the template was changed, or `autoIf` approved."""
 
 
 class PermitFailure(_Wide):

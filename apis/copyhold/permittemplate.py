@@ -181,8 +181,8 @@ class PermitTemplateSpec(Ruled):
     max_duration: Length | None = None
     """The maximum duration of a permit."""
     keep_for: Length | None = None
-    """How long a permit is kept for auditing after it ends or is denied. If omitted, a denied permit is kept for a day, and
-    an ended permit is deleted at once."""
+    """How long a permit is kept for auditing after it ends or is denied. If omitted, it is deleted at once, or after a day if
+    it was denied."""
     approvals: Approvals = Approvals()
     """Who may approve a permit, and under which conditions."""
     resources: Annotated[tuple[ResourceGroup, ...], Field(min_length=1, max_length=100)]

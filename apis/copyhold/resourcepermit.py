@@ -51,6 +51,9 @@ class Seal(Ruled):
     """When the request was signed. A permit that is created much later is a restored copy, and grants nothing."""
     restored: bool | None = None
     """Whether the permit arrived with the signature of an earlier permit. It then grants nothing."""
+    external: bool | None = None
+    """Whether an authorizer other than RBAC allowed the request because of extra attributes of the login. A permit does not store
+    them, so Copyhold cannot check the requester again when the permit starts."""
 
 
 class Requester(PermitActor):

@@ -205,7 +205,7 @@ async def remove(cluster: ApiCluster, only: Only, tell: Tell, warn: Tell, second
 def _retained_until(parent: Parent) -> str:
     """Until when the controller keeps an ended permit as a record. Empty for every other parent."""
     retained = parent.kind.gated and is_finished(parent.status) and not is_old_denial(parent.object)
-    until = kept_until(parent.status) if retained else None
+    until = kept_until(parent.status, deleting=True) if retained else None
     return format_time(until) if until is not None and until > datetime.now(UTC) else ""
 
 

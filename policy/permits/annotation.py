@@ -81,17 +81,21 @@ def pending(permit: Manifest) -> Manifest | None:
     request, status = _json(value_of(permit) or ""), permit.get("status") or {}
     if request is None or request.get("uid") != permit["metadata"]["uid"] or status.get("phase") == Phase.EXPIRED:
         return None
-    ends = isinstance(request.get("status"), dict) and request["status"].get("phase") == Phase.EXPIRED
-    return request if ends or request.get("previous") == head(status) else None
+    return request if asks_for(request, Phase.EXPIRED) or request.get("previous") == head(status) else None
 
 
-def perform(permit: Manifest, request: Manifest, verify: Verify, now: datetime) -> Change | None:
+def asks_for(request: Manifest, phase: Phase) -> bool:
+    """Whether a request, which may have any shape until its signature is checked, is for this phase."""
+    return isinstance(request.get("status"), dict) and request["status"].get("phase") == phase
+
+
+def perform(permit: Manifest, request: Manifest, verify: Verify, now: datetime, present: Manifest | None = None) -> Change | None:
     """The change for a pending request. None if its signature is wrong, or if the transition is no longer possible."""
     key, signature = request.get("key"), request.get("signature")
     if not isinstance(key, str) or not isinstance(signature, str) or not verify(key, _signed_text(request), signature):
         return None
     try:
-        change = apply_request(permit, request["status"], request["actor"], now)
+        change = apply_request(permit, request["status"], request["actor"], now, present)
     except Refused:
         return None  # since admission, the deadline has passed or the permit was deleted: its next transition reports that
     return change if change.step is not None else None

@@ -1,13 +1,21 @@
 """Refuses a request that could never be approved, so that it does not wait for a review in vain."""
 
+import re
+from collections.abc import Sequence
+from datetime import datetime
+
+from apis.copyhold.permitstatus import ActorType
 from apis.copyhold.permittemplate import SelfApproval
 from apis.copyhold.subject import SubjectKind
 from apis.meta import Manifest
 from policy.cel import regex
 from policy.permits.actors import actor_of, requester_of
-from policy.permits.approvals import is_approver, is_stated, never_true, required_approvals, shortened
+from policy.permits.approvals import demand, is_approver, is_stated, needs_grants, never_true, required_approvals, shortened
 from policy.permits.errors import Refused
 from policy.permits.grantees import is_grantee
+
+_STATUS = re.compile(r"\brequest\.\??status\b")
+_METADATA = re.compile(r"\brequest\.\??metadata\.\??(name|uid|generation|resourceVersion)\b")
 
 
 def check_reason(approvals: Manifest, reason: str | None, template: str) -> None:
@@ -19,28 +27,64 @@ def check_reason(approvals: Manifest, reason: str | None, template: str) -> None
         raise Refused(422, f"spec.reason: template {template} requires a reason: set it, or use --reason")
 
 
+def check_new(approvals: Manifest, permit: Manifest, template: str, now: datetime) -> None:
+    """Raise Refused (403) if it is certain at admission that neither the template nor a reviewer can approve."""
+    unrendered = permit | {"status": {}}
+    if approvals.get("auto"):
+        if not any(_is_undecided(text, permit) for text in approvals.get("conditions") or ()):
+            demand(approvals, permit, None, (), template, now=now)
+    elif approvals.get("autoIf") and not never_true(approvals["autoIf"], unrendered):
+        check_approvable({"conditions": approvals.get("conditions")}, unrendered, template)  # it may need no approver
+    else:
+        check_approvable(approvals, unrendered, template)
+
+
+def _is_undecided(text: str, permit: Manifest) -> bool:
+    """Whether a condition reads something that a permit gets only after admission, such as a generated name."""
+    unset = any(not permit["metadata"].get(field) for field in _METADATA.findall(text))
+    return unset or needs_grants(text) or _STATUS.search(text) is not None
+
+
 def check_approvable(approvals: Manifest, permit: Manifest, template: str) -> None:
     """Raise Refused (403) if it is certain that no reviewer can approve. The grants count once the permit has a snapshot."""
     what = f"no reviewer could approve this request for template {template}"
-    eligible, required = _eligible(approvals, permit), required_approvals(approvals)
+    eligible, required = count_eligible([approvals], permit), required_approvals(approvals)
     if eligible is not None and eligible < required:
         raise Refused(
             403,
             f"{what}: it needs {required} of the approvers, and {eligible} may approve; the requester and users who are granted "
             "access do not count: ask the template's author to add a reviewer to spec.approvals.approvers",
         )
-    conditions = approvals.get("conditions") or ()
-    if conditions and all(never_true(text, permit) for text in conditions):
-        shown = "; ".join(map(shortened, conditions))
+    if shown := unmeetable(approvals, permit):
         raise Refused(403, f"{what}: none of its approval conditions can be true ({shown}): change the request to meet one")
 
 
-def _eligible(approvals: Manifest, permit: Manifest) -> int | None:
-    """How many approvers may approve. None if that is unknown, because the members of a group are."""
-    approvers = approvals.get("approvers")
-    if approvers is None or any(approver["kind"] == SubjectKind.GROUP for approver in approvers):
+def unmeetable(approvals: Manifest, permit: Manifest) -> str:
+    """The conditions, if none of them can be true for any reviewer. Otherwise empty."""
+    conditions = approvals.get("conditions") or ()
+    return "; ".join(map(shortened, conditions)) if all(never_true(text, permit) for text in conditions) else ""
+
+
+def count_eligible(rules: Sequence[Manifest], permit: Manifest) -> int | None:
+    """How many approvers may approve under all these rules. None if that is unknown, because the members of a group are."""
+    if all(_is_open(each) for each in rules):
         return None
-    names = {approver["name"] for approver in approvers if is_approver(approver, actor_of({"username": approver["name"]}))}
-    if approvals.get("selfApproval") == SelfApproval.ALLOW:
+    names = {approver["name"] for each in rules for approver in each.get("approvers") or () if not _is_group(approver)}
+    names = {name for name in names if all(_may_cover(each, actor_of({"username": name})) for each in rules)}
+    if all(each.get("selfApproval") == SelfApproval.ALLOW for each in rules):
         return len(names)
     return sum(not is_grantee(permit.get("status") or {}, name) for name in names - {requester_of(permit)["name"]})
+
+
+def _may_cover(approvals: Manifest, reviewer: Manifest) -> bool:
+    named = any(is_approver(approver, reviewer) for approver in approvals.get("approvers") or ())
+    return named or (_is_open(approvals) and reviewer["type"] == ActorType.USER)
+
+
+def _is_open(approvals: Manifest) -> bool:
+    """Whether users may approve whom the rules do not name."""
+    return approvals.get("approvers") is None or any(map(_is_group, approvals["approvers"]))
+
+
+def _is_group(approver: Manifest) -> bool:
+    return bool(approver["kind"] == SubjectKind.GROUP)

@@ -1,11 +1,13 @@
 """Decides who may approve a permit. The reviewer must match one of the approvers, and one of the conditions must be true.
 
-A condition can use `request` (the whole permit), `requester` (also spelled `requestor`), `grants` and `reviewer`.
-`reviewer.groups` is always set, and it is the only field of `reviewer` when there is no reviewer.
+A condition can use `request` (the whole permit), `requester` (also spelled `requestor`), `grants`, `reviewer` and `now`.
+`reviewer.groups` is always set, and it is the only field of `reviewer` when there is no reviewer. `now` is the time of
+the approval, also when the approval is checked again.
 """
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
+from datetime import datetime
 from functools import cache, lru_cache
 from typing import Any
 
@@ -17,7 +19,8 @@ from apis.problems import Invalid
 from apis.reasons import Reason
 from policy import cel
 from policy.cel.environment import vocabulary
-from policy.cel.types import DYN, STRING, Type, map_of
+from policy.cel.types import DYN, STRING, TIMESTAMP, Type, map_of
+from policy.kube.timestamps import parse_time
 from policy.permits import grants
 from policy.permits.actors import requester_of, same
 from policy.permits.errors import Refused
@@ -30,6 +33,7 @@ VARIABLES: Mapping[str, Type] = {
     "requestor": _PERSON,
     "reviewer": _PERSON,
     "grants": grants.TYPE,
+    "now": TIMESTAMP,
 }
 
 _SHOWN = 256  # characters of an expression in a message
@@ -56,7 +60,7 @@ def check_reviewer(
         raise Refused(
             403,
             f'subject "{reviewer["name"]}" is not permitted to approve requests for template {template}: '
-            "spec.approvals.approvers of the template must name it",
+            "spec.approvals.approvers of the template must name it, both at the request and at the approval",
         )
 
 
@@ -79,17 +83,20 @@ def is_approver(approver: Mapping[str, Any], reviewer: Manifest) -> bool:
             return False
 
 
-def check_conditions(texts: Sequence[str]) -> None:
+def check_conditions(texts: Sequence[str], auto_if: str | None = None) -> None:
     """Raise Invalid unless each text is an approval condition: not blank, CEL over the variables above, a boolean."""
+    fields = {f"conditions[{index}]": text for index, text in enumerate(texts)} | ({} if auto_if is None else {"autoIf": auto_if})
     mistakes = []
-    for index, text in enumerate(texts):
+    for field, text in fields.items():
         try:
             if not text.strip():
-                mistakes.append(f"conditions[{index}] is blank: remove it")
+                mistakes.append(f"{field} is blank: remove it")
             elif not _program(text.strip()).boolean:
-                mistakes.append(f"conditions[{index}] does not compile to a boolean: compare its result with something")
+                mistakes.append(f"{field} does not compile to a boolean: compare its result with something")
+            elif field == "autoIf" and "reviewer" in _program(text.strip()).names:
+                mistakes.append(f"{field} is evaluated before the review, so it cannot use reviewer: move that to conditions")
         except cel.CelError as error:
-            mistakes.append(f"conditions[{index}] does not compile: {error}")
+            mistakes.append(f"{field} does not compile: {error}")
     if mistakes:
         raise Invalid(Reason.INVALID, f"approval conditions are invalid: {'; '.join(mistakes)}")
 
@@ -99,7 +106,9 @@ def needs_grants(text: str) -> bool:
     return "grants" in _program(text.strip()).names
 
 
-def met(approvals: Manifest, permit: Manifest, reviewer: Manifest | None, given: Sequence[Manifest]) -> bool:
+def met(
+    approvals: Manifest, permit: Manifest, reviewer: Manifest | None, given: Sequence[Manifest], now: datetime | None = None
+) -> bool:
     """Is one of the conditions true (or is there none)? `reviewer` is None when nobody reviews.
 
     Raises Refused (403) with every error when none is true and one could not be evaluated. Errors hold no values.
@@ -107,34 +116,46 @@ def met(approvals: Manifest, permit: Manifest, reviewer: Manifest | None, given:
     conditions = approvals.get("conditions")
     if conditions is None:
         return True
-    bindings = _bindings(permit, reviewer, given)
+    texts = {f"approval condition {index}": text for index, text in enumerate(conditions)}
+    return _any_true(texts, _bindings(permit, reviewer, given, now))
+
+
+def _any_true(texts: Mapping[str, str], bindings: Mapping[str, Any]) -> bool:
     errors = []
-    for index, text in enumerate(conditions):
+    for name, text in texts.items():
+        place = f"evaluate {name} ({shortened(text)})"
         try:
             verdict = _program(text.strip()).evaluate(bindings)
             if verdict is True:
                 return True
             if verdict is not False:
-                errors.append(f"{_place(index, text)}: the result is not a boolean")
+                errors.append(f"{place}: the result is not a boolean")
         except cel.CelError as error:
-            errors.append(f"{_place(index, text)}: {error}")
+            errors.append(f"{place}: {error}")
     if errors:
         raise Refused(403, "; ".join(errors))
     return False
 
 
 def never_true(text: str, permit: Manifest) -> bool:
-    """Whether a condition fails for every reviewer and, until the permit has a snapshot, for all grants.
+    """Whether a condition fails for every reviewer, at every time and, until the permit has a snapshot, for all grants.
 
     An unknown variable is left unbound. Reading it is an error, but `false && error` is still false.
     """
-    status, program = permit.get("status") or {}, _program(text.strip())
+    status = permit.get("status") or {}
     unknown = {"reviewer": True, "grants": "request" not in status, "request": _BEYOND_SPEC.search(text) is not None}
-    known = {name: value for name, value in _bindings(permit, None, status.get("grants") or ()).items() if not unknown.get(name)}
+    bindings = _bindings(permit, None, status.get("grants") or (), None)
+    return _fails(text, {name: value for name, value in bindings.items() if not unknown.get(name)})
+
+
+def _fails(text: str, known: Mapping[str, Any]) -> bool:
+    names: Collection[str] = ()  # a condition that does not compile is never true
     try:
+        program = _program(text.strip())
+        names = program.names
         return program.evaluate(known) is not True
     except cel.CelError:
-        return program.names <= known.keys()
+        return all(name in known for name in names)
 
 
 def is_stated(reason: str | None) -> bool:
@@ -142,7 +163,7 @@ def is_stated(reason: str | None) -> bool:
     return any(character.isprintable() and not character.isspace() for character in reason or "")
 
 
-def _bindings(permit: Manifest, reviewer: Manifest | None, given: Sequence[Manifest]) -> dict[str, Any]:
+def _bindings(permit: Manifest, reviewer: Manifest | None, given: Sequence[Manifest], now: datetime | None) -> dict[str, Any]:
     requester = requester_of(permit)
     # A blank reason must not satisfy `has(request.spec.reason)`.
     spec = {field: value for field, value in permit["spec"].items() if field != "reason" or is_stated(value)}
@@ -152,17 +173,52 @@ def _bindings(permit: Manifest, reviewer: Manifest | None, given: Sequence[Manif
         "requestor": requester,
         "reviewer": {"groups": [], **(reviewer or {})},
         "grants": grants.visible(given),
-    }
+    } | ({} if now is None else {"now": now.replace(microsecond=0)})  # as the approval records it
 
 
-def demand(approvals: Manifest, permit: Manifest, reviewer: Manifest | None, given: Sequence[Manifest], template: str) -> None:
+def demand(
+    approvals: Manifest,
+    permit: Manifest,
+    reviewer: Manifest | None,
+    given: Sequence[Manifest],
+    template: str,
+    *,
+    now: datetime | None = None,
+) -> None:
     """Raise Refused (403) unless the conditions are met."""
     try:
-        reason = "" if met(approvals, permit, reviewer, given) else "none of the approval conditions were met"
+        reason = "" if met(approvals, permit, reviewer, given, now) else "none of the approval conditions were met"
     except Refused as refused:
         reason = refused.message
     if reason:
         raise Refused(403, f"approval conditions not satisfied for template {template}: {reason}")
+
+
+def check_rules(approvals: Manifest, permit: Manifest, reviewer: Manifest, now: datetime) -> None:
+    """Raise Refused (403) unless these rules let a reviewer, or the controller, approve a rendered permit at `now`."""
+    status = permit["status"]
+    template, given = status["request"]["template"]["name"], status.get("grants") or ()
+    if reviewer["type"] != ActorType.SYSTEM:
+        check_reviewer(approvals, reviewer, requester_of(permit), template, status)
+        demand(approvals, permit, reviewer, given, template, now=now)
+    elif approvals.get("auto"):
+        demand(approvals, permit, None, given, template, now=now)
+    elif not approvals.get("autoIf"):
+        raise Refused(
+            403, f"the controller is not permitted to approve, because template {template} does not approve automatically"
+        )
+    elif not _any_true({"autoIf": approvals["autoIf"]}, _bindings(permit, None, given, now)):
+        raise Refused(403, f"spec.approvals.autoIf is false in template {template}")
+    else:
+        _check_without_reviewer(approvals, permit, template, now)
+
+
+def _check_without_reviewer(approvals: Manifest, permit: Manifest, template: str, now: datetime) -> None:
+    """`autoIf` replaces the reviewer, and so the part of a condition that is about the reviewer. The rest still applies."""
+    bindings = _bindings(permit, None, permit["status"].get("grants") or (), now)
+    del bindings["reviewer"]
+    if (conditions := approvals.get("conditions")) and all(_fails(text, bindings) for text in conditions):
+        raise Refused(403, f"none of the approval conditions of template {template} can be true")
 
 
 def recheck(permit: Manifest) -> None:
@@ -170,33 +226,22 @@ def recheck(permit: Manifest) -> None:
 
     So many different reviewers approved this very digest, each of them may, and the conditions are met for each.
     """
-    status = permit["status"]
-    request, given = status["request"], status.get("grants") or ()
-    rules, template = request["approvals"], request["template"]["name"]
-    reviewers: list[Manifest] = []
-    for approval in (status.get("review") or {}).get("approvals") or ():
+    request, approvals = permit["status"]["request"], (permit["status"].get("review") or {}).get("approvals") or ()
+    for index, approval in enumerate(approvals):
         reviewer = approval["reviewer"]
         if approval["digest"] != request["digest"]:
             raise Refused(409, f'the approval by "{reviewer["name"]}" is for another digest: the permit must be reviewed again')
-        if any(same(reviewer, other) for other in reviewers):
+        if any(same(reviewer, other["reviewer"]) for other in approvals[:index]):
             raise Refused(409, f'subject "{reviewer["name"]}" approved twice: the permit must be reviewed again')
-        if rules.get("auto") and reviewer["type"] == ActorType.SYSTEM:
-            demand(rules, permit, None, given, template)
-        else:
-            check_reviewer(rules, reviewer, requester_of(permit), template, status)
-            demand(rules, permit, reviewer, given, template)
-        reviewers.append(reviewer)
-    if len(reviewers) < required_approvals(rules):
-        raise Refused(409, f"{len(reviewers)} of {required_approvals(rules)} approvals: the permit must be reviewed again")
+        check_rules(request["approvals"], permit, reviewer, parse_time(approval["time"]))
+    if len(approvals) < (required := required_approvals(request["approvals"], approvals)):
+        raise Refused(409, f"{len(approvals)} of {required} approvals: the permit must be reviewed again")
 
 
-def required_approvals(approvals: Manifest) -> int:
-    """How many different reviewers must approve."""
-    return int(approvals.get("required") or 1)
-
-
-def _place(index: int, text: str) -> str:
-    return f"evaluate approval condition {index} ({shortened(text)})"
+def required_approvals(approvals: Manifest, given: Sequence[Manifest] = ()) -> int:
+    """How many different reviewers must approve. If the controller is among the `given` approvals, it replaces them."""
+    automatic = approvals.get("autoIf") and any(each["reviewer"]["type"] == ActorType.SYSTEM for each in given)
+    return 1 if automatic else int(approvals.get("required") or 1)
 
 
 def shortened(text: str) -> str:

@@ -4,7 +4,7 @@
 | --- | --- | --- | --- | --- |
 | - | Created | controller, for the requester | immediately | CreatedBy<Type> |
 | Created | Requested | controller | rendering and the dry run succeed | PendingReview |
-| Created | Approved | controller | the same, with `approvals.auto` | ApprovedBySystem |
+| Created | Approved | controller | the same, with `approvals.auto` or a true `autoIf` | ApprovedBySystem |
 | Created | Created | controller | rendering fails: Ready is False, and there is no transition | - |
 | Created, Retrying | Failed (Preflight) | controller | the dry run fails, or no approval is possible | that of the failure |
 | Requested, Pending | Requested | reviewer requests Approved | more approvals are needed | ApprovalRecorded |
@@ -13,8 +13,9 @@
 | Requested, Pending, Failed (NotApprovable) | Expired | controller | the deadline is reached | DeadlineExceeded |
 | Approved | Approved | controller | before the first write, to fix `from` and `until` | ActivationBegun |
 | Approved | Active | controller | every target is applied | ActivatedBySystem |
-| Approved | Failed (Activation) | controller | a target fails; all targets are revoked | that of the failure |
+| Approved | Failed (Activation) | controller | the requester or a target fails; targets are revoked | that of the failure |
 | Approved | Requested | controller | the preview or the grants have changed | PreviewChanged, GrantsChanged |
+| Approved | Requested | controller | the approvals do not satisfy the present template | ApprovalRulesChanged |
 | Approved | Expired | controller | the approvals are too old | ApprovalLapsed |
 | Approved, Active | Expired | controller | `until` is reached | ExpiredBySystem |
 | Approved | Expired | controller | the permit that it extends was ended early | ExtendedPermitEnded |
@@ -81,16 +82,16 @@ MAX_STATUS_BYTES = 1_000_000
 """Bytes of a status beyond which a permit can only be ended. An object has 1.5 MB at most, and its end must still be written."""
 
 
-def apply_request(permit: Manifest, wanted: Any, actor: Manifest, now: datetime) -> Change:
+def apply_request(permit: Manifest, wanted: Any, actor: Manifest, now: datetime, present: Manifest | None = None) -> Change:
     """What becomes of a status that a client wrote over that of the stored permit. Raises Refused (400, 403, 409, 422).
 
     Of `wanted` counts what policy.permits.wish takes; `actor` is the authenticated user, `now` the API server's time (UTC).
-    A status that is as it was changes nothing.
+    An approval must also satisfy `present`, the spec of the template. A status that is as it was changes nothing.
     """
     status = permit.get("status") or {}
     if (wanted or {}) == status:
         return Change(status)
-    ask = UserRequest(permit, status, phase_of(status), StatusPatch.of(wanted, status), actor, now)
+    ask = UserRequest(permit, status, phase_of(status), StatusPatch.of(wanted, status), actor, now, present)
     if ask.wish.phase == ask.phase:
         raise Refused(
             422,

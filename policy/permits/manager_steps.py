@@ -11,6 +11,7 @@ from policy.permits import reasons, restore
 from policy.permits.actors import SYSTEM, requester_of
 from policy.permits.conditions import PRUNED, READY_BY_PHASE, enter_phase, with_ready
 from policy.permits.reasons import TransitionReason
+from policy.permits.review import with_quorum
 from policy.permits.schedule import kept_until, phase_of, rules_of, time_limit
 from policy.permits.snapshot import Snapshot
 from policy.permits.transition import Transition
@@ -35,10 +36,11 @@ def block(status: Manifest, reason: str, message: str, now: datetime) -> Manifes
     return with_ready(status, now, "False", reason, message)
 
 
-def await_review(status: Manifest, snapshot: Snapshot, now: datetime) -> Stepped:
-    """Rendered and tried: it waits for its review."""
+def await_review(status: Manifest, snapshot: Snapshot, now: datetime, message: str = "") -> Stepped:
+    """Rendered and tried: it waits for its review. `message` says why `autoIf` did not approve it."""
     _check(status, Phase.CREATED)
-    return _awaiting_review(snapshot.into(status), now), Transition(Phase.REQUESTED, SYSTEM, TransitionReason.PENDING_REVIEW)
+    step = Transition(Phase.REQUESTED, SYSTEM, TransitionReason.PENDING_REVIEW, message)
+    return _awaiting_review(snapshot.into(status), now), step
 
 
 def auto_approve(status: Manifest, snapshot: Snapshot, now: datetime) -> Stepped:
@@ -161,7 +163,7 @@ def _approved(status: Manifest, now: datetime) -> Manifest:
     digest = status["request"]["digest"]
     approval = {"reviewer": SYSTEM, "time": format_time(now), "digest": digest, "message": _AUTO}
     review = {"verdict": "Approved", "reviewer": SYSTEM, "message": _AUTO, "digest": digest, "approvals": [approval]}
-    return enter_phase(status | {"review": review}, Phase.APPROVED, now)
+    return enter_phase(status | {"review": with_quorum(review, status["request"], 1)}, Phase.APPROVED, now)
 
 
 def _length(request: Manifest) -> float | None:

@@ -7,7 +7,13 @@ from typing import Any
 APPLY_FAILED = "ResourceApplyFailed"
 
 NOT_APPROVABLE = "NotApprovable"
-"""The reason of a permit that failed because no reviewer could approve its grants."""
+"""The reason of a permit that no reviewer can approve: because of its grants, or since its template was changed."""
+
+APPROVAL_INVALID = "ApprovalInvalid"
+"""The reason of a permit whose approvals do not satisfy its rules."""
+
+REQUESTER_NOT_PERMITTED = "RequesterNotPermitted"
+"""The reason of a permit that did not start, because its requester may no longer request permits."""
 
 
 class TransitionReason(StrEnum):
@@ -28,6 +34,7 @@ class TransitionReason(StrEnum):
     RETRY_SUCCEEDED = "RetrySucceeded"
     PREVIEW_CHANGED = "PreviewChanged"  # it would do something else than what was approved
     GRANTS_CHANGED = "GrantsChanged"  # it would give other rights than what was approved
+    APPROVAL_RULES_CHANGED = "ApprovalRulesChanged"  # the approvals do not satisfy the present template
 
 
 def created_by(actor: Mapping[str, Any]) -> str:

@@ -11,7 +11,10 @@ from policy.permits.status_patch import StatusPatch
 
 @dataclass(frozen=True, slots=True)
 class UserRequest:
-    """Who asks for what, when, and how the permit stands: `permit` and its `status` as they are stored."""
+    """Who asks for what, when, and how the permit stands: `permit` and its `status` as they are stored.
+
+    `present` is the spec of the permit's template, or None if there is none.
+    """
 
     permit: Manifest
     status: Manifest
@@ -19,6 +22,7 @@ class UserRequest:
     wish: StatusPatch
     actor: Manifest
     now: datetime
+    present: Manifest | None = None
 
 
 def illegal(what: str) -> Refused:

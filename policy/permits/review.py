@@ -8,16 +8,19 @@ from apis.meta import Manifest
 from policy.kube.conditions import ready_of
 from policy.kube.timestamps import format_time
 from policy.permits import reasons
-from policy.permits.actors import requester_of, same
-from policy.permits.approvals import benefits, check_reviewer, demand, required_approvals
+from policy.permits.actors import same
+from policy.permits.approvals import required_approvals
 from policy.permits.conditions import enter_phase, with_ready
 from policy.permits.errors import Refused
-from policy.permits.reasons import TransitionReason
+from policy.permits.reasons import NOT_APPROVABLE, TransitionReason
 from policy.permits.request import UserRequest, illegal, unsupported
-from policy.permits.schedule import UNDECIDED, deadline, good_until, is_old_denial, rules_of
+from policy.permits.schedule import UNDECIDED, deadline, is_old_denial, rules_of
 from policy.permits.snapshot import Snapshot
 from policy.permits.status_patch import adjust
+from policy.permits.terms import check_approval, counting, quorum
 from policy.permits.transition import Change, Transition
+
+_CLEARED = "earlier approvals do not count, because they are too old or for another digest, or the template was changed"
 
 
 def approve(ask: UserRequest) -> Change:
@@ -27,7 +30,8 @@ def approve(ask: UserRequest) -> Change:
     if ask.phase not in UNDECIDED and ask.phase not in (None, Phase.CREATED):
         raise unsupported(ask)
     ready = ready_of(ask.status)
-    if ask.phase not in UNDECIDED or ready.get("status") != "True":
+    # NotApprovable may be outdated, and the checks below give the reason that concerns this reviewer.
+    if ask.phase not in UNDECIDED or (ready.get("status") != "True" and ready.get("reason") != NOT_APPROVABLE):
         reason = ready.get("message") or "request is being prepared"
         raise Refused(409, f"cannot approve ResourcePermit: rendered resources are not ready: {reason}")
     end = deadline(ask.permit)
@@ -57,36 +61,37 @@ def _adjusted(ask: UserRequest) -> Manifest:
 
 
 def _approved(ask: UserRequest, status: Manifest) -> Change:
-    request, rules = status["request"], rules_of(status)
-    permit, template = ask.permit | {"status": status}, request["template"]["name"]
-    check_reviewer(rules, ask.actor, requester_of(permit), template, status)
-    demand(rules, permit, ask.actor, status.get("grants") or (), template)
-    before = (status.get("review") or {}).get("approvals") or ()
-    standing = [each for each in before if each["digest"] == request["digest"] and ask.now < good_until(each, request)]
-    standing = [each for each in standing if not benefits(rules, each["reviewer"], status)]  # release 0.1.0 recorded those
-    if any(same(each["reviewer"], ask.actor) for each in standing):
-        raise Refused(
-            409,
-            f'subject "{ask.actor["name"]}" has approved already: {required_approvals(rules)} different reviewers are required',
-        )
-    approvals = [*standing, _approval(ask.actor, request, ask.now, ask.wish.message)]
-    cleared = (
-        "earlier approvals do not count, because they are too old or for another digest" if len(before) > len(standing) else ""
-    )
-    if len(approvals) < required_approvals(rules):
-        count = f"{len(approvals)} of {required_approvals(rules)} approvals"
-        return _recorded(ask, status, approvals, f"{count} ({cleared})" if cleared else count)
+    request, permit = status["request"], ask.permit | {"status": status}
+    check_approval(permit, ask.present, ask.actor, ask.now)
+    standing, required = counting(permit, ask.present, ask.now), quorum(request, ask.present)
+    others = [each for each in standing if not same(each["reviewer"], ask.actor)]
+    if len(others) < len(standing) < required:  # a repeated approval completes a review whose quorum was lowered again
+        raise Refused(409, f'subject "{ask.actor["name"]}" has approved already: {required} different reviewers are required')
+    approvals = [*others, _approval(ask.actor, request, ask.now, ask.wish.message)]
+    dropped = len((status.get("review") or {}).get("approvals") or ()) > len(standing)
+    cleared = _CLEARED if dropped else ""
+    if len(approvals) < required:
+        count = f"{len(approvals)} of {required} approvals"
+        review = with_quorum({"verdict": "Pending", "approvals": approvals}, request, required)
+        return _recorded(ask, status, review, f"{count} ({cleared})" if cleared else count)
     review = {"verdict": "Approved", "reviewer": ask.actor, "digest": request["digest"], "approvals": approvals}
     if ask.wish.message:
         review["message"] = ask.wish.message
     step = Transition(Phase.APPROVED, ask.actor, reasons.approved_by(ask.actor), ask.wish.message)
-    return Change(enter_phase(status | {"review": review}, Phase.APPROVED, ask.now), step, cleared)
+    return Change(
+        enter_phase(status | {"review": with_quorum(review, request, required)}, Phase.APPROVED, ask.now), step, cleared
+    )
 
 
-def _recorded(ask: UserRequest, status: Manifest, approvals: list[Manifest], count: str) -> Change:
+def with_quorum(review: Manifest, request: Manifest, required: int) -> Manifest:
+    """`status.review` with the number of required approvals, if that is not the number in the snapshot."""
+    rest = {field: value for field, value in review.items() if field != "required"}
+    return rest if required == required_approvals(request["approvals"]) else rest | {"required": required}
+
+
+def _recorded(ask: UserRequest, status: Manifest, review: Manifest, count: str) -> Change:
     """Not decided yet. What this reviewer said stays with the approval: the next one's patch would send it along as its own."""
     message = f"{count}: {ask.wish.message}" if ask.wish.message else count
-    review = {"verdict": "Pending", "approvals": approvals}
     step = Transition(Phase.REQUESTED, ask.actor, TransitionReason.APPROVAL_RECORDED, message)
     return Change(enter_phase(status | {"review": review}, Phase.REQUESTED, ask.now), step, count)
 

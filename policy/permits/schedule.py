@@ -35,6 +35,9 @@ _VALID_FOR = Approvals().valid_for
 UNDECIDED = frozenset({Phase.REQUESTED, Phase.PENDING})
 """The phases in which a review is awaited."""
 
+KEEP_DENIED = "24h"
+"""How long a denied permit without `keepFor` is kept, so that the requester can read why."""
+
 ENDED = frozenset({Phase.EXPIRED, Phase.DENIED})
 """The phases after which a permit never grants access, and is kept only as a record."""
 
@@ -75,7 +78,7 @@ def due(permit: Manifest, now: datetime, *, namespace_terminating: bool = False)
     if is_old_denial(permit) and not holds(status):
         return Due(Action.DELETE if deleting else Action.RETAIN)
     if phase in ENDED or (deleting and phase is None):
-        return _end(status, now, namespace_terminating=namespace_terminating)
+        return _end(status, now, None if namespace_terminating else kept_until(status, deleting=deleting))
     if deleting:
         undecided = phase in UNDECIDED or phase is Phase.CREATED
         return Due(Action.EXPIRE, None, TransitionReason.WITHDRAWN if undecided else TransitionReason.DELETED)
@@ -168,12 +171,14 @@ def good_until(approval: Mapping[str, Any], request: Manifest) -> datetime:
     return later(max(given, start), extended_seconds((request.get("approvals") or {}).get("validFor") or _VALID_FOR))
 
 
-def kept_until(status: Manifest) -> datetime | None:
-    """Until when an ended permit is kept. For a denied permit that is `keepFor` after the denial."""
+def kept_until(status: Manifest, *, deleting: bool = False) -> datetime | None:
+    """Until when an ended permit is kept: a denied one for `keepFor` after the denial. `KEEP_DENIED` delays no deletion."""
+    if deleting and "request" in status and not status["request"].get("keepFor"):
+        return None
     if status.get("keepUntil"):
         return parse_time(status["keepUntil"])
-    keep = (status.get("request") or {}).get("keepFor")
-    if keep and status.get("phase") == Phase.DENIED and status.get("transitions"):
+    keep = (status.get("request") or {}).get("keepFor") or KEEP_DENIED
+    if status.get("phase") == Phase.DENIED and status.get("transitions"):
         return later(parse_time(status["transitions"][-1]["timestamp"]), extended_seconds(keep))
     return None
 
@@ -212,10 +217,9 @@ def _until(status: Manifest) -> datetime | None:
         return EARLIEST
 
 
-def _end(status: Manifest, now: datetime, *, namespace_terminating: bool) -> Due:
+def _end(status: Manifest, now: datetime, kept: datetime | None) -> Due:
     if holds(status):
         return Due(Action.TAKE_BACK)
-    kept = kept_until(status)
-    if kept is not None and now < kept and not namespace_terminating:
+    if kept is not None and now < kept:
         return Due(Action.RETAIN, kept)
     return Due(Action.DELETE)

@@ -12,6 +12,7 @@ from apis.reasons import Reason
 from apis.record import Record
 from manager.kube.resources import NAMESPACES
 from manager.permits.controller.context import Permits
+from manager.permits.requester import is_permitted
 from manager.permits.snapshot import secrets
 from manager.permits.snapshot.build import Prepared, recheck_snapshot
 from manager.permits.snapshot.compare import describe_growth
@@ -27,12 +28,12 @@ from policy.permits.approvals import recheck
 from policy.permits.conditions import READY_BY_PHASE, with_ready
 from policy.permits.errors import Refused
 from policy.permits.extension import ended_early
-from policy.permits.reasons import APPLY_FAILED, TransitionReason
+from policy.permits.reasons import APPLY_FAILED, APPROVAL_INVALID, REQUESTER_NOT_PERMITTED, TransitionReason
+from policy.permits.requester import refusal
 from policy.permits.snapshot import Snapshot
+from policy.permits.terms import objection
 from policy.permits.transition import Transition
 from policy.plan.order import Plan
-
-APPROVAL_INVALID = "ApprovalInvalid"
 
 TRANSIENT = frozenset({Reason.UNAVAILABLE, Reason.STALE, Reason.PROGRESSING, Reason.WAITING, Reason.TERMINATING})
 """Reasons for which a target is tried again before the activation counts as failed."""
@@ -57,8 +58,13 @@ async def examine(ctx: ReconcileContext, state: ParentState, permits: Permits, s
         resource = await ctx.cluster.resource(parent.kind.api_version, parent.kind.kind)
         if ended_early(status["request"], await ctx.cluster.get(resource, parent.namespace, extends), ctx.clock.now()):
             return StepOutcome(*manager_steps.expire(status, TransitionReason.EXTENDED_PERMIT_ENDED, now))
-    if message := await _withdrawn(ctx, parent, permits, status["request"]["template"]):
-        return StepOutcome(*manager_steps.fail(status, str(Reason.TEMPLATE_RESOLUTION_FAILED), message, now))
+    template = await _offered(ctx, parent, permits, status["request"]["template"])
+    if isinstance(template, str):
+        return StepOutcome(*manager_steps.fail(status, str(Reason.TEMPLATE_RESOLUTION_FAILED), template, now))
+    requester = parent.object["spec"]["requester"]
+    if not requester["seal"].get("external") and not await is_permitted(ctx.cluster, parent.object):
+        message = f"{refusal(requester, parent.namespace)}, and then run `copyhold permit retry`"
+        return StepOutcome(*manager_steps.fail(status, REQUESTER_NOT_PERMITTED, message, now))
     try:
         recheck(parent.object)
         clear = await secrets.read(ctx.cluster, permits.namespace, parent.object)
@@ -67,11 +73,11 @@ async def examine(ctx: ReconcileContext, state: ParentState, permits: Permits, s
     except Blocked as problem:
         return StepOutcome(*manager_steps.fail(status, str(problem.reason), str(problem), now))
     found = await recheck_snapshot(ctx.cluster, ctx.scheduler.plan_context(parent), parent.object, clear, now)
-    return _judged(status, found, now)
+    return _judged(status, found, objection(parent.object, template["spec"]), now)
 
 
-async def _withdrawn(ctx: ReconcileContext, parent: Parent, permits: Permits, used: Manifest) -> str:
-    """Why the template is no longer offered in the permit's namespace, or "". Reads both live, because a status may lag."""
+async def _offered(ctx: ReconcileContext, parent: Parent, permits: Permits, used: Manifest) -> Manifest | str:
+    """The template, or why it is no longer offered in the permit's namespace. Reads both live, because a status may lag."""
     name, everywhere = used["name"], used["kind"] == GLOBAL
     template = await permits.template_of(used["kind"], "" if everywhere else parent.namespace, name)
     if template is None or template["metadata"].get("deletionTimestamp"):
@@ -83,10 +89,10 @@ async def _withdrawn(ctx: ReconcileContext, parent: Parent, permits: Permits, us
                 f"template {name} is no longer available in namespace {parent.namespace}: "
                 "retry the permit after spec.namespaceSelectors of the template selects the namespace again"
             )
-    return ""
+    return template
 
 
-def _judged(status: Manifest, found: Prepared, now: datetime) -> StepOutcome:
+def _judged(status: Manifest, found: Prepared, outdated: str, now: datetime) -> StepOutcome:
     before = Snapshot.of(status)
     if found.failure:
         return StepOutcome(*manager_steps.fail(status, APPLY_FAILED, found.failure, now))
@@ -96,6 +102,11 @@ def _judged(status: Manifest, found: Prepared, now: datetime) -> StepOutcome:
     more = describe_growth(before.preview, found.snapshot.preview)
     if more:
         return StepOutcome(*manager_steps.send_back(status, TransitionReason.PREVIEW_CHANGED, more, found.snapshot, now))
+    if outdated:
+        message = f"the template was changed, and the approval is no longer valid: {outdated}"
+        return StepOutcome(
+            *manager_steps.send_back(status, TransitionReason.APPROVAL_RULES_CHANGED, message, found.snapshot, now)
+        )
     return StepOutcome(*manager_steps.begin(status, now))
 
 

@@ -42,6 +42,7 @@ BY_REASON = MappingProxyType(
         TransitionReason.ACTIVATION_BEGUN: (EventType.NORMAL, Reason.ACTIVATING),
         TransitionReason.PREVIEW_CHANGED: (EventType.WARNING, Reason.REVIEW_NEEDED),
         TransitionReason.GRANTS_CHANGED: (EventType.WARNING, Reason.REVIEW_NEEDED),
+        TransitionReason.APPROVAL_RULES_CHANGED: (EventType.WARNING, Reason.REVIEW_NEEDED),
         TransitionReason.DEADLINE_EXCEEDED: (EventType.WARNING, Reason.EXPIRED),
         TransitionReason.APPROVAL_LAPSED: (EventType.WARNING, Reason.EXPIRED),
     }

@@ -15,9 +15,9 @@ from manager.reconcile.context import ReconcileContext
 from manager.reconcile.sources import Source
 from policy.permits import manager_steps
 from policy.permits.approvable import check_approvable
-from policy.permits.approvals import demand
 from policy.permits.errors import Refused
 from policy.permits.reasons import NOT_APPROVABLE
+from policy.permits.terms import check_automatic
 from policy.permits.transition import Transition
 
 CONDITIONS_NOT_MET = "ApprovalConditionsNotMet"
@@ -51,10 +51,13 @@ async def prepare_permit(
     await secrets.keep(ctx.cluster, permits.namespace, parent.object, found.clear)
     if found.failure:
         return PrepareOutcome(*manager_steps.fail(status, Reason.DRY_RUN_FAILED, found.failure, now, snapshot))
-    if refusal := _unmet(parent, found):
+    rules, manual = snapshot.request["approvals"], _why_not_automatic(parent, found, now)
+    if not manual:
+        return PrepareOutcome(*manager_steps.auto_approve(status, snapshot, now))
+    if refusal := _unmet(parent, found, now):
         return PrepareOutcome(*manager_steps.fail(status, *refusal, now, snapshot))
-    step = manager_steps.auto_approve if snapshot.request["approvals"].get("auto") else manager_steps.await_review
-    return PrepareOutcome(*step(status, snapshot, now))
+    message = f"not approved automatically: {manual}" if rules.get("autoIf") else ""
+    return PrepareOutcome(*manager_steps.await_review(status, snapshot, now, message))
 
 
 async def retry(ctx: ReconcileContext, parent: Parent, permits: Permits, status: Manifest, now: datetime) -> PrepareOutcome:
@@ -68,7 +71,7 @@ async def retry(ctx: ReconcileContext, parent: Parent, permits: Permits, status:
     found = await recheck_snapshot(ctx.cluster, ctx.scheduler.plan_context(parent), parent.object, clear, now)
     if found.failure:
         return PrepareOutcome(*manager_steps.fail(status, Reason.DRY_RUN_FAILED, found.failure, now, found.snapshot))
-    if refusal := _unmet(parent, found):
+    if refusal := _unmet(parent, found, now):
         return PrepareOutcome(*manager_steps.fail(status, *refusal, now, found.snapshot))
     return PrepareOutcome(*manager_steps.retry(status, now, found.snapshot))
 
@@ -91,16 +94,22 @@ async def _template(permits: Permits, parent: Parent) -> Manifest:
     return template
 
 
-def _unmet(parent: Parent, found: Prepared) -> tuple[str, str] | None:
-    """The reason and the message if neither the template nor a reviewer can approve the rendered request."""
-    snapshot = found.snapshot
-    permit = parent.object | {"status": snapshot.into(parent.status)}
-    rules, template = snapshot.request["approvals"], snapshot.request["template"]["name"]
+def _why_not_automatic(parent: Parent, found: Prepared, now: datetime) -> str:
     try:
-        if rules.get("auto"):
-            demand(rules, permit, None, snapshot.grants, template)
-        else:
-            check_approvable(rules, permit, template)
+        check_automatic(parent.object | {"status": found.snapshot.into(parent.status)}, now)
     except Refused as refused:
-        return CONDITIONS_NOT_MET if rules.get("auto") else NOT_APPROVABLE, refused.message
+        return refused.message
+    return ""
+
+
+def _unmet(parent: Parent, found: Prepared, now: datetime) -> tuple[str, str] | None:
+    """The reason and the message if the rendered request cannot be approved: with `auto` by the template, else by a reviewer."""
+    permit, request = parent.object | {"status": found.snapshot.into(parent.status)}, found.snapshot.request
+    try:
+        if request["approvals"].get("auto"):
+            check_automatic(permit, now)
+        else:
+            check_approvable(request["approvals"], permit, request["template"]["name"])
+    except Refused as refused:
+        return CONDITIONS_NOT_MET if request["approvals"].get("auto") else NOT_APPROVABLE, refused.message
     return None

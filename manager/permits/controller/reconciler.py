@@ -25,6 +25,7 @@ from manager.permits.notifications.notifier import CURSOR
 from manager.permits.signing import verify
 from manager.permits.signing.keys import Keyring
 from manager.permits.snapshot import secrets
+from manager.permits.validation.template import TemplateOf, present_spec
 from manager.reconcile.apply import finish, retry_delay, set_finalizer
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.inventory import without_inventory
@@ -37,6 +38,7 @@ from policy.permits.restore import is_copy
 from policy.permits.schedule import Action, Due, due, ending, is_old_denial, phase_of
 from policy.permits.trail import append, head
 from policy.permits.transition import Change, Transition
+from policy.permits.waiting import while_waiting
 from policy.tenancy import terminating
 
 MAX_STEPS = 12
@@ -95,13 +97,18 @@ async def verification_errors(permits: Permits, permit: Manifest) -> str:
     return "; ".join(str(finding) for finding in verify.check(permit, permits.keyring.public, known=known)[:3])
 
 
-async def requested_change(keyring: Keyring, permit: Parent, now: datetime) -> Change | None:
-    """The transition that a user has requested with the annotation, if there is one and its signature is valid."""
+async def requested_change(
+    keyring: Keyring, permit: Parent, now: datetime, template_of: TemplateOf | None = None
+) -> Change | None:
+    """The transition that a user has requested with the annotation, if its signature is valid. An approval reads the template."""
     request = annotation.pending(permit.object)
     if request is None:
         return None
     await keyring.learn([str(request.get("key"))])
-    return annotation.perform(permit.object | {"status": without_inventory(permit.status)}, request, keyring.verify, now)
+    present = (
+        await present_spec(template_of, permit.object) if template_of and annotation.asks_for(request, Phase.APPROVED) else None
+    )
+    return annotation.perform(permit.object | {"status": without_inventory(permit.status)}, request, keyring.verify, now, present)
 
 
 class _Reconcile:
@@ -134,7 +141,7 @@ class _Reconcile:
             found = Due(Action.TAKE_BACK)  # the status was wiped, and the records were recovered from the targets
         self._stands(found, now)
         automatic = found.action in (Action.CREATE, Action.EXPIRE)
-        asked = None if automatic else await requested_change(self.permits.keyring, parent, now)
+        asked = None if automatic else await requested_change(self.permits.keyring, parent, now, self.permits.template_of)
         needs_proof = found.action not in _NEEDS_NO_PROOF if asked is None else phase_of(asked.status) is not Phase.EXPIRED
         if not parent.deleting and needs_proof and (doubt := await self._doubt()):
             return await self._distrust(doubt)
@@ -207,6 +214,14 @@ class _Reconcile:
 
     async def _wait(self, found: Due, _: datetime) -> bool:
         await self._write(self.status)
+        self._look_at(found.at)
+        return False
+
+    async def _await(self, found: Due, now: datetime) -> bool:
+        """Wait for the review or the start, and report whether the template still allows it."""
+        await self._write(
+            while_waiting(self.permit | {"status": self.status}, await present_spec(self.permits.template_of, self.permit), now)
+        )
         self._look_at(found.at)
         return False
 
@@ -376,8 +391,8 @@ _ACTIONS: dict[Action, Callable[[_Reconcile, Due, datetime], Awaitable[bool]]] =
     Action.CREATE: _Reconcile._create,
     Action.PREPARE: _Reconcile._prepare,
     Action.RETRY: _Reconcile._retry,
-    Action.AWAIT_REVIEW: _Reconcile._wait,
-    Action.AWAIT_START: _Reconcile._wait,
+    Action.AWAIT_REVIEW: _Reconcile._await,
+    Action.AWAIT_START: _Reconcile._await,
     Action.ACTIVATE: _Reconcile._activate,
     Action.KEEP: _Reconcile._keep,
     Action.EXPIRE: _Reconcile._expire,

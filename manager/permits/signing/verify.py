@@ -132,13 +132,15 @@ def _approvals(permit: Manifest, transitions: list[Manifest]) -> Iterator[Findin
     status = permit["status"]
     approvals, rules = _list(_of(status, "review").get("approvals")), _of(_of(status, "request"), "approvals")
     said = [_said(each) for each in _since_review(transitions) if _approves(each, auto=bool(rules.get("auto")))]
+    proved = []
     for index, approval in enumerate(approvals):
         mine = _approval(approval if isinstance(approval, dict) else {})
         if mine in said:
             said.remove(mine)  # one transition is one approval
+            proved.append(approval)
         else:
             yield Finding(FindingPart.APPROVALS, f"status.review.approvals[{index}] has no transition since the review began")
-    wanted = required_approvals(rules)
+    wanted = required_approvals(rules, proved)
     if status.get("phase") in (Phase.APPROVED, Phase.ACTIVE) and len(approvals) < wanted:
         yield Finding(
             FindingPart.APPROVALS, f"status.review.approvals has {len(approvals)} of the {wanted} approvals that are required"

@@ -2,9 +2,9 @@
 
 1. The template's current generation is Ready, and the template may be used in the permit's namespace.
 2. The parameters match the template's schema.
-3. The duration is within the template's limit, and the start time is in the future.
+3. The duration is within the template's limit, and the start time is in the future and not too late.
 4. The permit has the reason that the template demands.
-5. An approval is possible. Whatever depends on the grants is checked later, after rendering.
+5. An approval is possible. Whatever depends on the snapshot is checked later, after rendering.
 """
 
 from datetime import datetime
@@ -17,10 +17,10 @@ from apis.problems import Invalid
 from manager.permits.validation.params import validate
 from manager.permits.validation.template import EVERYWHERE, GLOBAL
 from policy.kube.conditions import ready_of
-from policy.kube.timestamps import parse_time
-from policy.permits.approvable import check_approvable, check_reason
-from policy.permits.approvals import demand, needs_grants
+from policy.kube.timestamps import format_time, parse_time
+from policy.permits.approvable import check_new, check_reason
 from policy.permits.errors import Refused
+from policy.permits.terms import check_start
 
 
 def spec_of(permit: Manifest) -> ResourcePermitSpec:
@@ -40,11 +40,10 @@ def check_creation(permit: Manifest, template: Manifest, now: datetime) -> None:
     _check_duration(spec.duration, offer.get("maxDuration"))
     _check_start(spec.start_time, now)
     approvals, name = offer.get("approvals") or {}, template["metadata"]["name"]
+    check_start(approvals, permit["spec"], now, automatic=bool(approvals.get("auto")))
     check_reason(approvals, spec.reason, name)
-    if not approvals.get("auto"):
-        check_approvable(approvals, permit | {"status": {}}, name)
-    elif not any(map(needs_grants, approvals.get("conditions") or ())):
-        demand(approvals, permit, None, (), name)
+    # The API server sets the creation time after admission.
+    check_new(approvals, permit | {"metadata": permit["metadata"] | {"creationTimestamp": format_time(now)}}, name, now)
 
 
 def check_offered(template: Manifest, namespace: str) -> None:

@@ -54,6 +54,13 @@ async def judge(template: Manifest, check: Check) -> None:
         raise Invalid(found[0].reason, f"{kind.title(template)}: {said}")
 
 
+async def present_spec(template_of: TemplateOf, permit: Manifest) -> Manifest | None:
+    """The spec of a permit's template as it is now, whether it is Ready or not. None if there is no such template."""
+    named = permit["spec"]["template"]
+    template = await template_of(named["kind"], "" if named["kind"] == GLOBAL else permit["metadata"]["namespace"], named["name"])
+    return None if template is None else template["spec"]
+
+
 def warnings(template: Manifest) -> list[str]:
     """What an author should know of a sound template."""
     approvals = (template.get("spec") or {}).get("approvals") or {}
@@ -108,7 +115,7 @@ def _schema(spec: PermitTemplateSpec) -> Iterator[Invalid]:
 
 def _approvals(spec: PermitTemplateSpec) -> Iterator[Invalid]:
     try:
-        check_conditions(spec.approvals.conditions or ())
+        check_conditions(spec.approvals.conditions or (), spec.approvals.auto_if)
     except Invalid as problem:
         yield _invalid(f"spec.approvals: {problem}")
     try:

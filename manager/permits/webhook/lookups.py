@@ -4,10 +4,12 @@ from dataclasses import dataclass
 
 from apis.copyhold import resourcepermit, resourcepermittemplate
 from apis.meta import GROUP, Manifest
-from manager.admission.evaluate import REVIEWS
 from manager.kube.interfaces import Cluster
+from manager.permits.requester import access_review, by_another_authorizer, is_permitted
 from manager.permits.validation.template import KINDS
 from policy.permits.annotation import REVIEW
+from policy.permits.errors import Refused
+from policy.permits.requester import refusal
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,7 +36,12 @@ class Lookups:
         """Whether the `userInfo` of an AdmissionReview has the verb `review` on a local template."""
         resource = resourcepermittemplate.KIND.plural
         attributes = {"verb": REVIEW, "group": GROUP, "resource": resource, "namespace": namespace, "name": template}
-        identity = {field: user[field] for field in ("uid", "groups", "extra") if user.get(field)}
-        spec = {"user": user["username"], **identity, "resourceAttributes": attributes}
-        answer = await self.cluster.create(REVIEWS, "", {"apiVersion": REVIEWS.api_version, "kind": REVIEWS.kind, "spec": spec})
-        return bool((answer.get("status") or {}).get("allowed"))
+        return bool((await access_review(self.cluster, user, attributes)).get("allowed"))
+
+    async def is_external(self, permit: Manifest, user: Manifest) -> bool:
+        """Whether only the `extra` of a login allows the request. Raises Refused (403) if only a permit's access allows it."""
+        if await is_permitted(self.cluster, permit):
+            return False
+        if user.get("extra") and await by_another_authorizer(self.cluster, permit, user):
+            return True
+        raise Refused(403, refusal(permit["spec"]["requester"], permit["metadata"]["namespace"]))

@@ -1,6 +1,7 @@
 """Handles the AdmissionReviews for permits and permit templates. Any of these requests can be denied. Otherwise:
 
-- CREATE of a permit: `spec.requester` is set to the user that the API server authenticated, and is signed. A dry run with
+- CREATE of a permit: `spec.requester` is set to the user that the API server authenticated, and is signed. That user must
+  not owe the permission to a permit (`policy.permits.requester`). A dry run with
   the annotation `copyhold.dev/list-templates` returns the templates that the user can request instead.
 - UPDATE of a permit's annotation `copyhold.dev/transition`: the request is authorized and signed (`policy.permits.annotation`).
 - UPDATE of a permit's status: the status becomes the result of `policy.permits.lifecycle.apply_request`. Only the fields that
@@ -17,6 +18,7 @@ import json
 from collections.abc import Callable
 from datetime import datetime
 from functools import partial
+from typing import Any
 
 from apis.copyhold.permitstatus import Phase
 from apis.copyhold.resourcepermit import KIND, LIST_TEMPLATES, TRANSITION, TemplateReference
@@ -25,7 +27,7 @@ from apis.problems import Invalid, Unavailable
 from manager.admission.specs import needs_check, unchecked
 from manager.permits.validation.offers import offers
 from manager.permits.validation.permit import check_creation, spec_of
-from manager.permits.validation.template import KINDS, Check, TemplateOf, judge, warnings
+from manager.permits.validation.template import KINDS, Check, TemplateOf, judge, present_spec, warnings
 from manager.permits.webhook.lookups import Lookups
 from policy.kube.timestamps import format_time
 from policy.permits import annotation, restore
@@ -34,6 +36,7 @@ from policy.permits.errors import Refused
 from policy.permits.extension import start_of
 from policy.permits.lifecycle import apply_request
 from policy.permits.trail import Sign, append, seal_text
+from policy.permits.transition import Change
 
 REASONS = {400: "BadRequest", 403: "Forbidden", 409: "Conflict", 422: "Invalid"}
 """The word of the API server for each code of a refusal."""
@@ -104,6 +107,7 @@ class PermitAdmission:
         }
         asked, copy = spec_of(permit), restore.arrives_as_copy(sent)
         patch: Manifest = {}
+        external = False
         if not copy:  # a copy is admitted unchecked, so that a restore succeeds; the controller ends it at once
             if asked.extends is not None:
                 start = start_of(permit, await self._lookups.permit(request["namespace"], asked.extends), self._now())
@@ -111,8 +115,10 @@ class PermitAdmission:
             template = await self._template(asked.template, request["namespace"])
             # Parameters and conditions are other people's CEL: other work goes on meanwhile.
             await asyncio.to_thread(check_creation, permit, template, self._now())
+            external = self._given is not None and await self._given.is_external(permit, request["userInfo"])
         if not request.get("dryRun"):
-            seal: Manifest = {"time": format_time(self._now())} | ({"restored": True} if copy else {})
+            flags = {"restored": copy, "external": external}
+            seal: Manifest = {"time": format_time(self._now())} | {name: True for name, value in flags.items() if value}
             requester["seal"] = seal
             seal["key"], seal["signature"] = self._sign(seal_text(permit))
         return _allowed(request, patch | {"/spec/requester": requester}, said=[restore.MESSAGE] if copy else [])
@@ -137,12 +143,18 @@ class PermitAdmission:
             return _allowed(request)
         may_review = await self._lookups.may_review(request["userInfo"], request["namespace"], permit["spec"]["template"]["name"])
         annotation.authorize(permit, patch, actor, may_review=may_review)
-        change = await asyncio.to_thread(apply_request, permit, patch, actor, now)
+        change = await self._apply(permit, patch, actor, now)
         if change.step is None:
             raise Refused(422, f"metadata.annotations[{TRANSITION}]: {change.warning}: remove the annotation")
         value = annotation.signed(permit, patch, actor, now, None if request.get("dryRun") else self._sign)
         path = f"/metadata/annotations/{TRANSITION.replace('/', '~1')}"
         return _allowed(request, {path: value}, said=[change.warning] if change.warning else [])
+
+    async def _apply(self, permit: Manifest, wanted: Any, actor: Manifest, now: datetime) -> Change:
+        """Only an approval reads the template: ending a permit must not depend on it."""
+        approves = isinstance(wanted, dict) and wanted.get("phase") == Phase.APPROVED
+        present = await present_spec(self._template_of, permit) if approves else None
+        return await asyncio.to_thread(apply_request, permit, wanted, actor, now, present)
 
     async def _template(self, reference: TemplateReference, namespace: str) -> Manifest:
         """The template that a permit names: of its own namespace, or a global one."""
@@ -157,7 +169,7 @@ class PermitAdmission:
     async def _transition(self, request: Manifest) -> Manifest:
         permit, wanted = request["oldObject"], request["object"].get("status")
         actor, now = actor_of(request.get("userInfo") or {}), self._now()
-        change = await asyncio.to_thread(apply_request, permit, wanted, actor, now)
+        change = await self._apply(permit, wanted, actor, now)
         status = change.status  # also when there is no step: what equals it in Python may differ from it in JSON
         if change.step is not None:
             sign = None if request.get("dryRun") else self._sign

@@ -98,7 +98,7 @@ def test_a_requester_withdraws_a_request_that_is_then_deleted(permits: Permits, 
 
 def test_waiting_reports_a_denial_although_the_permit_is_deleted(permits: Permits, user: Callable[[str, str], Run]) -> None:
     """The exit code is that of a denial, and not that of a missing permit."""
-    erin, name = user("erin", "requester"), permits.template()["metadata"]["name"]
+    erin, name = user("erin", "requester"), permits.template(keepFor="0s")["metadata"]["name"]
     mine = permits.stage.name("mine")
     with ThreadPoolExecutor(1) as pool:
         denial = pool.submit(eventually, lambda: permits.patch(permit(permits, mine), phase="Denied").expect(200))

@@ -136,6 +136,11 @@ spec:
                       restored:
                         description: Whether the permit arrived with the signature of an earlier permit. It then grants nothing.
                         type: boolean
+                      external:
+                        description: Whether an authorizer other than RBAC allowed the request because of extra attributes
+                          of the login. A permit does not store them, so Copyhold cannot check the requester again when the
+                          permit starts.
+                        type: boolean
               reason:
                 description: The justification for the request, shown to reviewers.
                 type: string
@@ -963,6 +968,11 @@ spec:
                         message:
                           description: The reviewer's comment.
                           type: string
+                  required:
+                    description: 'The required number of approvals, if it differs from the snapshot''s: the template was changed,
+                      or `autoIf` approved.'
+                    type: integer
+                    format: int64
               failure:
                 description: Why the permit failed.
                 type: object

@@ -36,7 +36,8 @@ SCHEMA = {
         "more": {"type": "object", "additionalProperties": True},
     },
 }
-TEMPLATE = ready(local(paramSchema=SCHEMA, maxDuration="8h"))
+APPROVALS = {"approvers": [{"kind": "User", "name": "bob"}]}
+TEMPLATE = ready(local(paramSchema=SCHEMA, maxDuration="8h", approvals=APPROVALS))
 
 
 def sign(data: bytes) -> tuple[str, str]:
@@ -102,7 +103,7 @@ class PermitNamespace:
         request = {
             "template": {"kind": LOCAL.kind, "name": "reader", "uid": "t-1", "generation": 3},
             "impersonation": {"namespace": self.namespace, "name": "runner"},
-            "approvals": {"approvers": [{"kind": "User", "name": "bob"}]},
+            "approvals": APPROVALS,
             "duration": "30m",
             "maxDuration": "8h",
             "resources": [{"name": "a", "policy": {"creation": "Owner"}, "targets": [{"apiVersion": "v1", "kind": "ConfigMap"}]}],

@@ -1,0 +1,59 @@
+"""The status of a permit that waits for its review or its start, after its template has changed (`policy.permits.terms`).
+
+This is no transition, so a permit is not harmed by an edit that is undone in time.
+"""
+
+from collections.abc import Iterator
+from datetime import datetime
+
+from apis.copyhold.permitstatus import Phase
+from apis.meta import Manifest
+from policy.permits.approvable import count_eligible, unmeetable
+from policy.permits.conditions import READY_BY_PHASE, with_ready
+from policy.permits.errors import Refused
+from policy.permits.reasons import APPROVAL_INVALID, NOT_APPROVABLE
+from policy.permits.review import with_quorum
+from policy.permits.terms import check_limits, counting, objection, quorum
+
+
+def while_waiting(permit: Manifest, present: Manifest | None, now: datetime) -> Manifest:
+    """The status with a Ready condition that says what the `present` spec of the template means for the permit."""
+    status, phase = permit["status"], Phase(permit["status"]["phase"])
+    request, ready = status["request"], READY_BY_PHASE[phase]
+    template, reason = request["template"]["name"], APPROVAL_INVALID if phase is Phase.APPROVED else NOT_APPROVABLE
+    if present is None:
+        problem = f"template {template} was deleted, so the permit would grant nothing: request a permit from another template"
+    elif phase is Phase.APPROVED:
+        if problem := objection(permit, present):
+            problem = (
+                f"template {template} was changed, so the permit returns to review at its start; to start on time, request a "
+                f"new permit. The approval is no longer valid: {problem}"
+            )
+    else:
+        status = status | {"review": with_quorum(status.get("review") or {}, request, quorum(request, present))}
+        problem, ready = _obstacle(permit, present), (*ready[:2], "; ".join([ready[2], *_notes(permit, present, now)]))
+    return with_ready(status, now, *(("False", reason, problem) if problem else ready))
+
+
+def _obstacle(permit: Manifest, present: Manifest) -> str:
+    request = permit["status"]["request"]
+    rules, required = [request["approvals"], present.get("approvals") or {}], quorum(request, present)
+    eligible = count_eligible(rules, permit)
+    if eligible is not None and eligible < required:
+        why = f"it needs {required} of the users who were approvers at the request and still are, and {eligible} may approve"
+    elif shown := unmeetable(rules[1], permit) or unmeetable(rules[0], permit):
+        why = f"none of its approval conditions can be true ({shown})"
+    else:
+        return ""
+    return f"no reviewer can approve this request for template {request['template']['name']}: {why}: request a new permit"
+
+
+def _notes(permit: Manifest, present: Manifest, now: datetime) -> Iterator[str]:
+    try:
+        check_limits(permit, present)
+    except Refused as refused:
+        yield refused.message
+    still = counting(permit, present, now)
+    for approval in (permit["status"].get("review") or {}).get("approvals") or ():
+        if approval not in still:
+            yield f'the approval of "{approval["reviewer"]["name"]}" no longer counts'
