@@ -42,6 +42,16 @@ def test_the_example_verifies_a_message_for_the_example_secret() -> None:
     assert (sent["type"], list(sent), list(sent["data"])) == (shown["type"], list(shown), list(shown["data"]))
 
 
+def test_the_example_accepts_either_key_during_a_rotation() -> None:
+    """The receiver can change its key at any time while the Secret has both."""
+    new, old, other = (f"whsec_{letter * 44}" for letter in "ABC")
+    receiver = parse_receiver(receiver_secret("example", url="https://127.0.0.1/", key=new, previousKey=old), "example")
+    body, headers = receiver.request(summarize(PERMIT, TRANSITION), int(time.time()))
+    scope: dict[str, Any] = {}
+    exec(block("python"), scope)
+    assert [scope["is_authentic"](key, headers, body) for key in (new, old, other)] == [True, True, False]
+
+
 def test_the_tables_are_complete() -> None:
     """They list the keys of the Secret, the fields of the log line, and the results of the metric."""
     assert named("Key") == set(FIELDS)

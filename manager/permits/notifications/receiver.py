@@ -20,7 +20,7 @@ KEY_PREFIX = "whsec_"
 MIN_KEY_BYTES = 24
 """The form of a key in the Standard Webhooks specification."""
 
-FIELDS = ("url", "format", "key", "ca.crt", "proxy")
+FIELDS = ("url", "format", "key", "previousKey", "ca.crt", "proxy")
 
 
 class Format(StrEnum):
@@ -32,11 +32,11 @@ class Format(StrEnum):
 
 @dataclass(frozen=True, slots=True, repr=False)
 class Receiver:
-    """Where and how messages are sent. The URLs and the key are credentials."""
+    """Where and how messages are sent. The URLs and the keys are credentials."""
 
     url: str
     format: Format
-    key: bytes
+    keys: tuple[bytes, ...]
     tls: ssl.SSLContext
     proxy: str
 
@@ -51,9 +51,9 @@ class Receiver:
             "webhook-id": transition["hash"],
             "webhook-timestamp": str(timestamp),
         }
-        if self.key:
-            signature = hmac.digest(self.key, f"{transition['hash']}.{timestamp}.".encode() + body, "sha256")
-            headers["webhook-signature"] = f"v1,{b64encode(signature).decode()}"
+        if self.keys:
+            signatures = (hmac.digest(key, f"{transition['hash']}.{timestamp}.".encode() + body, "sha256") for key in self.keys)
+            headers["webhook-signature"] = " ".join(f"v1,{b64encode(each).decode()}" for each in signatures)
         return body, headers
 
 
@@ -62,7 +62,9 @@ def parse_receiver(secret: Manifest | None, place: str) -> Receiver:
     if secret is None:
         raise Invalid(Reason.INVALID, f"Secret {place} does not exist: create it with the keys `url`, `format` and `key`")
     data = secret.get("data") or {}
-    url, form, key, authority, proxy = (b64decode(data.get(field, "")).decode(errors="replace").strip() for field in FIELDS)
+    url, form, key, previous, authority, proxy = (
+        b64decode(data.get(field, "")).decode(errors="replace").strip() for field in FIELDS
+    )
 
     def invalid(field: str, remedy: str) -> Invalid:
         return Invalid(Reason.INVALID, f"Secret {place}: `{field}` is {'invalid' if data.get(field) else 'missing'}: {remedy}")
@@ -76,11 +78,13 @@ def parse_receiver(secret: Manifest | None, place: str) -> Receiver:
     decoded = _decode_key(key)
     if len(decoded) < MIN_KEY_BYTES and (key or form != Format.SLACK):
         raise invalid("key", f"set it to the output of `echo {KEY_PREFIX}$(openssl rand -base64 32)`, or set `format` to `slack`")
+    if previous and len(_decode_key(previous)) < MIN_KEY_BYTES:
+        raise invalid("previousKey", "set it to the value that `key` had before the rotation, or remove it")
     try:
         tls = _tls(authority)
     except ValueError:
         raise invalid("ca.crt", "set it to PEM-encoded certificates") from None
-    return Receiver(url, Format(form or Format.JSON), decoded, tls, proxy)
+    return Receiver(url, Format(form or Format.JSON), tuple(filter(None, (decoded, _decode_key(previous)))), tls, proxy)
 
 
 def _is_url(text: str) -> bool:

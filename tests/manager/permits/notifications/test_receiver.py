@@ -26,6 +26,7 @@ URL = f"https://127.0.0.1/{TOKEN}"
         ({"key": ""}, "`key` is missing"),
         ({"key": TOKEN}, "`key` is invalid"),
         ({"key": "whsec_c2hvcnQ=", "format": "slack"}, "`key` is invalid"),
+        ({"previousKey": TOKEN}, "`previousKey` is invalid"),
         ({"ca.crt": TOKEN}, "`ca.crt` is invalid"),
         ({"ca.crt": "\u00e4"}, "`ca.crt` is invalid"),
     ],
@@ -40,7 +41,7 @@ def test_a_malformed_secret_is_reported_by_field_and_without_its_value(fields: d
 def test_slack_needs_only_a_url() -> None:
     """A value from a file or from `echo` ends with a newline."""
     receiver = parse_receiver(receiver_secret("hook", url=f"{URL}\n", format="slack\n"), "system/hook")
-    assert (receiver.url, receiver.format, receiver.key, TOKEN in repr(receiver)) == (URL, "slack", b"", False)
+    assert (receiver.url, receiver.format, receiver.keys, TOKEN in repr(receiver)) == (URL, "slack", (), False)
 
 
 async def send(server: Receiver, seconds: float = 60, **fields: str) -> tuple[int, str]:
