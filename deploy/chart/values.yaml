@@ -112,8 +112,10 @@ permits:
     reviewer: []
     templateAuthor: [admin]
 
-# Sends each transition of a permit to a webhook. See docs/guides/notifications.md.
+# Sends notifications about permits to webhooks. See docs/guides/notifications.md.
 notifications:
+  # The name of this cluster in the messages. If it is empty, they show the UID of the namespace kube-system.
+  clusterName: ""
   # The names of Secrets in the release's namespace, one for each receiver, with the keys url, format and key.
   secrets: []
   # The ports of the receivers or their proxy. The NetworkPolicy allows them if there is a receiver.

@@ -52,6 +52,7 @@ class Settings:
     admission_missing_template: str = field(default="refuse", kw_only=True)
     account_grace: float = ACCOUNT_GRACE
     notification_secrets: tuple[str, ...] = ()
+    cluster_name: str = field(default="", kw_only=True)
     terms: Terms = field(default_factory=Terms)
     tenants: TenantSource = TenantSource.COPYHOLD
 

@@ -154,8 +154,14 @@ def _address() -> str:
     multiple=True,
     callback=_secret_names,
     metavar="NAME",
-    help="Send each transition of a permit to the webhook that this Secret in the controller's namespace describes"
-    " (keys: url, format, key, ca.crt, proxy). Repeat the flag for more receivers.",
+    help="Send notifications about permits to the webhook that this Secret in the controller's namespace describes."
+    " Repeat the flag for more receivers.",
+)
+@click.option(
+    "--cluster-name",
+    default="",
+    metavar="NAME",
+    help="The name of this cluster in notifications. Default: the UID of the namespace kube-system.",
 )
 @click.option("--single-replica", is_flag=True, help="Do not use Leases. No other Copyhold controller may run on the cluster.")
 @_lease_option("lease-duration", "35s", "How long the other replicas wait before they take over from a failed replica.")

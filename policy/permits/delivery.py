@@ -21,6 +21,7 @@ class DeliveryResult(StrEnum):
     """The values of the label `result` of `copyhold_notifications_total`."""
 
     DELIVERED = "delivered"
+    SKIPPED = "skipped"  # the receiver does not want the message
     FAILED = "failed"  # the message is sent again
     REJECTED = "rejected"  # the message stays in the outbox, and is not sent again
     DROPPED = "dropped"  # the message is lost

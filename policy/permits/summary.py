@@ -1,6 +1,6 @@
 """Summarizes one transition of a permit for Events, the log and notifications: who wants what, for how long and why."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 
 from apis.copyhold.permitstatus import ActorType, Phase
 from apis.meta import Manifest
@@ -17,7 +17,7 @@ _ELLIPSIS = "..."
 def summarize(permit: Manifest, transition: Manifest) -> Manifest:
     """The permit as of one transition, which need not be its last. A value that is unknown at that point is None.
 
-    The duration and the grants come from the snapshot only if the transition was signed with its digest.
+    The duration, the grants, the roles and the kinds come from the snapshot only if the transition was signed with its digest.
     """
     spec, status = permit.get("spec") or {}, permit.get("status") or {}
     trail = [*(status.get("transitions") or ())[: transition["index"]], transition]
@@ -28,14 +28,18 @@ def summarize(permit: Manifest, transition: Manifest) -> Manifest:
     return {
         "permit": {key: permit["metadata"][key] for key in ("namespace", "name", "uid")},
         "transition": {key: value for key, value in transition.items() if key != "eventTime"},
+        "previousPhase": trail[-2]["type"] if len(trail) > 1 else None,
         "template": spec.get("template") or {},
         "requester": (spec.get("requester") or {}).get("name"),
         "reason": spec.get("reason"),
         "params": params if len(canonical(params)) <= MAX_PARAMS else None,
         "extends": spec.get("extends"),
         "duration": request.get("duration"),
-        "reviewers": _reviewers(trail),
+        "reviewers": _names(_verdicts(trail)),
+        "approvers": _approvers(trail, status),
+        "roles": [_role(role) for role in status.get("roles") or ()] if current else None,
         "grants": list(status.get("grants") or ()) if current else None,
+        "kinds": _kinds(request) if current else None,
         "start": start or request.get("startTime"),
         "end": end,
     }
@@ -59,16 +63,37 @@ def shorten(text: str, limit: int, escape: Callable[[str], str]) -> str:
     return "".join(pieces) + _ELLIPSIS
 
 
-def _reviewers(trail: Sequence[Manifest]) -> list[str]:
-    """The users who approved or denied since the last review began."""
-    names: list[str] = []
+def _role(role: Manifest) -> Manifest:
+    return {key: role[key] for key in ("kind", "namespace", "name") if role.get(key)}
+
+
+def _kinds(request: Manifest) -> list[str]:
+    return sorted({str(target.get("kind")) for group in request.get("resources") or () for target in group["targets"]})
+
+
+def _verdicts(trail: Sequence[Manifest]) -> list[Manifest]:
+    """The approvals and the denial by users since the last review began."""
+    found: list[Manifest] = []
     for entry in trail:
         actor = entry["actor"]
         if entry["reason"] in (TransitionReason.APPROVAL_RECORDED, TransitionReason.DENIED, approved_by(actor)):
-            names += [] if actor["type"] == ActorType.SYSTEM else [actor["name"]]
+            found += [] if actor["type"] == ActorType.SYSTEM else [entry]
         elif entry["type"] == Phase.REQUESTED:
-            names = []
-    return list(dict.fromkeys(names))
+            found = []
+    return found
+
+
+def _names(entries: Iterable[Manifest]) -> list[str]:
+    return list(dict.fromkeys(entry["actor"]["name"] for entry in entries))
+
+
+def _approvers(trail: Sequence[Manifest], status: Manifest) -> list[str]:
+    """The users whose approvals count. The status lacks the discarded ones, and all of them once another review has begun."""
+    given = [
+        entry for entry in _verdicts(trail) if entry["type"] != Phase.DENIED and entry.get("digest") == trail[-1].get("digest")
+    ]
+    counted = [(each["reviewer"], each["time"]) for each in (status.get("review") or {}).get("approvals") or ()]
+    return _names([entry for entry in given if (entry["actor"], entry["timestamp"]) in counted] or given)
 
 
 def _period(trail: Sequence[Manifest]) -> tuple[str | None, str | None]:

@@ -444,6 +444,12 @@ def test_receivers_get_a_flag_and_open_ports(helm: Helm, secrets: list[str], por
     assert (flags, [port["port"] for port in egress["ports"]]) == (secrets, ports)
 
 
+@pytest.mark.parametrize(("name", "flags"), [("", []), ("prod eu-1", ["--cluster-name=prod eu-1"])])
+def test_the_name_of_the_cluster_is_a_flag(helm: Helm, name: str, flags: list[str]) -> None:
+    """Without it, the controller chooses the default."""
+    assert [each for each in args(helm.rendered({"notifications": {"clusterName": name}})) if "cluster-name" in each] == flags
+
+
 def test_an_upgrade_does_not_touch_the_rules_of_aggregated_roles(helm: Helm) -> None:
     """With `rules: []`, helm 3 clears the permissions for a moment, and helm 4 fails with a conflict."""
     aggregated = [each for each in helm.rendered(EVERYTHING) if "aggregationRule" in each]

@@ -41,7 +41,7 @@ EVERYTHING: Manifest = {
     "serviceAccountGracePeriod": 300,
     "maxTemplateSteps": 5_000_000_000,
     "leaderElection": {"leaseDuration": "1m", "renewDeadline": "50s", "retryPeriod": "10s"},
-    "notifications": {"secrets": ["slack", "archive"], "ports": [443, 8443]},
+    "notifications": {"secrets": ["slack", "archive"], "ports": [443, 8443], "clusterName": "prod"},
     "log": {"level": "debug"},
     "extraArgs": ["--workers=8"],
     "extraEnv": [{"name": "TZ", "value": "UTC"}],

@@ -10,6 +10,7 @@ import yaml
 from manager.permits.controller.events import line
 from manager.permits.notifications.receiver import FIELDS, parse_receiver
 from policy.permits.delivery import DeliveryResult
+from policy.permits.notification import Notification
 from policy.permits.summary import summarize
 from tests.docs.pages import DOCS, table
 from tests.manager.permits.lifecycle import Life
@@ -18,6 +19,7 @@ from tests.support.receiver import receiver_secret
 TEXT = (DOCS / "guides/notifications.md").read_text()
 PERMIT = Life().active().permit
 TRANSITION = PERMIT["status"]["transitions"][-1]
+MESSAGE = Notification.of({"cluster": "prod"} | summarize(PERMIT, TRANSITION))
 
 
 def block(language: str) -> str:
@@ -34,7 +36,7 @@ def test_the_example_verifies_a_message_for_the_example_secret() -> None:
     """The message has the fields of the JSON example, and a changed body is refused."""
     secrets = [each["stringData"] for each in yaml.safe_load_all(block("yaml"))]
     _, archive = (parse_receiver(receiver_secret("example", **fields), "example") for fields in secrets)
-    body, headers = archive.request(summarize(PERMIT, TRANSITION), int(time.time()))
+    body, headers = archive.request(MESSAGE, int(time.time()))
     scope: dict[str, Any] = {}
     exec(block("python"), scope)
     assert [scope["is_authentic"](secrets[1]["key"], headers, each) for each in (body, body + b" ")] == [True, False]
@@ -46,7 +48,7 @@ def test_the_example_accepts_either_key_during_a_rotation() -> None:
     """The receiver can change its key at any time while the Secret has both."""
     new, old, other = (f"whsec_{letter * 44}" for letter in "ABC")
     receiver = parse_receiver(receiver_secret("example", url="https://127.0.0.1/", key=new, previousKey=old), "example")
-    body, headers = receiver.request(summarize(PERMIT, TRANSITION), int(time.time()))
+    body, headers = receiver.request(MESSAGE, int(time.time()))
     scope: dict[str, Any] = {}
     exec(block("python"), scope)
     assert [scope["is_authentic"](key, headers, body) for key in (new, old, other)] == [True, True, False]

@@ -141,6 +141,9 @@ The arguments of the controller, as a JSON list.
 {{- $args = append $args (printf "--leader-election-%s=%s" (kebabcase $name) $value) -}}
 {{- end -}}
 {{- end -}}
+{{- with (.Values.notifications).clusterName -}}
+{{- $args = append $args (printf "--cluster-name=%s" .) -}}
+{{- end -}}
 {{- range (.Values.notifications).secrets -}}
 {{- $args = append $args (printf "--notification-secret=%s" .) -}}
 {{- end -}}

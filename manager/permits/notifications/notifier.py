@@ -46,8 +46,9 @@ class Notifier:
         keyring: keys.Keyring,
         metrics: NotificationMetrics,
         now: Callable[[], datetime],
+        cluster_name: str = "",
     ) -> None:
-        self.senders = {name: Sender(Outbox(cluster, namespace, name), metrics, now) for name in receivers}
+        self.senders = {name: Sender(Outbox(cluster, namespace, name), metrics, now, cluster_name) for name in receivers}
         self._cluster = cluster
         self._namespace = namespace
         self._keyring = keyring

@@ -1,11 +1,9 @@
 """A receiver of notifications: its settings from a Secret, and the request that it gets for a message."""
 
 import hmac
-import json
 import ssl
 from base64 import b64decode, b64encode
 from dataclasses import dataclass
-from enum import StrEnum
 from functools import lru_cache
 from urllib.parse import urlsplit
 
@@ -14,20 +12,14 @@ from apis.problems import Invalid
 from apis.reasons import Reason
 from manager.transport.agent import USER_AGENT
 from manager.transport.tls import client_context, trust
-from policy.permits.slack import slack_message
+from policy.permits.formats import Format, body_of
+from policy.permits.notification import Notification
 
 KEY_PREFIX = "whsec_"
 MIN_KEY_BYTES = 24
 """The form of a key in the Standard Webhooks specification."""
 
 FIELDS = ("url", "format", "key", "previousKey", "ca.crt", "proxy")
-
-
-class Format(StrEnum):
-    """The format of the request body."""
-
-    JSON = "json"
-    SLACK = "slack"
 
 
 @dataclass(frozen=True, slots=True, repr=False)
@@ -40,19 +32,17 @@ class Receiver:
     tls: ssl.SSLContext
     proxy: str
 
-    def request(self, summary: Manifest, timestamp: int) -> tuple[bytes, dict[str, str]]:
+    def request(self, message: Notification, timestamp: int) -> tuple[bytes, dict[str, str]]:
         """The body and the headers for a message, signed as Standard Webhooks specifies. `timestamp` is the Unix time."""
-        transition = summary["transition"]
-        event = {"type": f"permit.{transition['type'].lower()}", "timestamp": transition["timestamp"], "data": summary}
-        body = json.dumps(slack_message(summary) if self.format is Format.SLACK else event, separators=(",", ":")).encode()
+        body = body_of(message, self.format, ())
         headers = {
             "Content-Type": "application/json",
             "User-Agent": USER_AGENT,
-            "webhook-id": transition["hash"],
+            "webhook-id": message.id,
             "webhook-timestamp": str(timestamp),
         }
         if self.keys:
-            signatures = (hmac.digest(key, f"{transition['hash']}.{timestamp}.".encode() + body, "sha256") for key in self.keys)
+            signatures = (hmac.digest(key, f"{message.id}.{timestamp}.".encode() + body, "sha256") for key in self.keys)
             headers["webhook-signature"] = " ".join(f"v1,{b64encode(each).decode()}" for each in signatures)
         return body, headers
 
@@ -74,10 +64,10 @@ def parse_receiver(secret: Manifest | None, place: str) -> Receiver:
     if proxy and not _is_url(proxy):
         raise invalid("proxy", "set it to a URL such as http://proxy.example.com:3128")
     if form not in ("", *Format):
-        raise invalid("format", "set it to `json` or `slack`")
+        raise invalid("format", f"set it to one of {', '.join(Format)}")
     decoded = _decode_key(key)
-    if len(decoded) < MIN_KEY_BYTES and (key or form != Format.SLACK):
-        raise invalid("key", f"set it to the output of `echo {KEY_PREFIX}$(openssl rand -base64 32)`, or set `format` to `slack`")
+    if len(decoded) < MIN_KEY_BYTES and (key or form in ("", Format.JSON)):
+        raise invalid("key", f"set it to the output of `echo {KEY_PREFIX}$(openssl rand -base64 32)`, or set `format` to a chat")
     if previous and len(_decode_key(previous)) < MIN_KEY_BYTES:
         raise invalid("previousKey", "set it to the value that `key` had before the rotation, or remove it")
     try:

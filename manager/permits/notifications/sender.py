@@ -10,13 +10,16 @@ from datetime import datetime
 import structlog
 
 from apis.problems import Invalid, Problem, Unavailable
-from manager.kube.resources import SECRETS
+from manager.kube.resources import NAMESPACES, SECRETS
 from manager.permits.notifications.outbox import REJECTED_LABEL, Outbox
 from manager.permits.notifications.receiver import Receiver, parse_receiver
 from manager.telemetry.notifications import NotificationMetrics
 from manager.transport.webhook import post
 from policy.kube.timestamps import EARLIEST, later
+from policy.permits.chat import is_news
 from policy.permits.delivery import MAX_BACKOFF, DeliveryResult, Entry, backoff, overflow, result_of, retry_after, sending_order
+from policy.permits.formats import Format
+from policy.permits.notification import Notification
 
 log = structlog.get_logger("copyhold")
 
@@ -30,11 +33,12 @@ BATCH = 50
 class Sender:
     """The delivery to one receiver."""
 
-    def __init__(self, outbox: Outbox, metrics: NotificationMetrics, now: Callable[[], datetime]) -> None:
+    def __init__(self, outbox: Outbox, metrics: NotificationMetrics, now: Callable[[], datetime], cluster_name: str) -> None:
         self.outbox = outbox
         self.wake = asyncio.Event()
         self._metrics = metrics
         self._now = now
+        self._cluster_name = cluster_name
         self._name = outbox.receiver
         self._failures = 0  # in a row
         self._failures_by_permit: Counter[str] = Counter()
@@ -107,13 +111,26 @@ class Sender:
         self._metrics.configured(self._name, valid=True)
         return receiver
 
+    async def _cluster(self) -> str:
+        """The name of the cluster. Kubernetes has none, so the default is the UID that monitoring tools use as its ID."""
+        if not self._cluster_name:
+            namespace = await self.outbox.cluster.get(NAMESPACES, "", "kube-system", metadata=True)
+            self._cluster_name = namespace["metadata"]["uid"] if namespace else "unknown"
+        return self._cluster_name
+
     async def _send(self, receiver: Receiver, entry: Entry) -> None:
         if entry.uid not in self._delivered:
             try:
                 summary = await self.outbox.read(entry)
                 if summary is None:
                     return
-                body, headers = receiver.request(summary, int(time.time()))
+                message = Notification.of({"cluster": await self._cluster()} | summary)
+                if receiver.format is not Format.JSON and not is_news(message):
+                    await self.outbox.remove(entry)
+                    self._metrics.count(self._name, DeliveryResult.SKIPPED)
+                    return
+                # Ranking the grants of a large permit would block the event loop.
+                body, headers = await asyncio.to_thread(receiver.request, message, int(time.time()))
             except (KeyError, ValueError):
                 await self._reject(entry, "damaged")
                 return

@@ -14,8 +14,7 @@ from anyio.from_thread import start_blocking_portal
 
 from apis.meta import RESUME_ROLLOUT
 from manager.app.inprocess import rest
-from manager.permits.notifications.outbox import Outbox
-from manager.permits.notifications.sender import Sender
+from manager.permits.notifications.notifier import Notifier
 from manager.telemetry.metrics import Metrics
 from tests.compatibility.controller import RECEIVER
 from tests.compatibility.features.record import (
@@ -194,22 +193,39 @@ def test_a_library_owner_writes_nothing_and_finalizes_exactly_its_targets(shared
     }
 
 
-def test_the_outbox_is_delivered(shared):
-    """Each waiting message arrives once, signed and in the order of its permit. The rejected one stays."""
-    api, controller = shared.api, shared.controller
+def deliver(upgraded, **fields):
+    """Send the stored outbox to a receiver with these keys. Returns the messages that waited, and the requests."""
+    api, controller = upgraded.api, upgraded.controller
     (rejected,) = (each for each in outbox(api) if REJECTED in marks(each))
     waiting = [
         json.loads(gzip.decompress(b64decode(each["data"]["message.json.gz"]))) for each in outbox(api) if each != rejected
     ]
-    shared.at(4)
+    upgraded.at(4)
     with Receiver().listen() as receiver:
-        api.create(receiver.secret(RECEIVER)).expect(201)
-        sender = Sender(Outbox(controller.ctx.cluster, "copyhold-system", RECEIVER), Metrics().notifications, controller.clock)
-        shared.call(sender.deliver, lambda: True)
+        api.create(receiver.secret(RECEIVER, **fields)).expect(201)
+        keyring, metrics = controller.permits.keyring, Metrics().notifications
+        notifier = Notifier(controller.ctx.cluster, "copyhold-system", [RECEIVER], keyring, metrics, controller.clock, "prod")
+        upgraded.call(notifier.senders[RECEIVER].deliver, lambda: True)
     assert outbox(api) == [rejected]
-    assert all(each.signed for each in receiver.requests)
-    sent = sorted((each.json["data"] for each in receiver.requests), key=lambda each: each["permit"]["name"])
-    assert sent == sorted(waiting, key=lambda each: (each["permit"]["name"], each["transition"]["index"]))
+    return sorted(waiting, key=lambda each: (each["permit"]["name"], each["transition"]["index"])), receiver.requests
+
+
+def test_the_outbox_is_delivered(shared):
+    """Each waiting message arrives once, signed and in the order of its permit. The rejected one stays."""
+    waiting, requests = deliver(shared)
+    assert all(each.signed for each in requests)
+    sent = sorted((each.json["data"] for each in requests), key=lambda each: each["permit"]["name"])
+    assert sent == [each | {"cluster": "prod"} for each in waiting]
+
+
+def test_the_outbox_is_delivered_to_a_chat(recording, tmp_path):
+    """The stored messages lack the roles and the approvers. The chat gets the requests and the decisions."""
+    with upgrade(recording, tmp_path) as upgraded:
+        waiting, requests = deliver(upgraded, format="slack")
+    news = [each["transition"] for each in waiting if each["transition"]["reason"].startswith(("PendingReview", "ApprovedBy"))]
+    assert news
+    assert sorted(each.id for each in requests) == sorted(each["hash"] for each in news)
+    assert all("in cluster `prod`" in each.json["text"] for each in requests)
 
 
 def test_a_follow_up_permit_verifies_and_takes_over(shared):

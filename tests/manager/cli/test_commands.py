@@ -227,7 +227,7 @@ def test_run_passes_every_option_on(started: list[Any]) -> None:
         "--kubeconfig k --context c --kind gtr --kind TenantResource --default-service-account a/b --allow-service-account c/d "
         "--allow-service-account e/f --namespace n --listen [::]:9 --identity i --single-replica --workers 2 --width 3 "
         "--render-workers 4 --log-level debug --log-json --admission-service n/s:443 --admission-listen 0.0.0.0:9443 "
-        "--admission-certificate /certs"
+        "--admission-certificate /certs --cluster-name prod"
     )
     assert call("run", *words.split()).exit_code == 0
     assert started == [
@@ -248,6 +248,7 @@ def test_run_passes_every_option_on(started: list[Any]) -> None:
             admission_service="n/s:443",
             admission_listen="0.0.0.0:9443",
             admission_certificate="/certs",
+            cluster_name="prod",
         ),
     ]
 

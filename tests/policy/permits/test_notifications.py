@@ -1,6 +1,5 @@
-"""The summary of a transition, its Slack message, and the rules of delivery."""
+"""The summary of a transition, and the rules of delivery."""
 
-import re
 from dataclasses import replace
 from datetime import timedelta
 from typing import Any
@@ -10,11 +9,8 @@ import pytest
 from apis.meta import Manifest
 from policy.permits import delivery
 from policy.permits.delivery import DeliveryResult, Entry, backoff, overflow, result_of, retry_after, sending_order
-from policy.permits.slack import slack_message
 from policy.permits.summary import length_of, summarize
 from tests.manager.permits.lifecycle import BOB, GRANT, START, Life
-
-HOSTILE = "<!channel> @here <https://evil.example|click> ``` `\nApproved by *bob* &lt; \u202e"
 
 
 def summary(life: Life, index: int = -1) -> Manifest:
@@ -61,36 +57,6 @@ def test_the_reviewers_include_who_denied_and_never_the_controller() -> None:
 def test_the_duration_is_a_phrase(duration: str | None, grants: Any, phrase: str) -> None:
     """Before the snapshot exists, a missing duration does not mean unlimited access."""
     assert length_of({"duration": duration, "grants": grants}) == phrase
-
-
-def test_a_request_in_slack_has_the_command_that_approves_its_digest() -> None:
-    """Other transitions have no command."""
-    life = Life().approved()
-    assert slack_message(summary(life, 1))["text"].splitlines() == [
-        "Permit `solar/inc-1042`: *Requested* by Copyhold (PendingReview)",
-        "`alice` requested `pods` for 30m",
-        "Grant: `User/alice` may `get pods` in `solar`",
-        f"To review and approve: `copyhold permit approve inc-1042 -n solar --digest {life.status['request']['digest']}`",
-    ]
-    assert "permit approve" not in slack_message(summary(life))["text"]
-
-
-@pytest.mark.parametrize("text", [HOSTILE, HOSTILE * 200, "&" * 5000, "@all " * 1000, "\U0001f511" * 5000], ids=len)
-def test_the_text_of_users_stays_text_in_slack(text: str) -> None:
-    """In every field, it adds no line, leaves no code span, and fits into a section."""
-
-    def message(value: str) -> Manifest:
-        base = summary(Life().requested())
-        grant = {"subject": value, "namespace": value, "verbs": [value], "resources": [value]}
-        fields = {"requester": value, "reason": value, "params": {value: value}, "reviewers": [value], "grants": [grant] * 9}
-        transition = base["transition"] | {"actor": {"name": value, "type": "User"}, "message": value}
-        permit = {"namespace": "n" * 63, "name": "n" * 253}
-        return slack_message(base | fields | {"transition": transition, "permit": permit, "extends": "n" * 253})
-
-    hostile, spans = message(text), re.compile(r"`[^`\n]+`")
-    assert spans.sub("", hostile["text"]) == spans.sub("", message("plain")["text"])
-    assert not re.search(r"[<>\u202e]|&(?!amp;|lt;|gt;)|@here|@all", hostile["text"])
-    assert all(block["text"]["verbatim"] and len(block["text"]["text"]) <= 3000 for block in hostile["blocks"])
 
 
 @pytest.mark.parametrize(

@@ -73,7 +73,7 @@ def complete(receiver: Receiver, permit: Manifest) -> Manifest:
 
 
 @pytest.mark.essential
-def test_an_archive_and_a_chat_get_each_transition_while_another_receiver_hangs(
+def test_an_archive_and_a_chat_get_their_messages_while_another_receiver_hangs(
     permits: Permits, archive: Receiver, tmp_path: Path
 ) -> None:
     """The last message verifies after the permit is deleted."""
@@ -85,9 +85,9 @@ def test_an_archive_and_a_chat_get_each_transition_while_another_receiver_hangs(
     permits.patch(permit, phase="Expired").expect(200)
     permits.ended(permit)
     export = complete(archive, permit)
-    eventually(lambda: chat.ids() == hashes_in(export))
+    eventually(lambda: chat.ids() == [hashes_in(export)[index] for index in (1, 2, 5)])
     assert [(request.id, request.signed) for request in archive.accepted] == [(each, True) for each in hashes_in(export)]
-    assert f"--digest {permit['status']['request']['digest']}`" in chat.accepted[1].json["text"]
+    assert f"--digest {permit['status']['request']['digest']}`" in chat.accepted[0].json["text"]
     (file := tmp_path / "export.json").write_text(json.dumps(export))
     verified = CliRunner().invoke(permit_command, ["verify", str(file), "--keys", str(file), "--known", archive.ids()[-1]])
     assert verified.exit_code == 0, verified.output

@@ -19,6 +19,7 @@ from manager.permits.signing.keys import Keyring
 from manager.telemetry.metrics import Metrics
 from manager.transport.client import Client
 from policy.permits import delivery
+from policy.permits.formats import CHATS
 from tests.manager.permits.lifecycle import BOB, Life
 from tests.realserver.access import Access
 from tests.support.api import Api, ref
@@ -37,10 +38,11 @@ class Setup:
     receiver: Receiver
     clock: Clock
 
-    def restart(self) -> None:
+    def restart(self, cluster_name: str = "") -> None:
         """Continue with a notifier that has no memory."""
         self.metrics = Metrics()
-        self.notifier = Notifier(self.cluster, self.namespace, ["hook"], self.keyring, self.metrics.notifications, self.clock)
+        metrics = self.metrics.notifications
+        self.notifier = Notifier(self.cluster, self.namespace, ["hook"], self.keyring, metrics, self.clock, cluster_name)
 
     def configure(self, **fields: str) -> None:
         """Write the receiver's Secret."""
@@ -149,15 +151,38 @@ async def test_a_message_that_always_fails_blocks_only_its_own_permit(setup: Set
 async def test_messages_wait_for_a_missing_secret(setup: Setup) -> None:
     """The new Secret takes effect without a restart, with its format."""
     setup.api.delete(ref("v1", "Secret", "hook", setup.namespace)).expect(200)
-    await setup.store(setup.life().created())
+    await setup.store(setup.life().requested())
     with capture_logs() as lines:
         await setup.deliver()
     assert f"Secret {setup.namespace}/hook does not exist" in str(lines)
     assert setup.metric("notification_secret_valid") == 0
     setup.configure(format="slack")
     await setup.deliver()
-    assert ["*Created*" in request.json["text"] for request in setup.receiver.accepted] == [True]
+    assert ["*Review needed*" in request.json["text"] for request in setup.receiver.accepted] == [True]
     assert setup.metric("notification_secret_valid") == 1
+
+
+@pytest.mark.parametrize("name", ["prod", ""])
+async def test_a_message_names_the_cluster(setup: Setup, name: str) -> None:
+    """Without a name, the UID of the namespace kube-system identifies it."""
+    setup.restart(name)
+    await setup.store(setup.life().created())
+    await setup.deliver()
+    uid = setup.api.get(ref("v1", "Namespace", "kube-system")).expect(200).body["metadata"]["uid"]
+    assert [request.json["data"]["cluster"] for request in setup.receiver.accepted] == [name or uid]
+
+
+@pytest.mark.parametrize("form", CHATS)
+async def test_a_chat_gets_three_messages_for_a_permit(setup: Setup, form: str) -> None:
+    """The other transitions are counted, and deleted from the outbox."""
+    setup.configure(format=form)
+    hashes = await setup.store(setup.life().active().ask("Expired", BOB))
+    await setup.deliver()
+    assert setup.receiver.ids() == [hashes[index] for index in (1, 3, 6)]
+    assert (setup.metric("notifications_total", result="skipped"), await setup.notifier.senders["hook"].outbox.entries()) == (
+        4,
+        [],
+    )
 
 
 async def test_a_permit_that_fails_verification_is_not_announced(setup: Setup) -> None:

@@ -1,0 +1,125 @@
+"""Decides which notifications a chat gets, and what they say: the request, the decision, each failure and the end."""
+
+import json
+import shlex
+from collections.abc import Iterator
+
+from apis.copyhold.permitstatus import ActorType, Phase
+from apis.copyhold.resourcepermit import TemplateKind
+from apis.meta import Manifest
+from policy.permits.chat_grants import grant_lines, risk_labels
+from policy.permits.chat_text import Bold, Line, Quote, listed
+from policy.permits.notification import Event, Notification
+from policy.permits.reasons import TransitionReason
+from policy.permits.roles import RoleKey
+from policy.permits.summary import length_of, shorten
+
+CHAT_EVENTS = frozenset(Event) - {Event.CREATED, Event.ACTIVE, Event.RETRYING}
+
+_STEPS = frozenset({TransitionReason.APPROVAL_RECORDED, TransitionReason.ACTIVATION_BEGUN})
+"""Transitions within a phase."""
+
+_CAUSES: dict[str, str] = {
+    TransitionReason.EXPIRED: "its duration is over",
+    TransitionReason.DELETED: "the permit was deleted",
+    TransitionReason.WITHDRAWN: "the request was withdrawn",
+    TransitionReason.DEADLINE_EXCEEDED: "no reviewer decided before the deadline",
+    TransitionReason.APPROVAL_LAPSED: "the approvals became too old before the activation",
+}
+"""Any other reason is shown as it is, because its transition has a message."""
+
+
+def is_news(message: Notification) -> bool:
+    """Whether a chat gets the notification. A denial is the last message of its permit."""
+    data = message.data
+    return (
+        message.event in CHAT_EVENTS and data["transition"]["reason"] not in _STEPS and data.get("previousPhase") != Phase.DENIED
+    )
+
+
+def is_unreviewed(message: Notification) -> bool:
+    """Whether the message is about access that no reviewer has approved. It then shows the grants, and mentions the group."""
+    return message.event is Event.REQUESTED or (message.event is Event.APPROVED and not _approvers(message.data))
+
+
+def chat_lines(message: Notification) -> list[Line]:
+    """The message. Copyhold's facts precede the requester's text."""
+    data = message.data
+    permit, template = data["permit"], data["template"]
+    place = Quote(f"{permit['namespace']}/{permit['name']}", 320)
+    scope = "global" if template["kind"] == TemplateKind.GLOBAL else "local"
+    length = shorten(length_of(data), 60, str)
+    return [
+        (*_headline(message), ": permit ", place, " in cluster ", Quote(data["cluster"])),
+        (Quote(data["requester"]), f" requested the {scope} template ", Quote(template["name"]), f" {length}"),
+        *_access(message),
+        *_details(message),
+        *_next_step(message),
+    ]
+
+
+def _headline(message: Notification) -> Line:
+    data = message.data
+    actor = data["transition"]["actor"]
+    by: Line = () if actor["type"] == ActorType.SYSTEM else (" by ", Quote(actor["name"]))
+    after_approval = data.get("previousPhase") == Phase.APPROVED
+    match message.event:
+        case Event.REQUESTED:
+            return (Bold("Review needed again" if after_approval else "Review needed"),)
+        case Event.APPROVED if not _approvers(data):
+            return (Bold("Approved automatically"),)
+        case Event.APPROVED:
+            verdict = (Bold("Approved"), " by ") if by else (Bold("Retried"), ", as approved by ")
+            return *verdict, *listed(_approvers(data), 1200)
+        case Event.FAILED if "previousPhase" in data:
+            return (Bold("Failed at activation" if after_approval else "Failed before its review"),)
+        case Event.EXPIRED:
+            return Bold("Ended" if data["end"] else "Ended without access"), *by
+        case _:
+            return Bold(message.event.capitalize()), *by
+
+
+def _approvers(data: Manifest) -> list[str]:
+    return list(data["approvers" if "approvers" in data else "reviewers"])
+
+
+def _access(message: Notification) -> Iterator[Line]:
+    data = message.data
+    if roles := [str(RoleKey(role["kind"], role.get("namespace", ""), role["name"])) for role in data.get("roles") or ()]:
+        yield "Roles: ", *listed(roles, 400)
+    if not is_unreviewed(message):
+        yield from risk_labels(data["grants"] or ())
+    elif data["grants"] is None:
+        yield ("The request has changed since this transition, so this message cannot show its grants.",)
+    else:
+        yield from grant_lines(data["grants"])
+        if data.get("kinds"):
+            yield "Objects: ", *listed(data["kinds"], 300)
+
+
+def _details(message: Notification) -> Iterator[Line]:
+    data, transition = message.data, message.data["transition"]
+    by_system = transition["actor"]["type"] == ActorType.SYSTEM
+    if by_system and message.event in (Event.FAILED, Event.EXPIRED):
+        yield (f"Cause: {_CAUSES.get(transition['reason'], transition['reason'])}",)
+    unreviewed = is_unreviewed(message)
+    for label, text, limit, wanted in (
+        ("Message", transition.get("message"), 400, not (by_system and message.event is Event.APPROVED)),
+        ("Reason", data["reason"], 600, True),
+        ("Parameters", data["params"] and json.dumps(data["params"], ensure_ascii=False), 400, unreviewed),
+        ("Extends", data["extends"], 120, True),
+        ("Start", data["start"], 40, data["end"] or message.event in (Event.REQUESTED, Event.APPROVED)),
+        ("End", data["end"], 40, True),
+    ):
+        if wanted and text and text.strip():
+            yield f"{label}: ", Quote(text, limit)
+
+
+def _next_step(message: Notification) -> Iterator[Line]:
+    data = message.data
+    if message.event is Event.REQUESTED:
+        yield "To review and approve: ", _command(data, "approve", "--digest", data["transition"]["digest"])
+
+
+def _command(data: Manifest, verb: str, *flags: str) -> Quote:
+    return Quote(shlex.join(["copyhold", "permit", verb, data["permit"]["name"], "-n", data["permit"]["namespace"], *flags]), 500)

@@ -1,0 +1,198 @@
+"""Which transitions a chat gets, and what the messages say. The tests read Slack's text, and all formats have the same lines."""
+
+from collections.abc import Callable
+from dataclasses import replace
+from typing import Any
+
+import pytest
+
+from apis.meta import Manifest
+from policy.permits import manager_steps
+from policy.permits.chat import chat_lines, is_news
+from policy.permits.chat_grants import SHOWN_GRANTS
+from policy.permits.grants import RBAC
+from policy.permits.notification import Notification
+from policy.permits.risks import Risk
+from policy.permits.slack import slack_message
+from policy.permits.summary import summarize
+from tests.manager.permits.lifecycle import ALICE, BOB, CAROL, GRANT, MALLORY, Life, snapshot
+
+
+def notification(life: Life, index: int = -1, **data: Any) -> Notification:
+    """The notification about one transition in the cluster `prod`."""
+    return Notification.of(summarize(life.permit, life.status["transitions"][index]) | {"cluster": "prod"} | data)
+
+
+def text(message: Notification) -> str:
+    """The message as Slack gets it."""
+    return str(slack_message(chat_lines(message), ())["text"])
+
+
+def headlines(life: Life) -> list[str]:
+    """The first line of each message, without the permit and the cluster."""
+    messages = [notification(life, index) for index in range(len(life.status["transitions"]))]
+    return [text(each).partition(": permit ")[0] for each in messages if is_news(each)]
+
+
+def expire(life: Life, reason: str) -> Life:
+    """The controller ends the permit."""
+    return life.take(manager_steps.expire(life.status, reason, life.now))
+
+
+def activate(life: Life) -> Life:
+    """The controller grants the access."""
+    life.take(manager_steps.begin(life.status, life.now))
+    return life.take(manager_steps.activate(life.status, life.now))
+
+
+def fail(life: Life, reason: str, **kind: Any) -> Life:
+    """The dry run or the activation fails."""
+    return life.take(manager_steps.fail(life.status, reason, "the cause", life.now, snapshot(**kind)))
+
+
+def retry(life: Life) -> Life:
+    """A retry succeeds."""
+    life.ask("Retrying", BOB)
+    return life.take(manager_steps.retry(life.status, life.now))
+
+
+def send_back(life: Life, reason: str) -> Life:
+    """The approved permit needs another review."""
+    return life.take(manager_steps.send_back(life.status, reason, "a role has changed", snapshot(), life.now))
+
+
+def approve_by_condition(life: Life) -> Life:
+    """The controller approves, although `approvals.auto` is false."""
+    return life.take(manager_steps.auto_approve(life.status, snapshot(required=1), life.now))
+
+
+REVIEW, BOTH, AUTOMATIC = "*Review needed*", "*Approved* by `bob, carol`", "*Approved automatically*"
+EARLY, LATE = "*Failed before its review*", "*Failed at activation*"
+LIVES: dict[str, tuple[Callable[[Life], Life], list[str]]] = {
+    "quorum": (lambda life: expire(life.active(), "ExpiredBySystem"), [REVIEW, BOTH, "*Ended*"]),
+    "automatic": (lambda life: activate(life.auto()).ask("Expired", BOB), [AUTOMATIC, "*Ended* by `bob`"]),
+    "by a condition": (lambda life: approve_by_condition(life.created()), [AUTOMATIC]),
+    "denied and ended": (
+        lambda life: life.requested().ask("Approved", BOB).ask("Denied", CAROL).ask("Expired", ALICE),
+        [REVIEW, "*Denied* by `carol`"],
+    ),
+    "withdrawn": (lambda life: life.requested().ask("Expired", ALICE), [REVIEW, "*Ended without access* by `alice`"]),
+    "deadline": (lambda life: expire(life.requested(), "DeadlineExceeded"), [REVIEW, "*Ended without access*"]),
+    "dry run": (lambda life: retry(fail(life.created(), "ResourceDryRunFailed")), [EARLY, REVIEW]),
+    "automatic dry run": (lambda life: retry(fail(life.created(), "ResourceDryRunFailed", auto=True)), [EARLY, AUTOMATIC]),
+    "activation": (lambda life: activate(retry(life.failed())), [REVIEW, BOTH, LATE, "*Retried*, as approved by `bob, carol`"]),
+    "requester": (lambda life: fail(life.approved(), "RequesterNotPermitted"), [REVIEW, BOTH, LATE]),
+    "second review": (
+        lambda life: send_back(life.approved(), "ApprovalRulesChanged").ask("Approved", MALLORY).ask("Approved", BOB),
+        [REVIEW, BOTH, "*Review needed again*", "*Approved* by `mallory, bob`"],
+    ),
+    "discarded approval": (
+        lambda life: (
+            life.requested().ask("Approved", MALLORY).ask("Approved", BOB, request={"duration": "5m"}).ask("Approved", CAROL)
+        ),
+        [REVIEW, BOTH],
+    ),
+}
+
+
+@pytest.mark.parametrize("name", LIVES)
+def test_a_chat_gets_the_request_the_decision_each_failure_and_the_end(name: str) -> None:
+    """A decision names the users whose approvals count."""
+    live, expected = LIVES[name]
+    assert headlines(live(Life())) == expected
+
+
+def test_a_request_has_the_cluster_the_roles_the_grants_and_the_command() -> None:
+    """The command approves only this digest."""
+    life = Life().requested()
+    assert text(notification(life, reason="INC-7")).splitlines() == [
+        "*Review needed*: permit `solar/inc-1042` in cluster `prod`",
+        "`alice` requested the local template `pods` for 30m",
+        "Roles: `Role solar/reader`",
+        "Grant: `User/alice` may `get` `pods` in `solar`",
+        "Objects: `RoleBinding`",
+        "Reason: `INC-7`",
+        f"To review and approve: `copyhold permit approve inc-1042 -n solar --digest {life.status['request']['digest']}`",
+    ]
+
+
+def rule(resources: str, verbs: str = "get", group: str = "", **more: Any) -> Manifest:
+    """A grant to alice."""
+    return GRANT | {"resources": resources.split(), "verbs": verbs.split(), "apiGroups": [group]} | more
+
+
+@pytest.mark.parametrize(
+    ("life", "data", "shown", "absent"),
+    [
+        (Life().auto(), {}, "Grant: `User/alice` may `get` `pods`", "permit approve"),
+        (Life().approved(), {"grants": [rule("secrets")]}, "Roles: `Role solar/reader`\nRisks: *Secrets*", "Grant:"),
+        (Life().approved(), {"start": "2026-04-01T00:00:00Z"}, "Start: `2026-04-01T00:00:00Z`", "End:"),
+        (Life().requested(), {"extends": "inc-1"}, "Extends: `inc-1`", "Start:"),
+        (Life().requested(), {"grants": []}, "It grants no RBAC permissions.", "Grant:"),
+        (Life().requested(), {"grants": None}, "The request has changed", "no RBAC"),
+        (Life().failed(), {}, "Cause: ResourceApplyFailed\nMessage: `Role solar/reader: no`", "permit approve"),
+        (expire(Life().requested(), "Withdrawn"), {}, "Cause: the request was withdrawn", "permit approve"),
+        (expire(Life().requested(), "DeadlineExceeded"), {}, "Cause: no reviewer decided before the deadline", "End:"),
+        (expire(Life().requested(), "Withdrawn"), {"start": "2026-04-01T00:00:00Z"}, "without access", "Start:"),
+    ],
+)
+def test_a_message_has_the_details_of_its_transition(life: Life, data: Manifest, shown: str, absent: str) -> None:
+    """It omits those that would mislead."""
+    message = text(notification(life, **data))
+    assert shown in message
+    assert absent not in message
+
+
+@pytest.mark.parametrize(
+    ("grant", "line"),
+    [
+        (rule("secrets"), "`get` `secrets` in `solar` (Secrets)"),
+        (rule("secrets", resourceNames=["db"]), "`get` `secrets` named `db` in `solar` (Secrets)"),
+        (rule("secrets", group="vault.example.com"), "`get` `secrets` of `vault.example.com` in `solar`"),
+        (rule("*", "list"), "`list` all resources of `core` in `solar` (Secrets, exec)"),
+        (
+            rule("widgets", "*", "*", namespace=""),
+            "do anything with `widgets` of all API groups in the whole cluster (cluster-wide)",
+        ),
+        (rule("", nonResourceURLs=["/metrics"], namespace=""), "`get` the URLs `/metrics` in the whole cluster (cluster-wide)"),
+        (
+            {"subject": "User/alice", "namespace": "solar", "unresolved": "no role"},
+            "do anything in `solar`, as far as Copyhold can tell: `no role` (unresolved)",
+        ),
+    ],
+)
+def test_a_grant_shows_its_names_its_api_groups_and_its_risks(grant: Manifest, line: str) -> None:
+    """The core API group is named only for a wildcard."""
+    assert f"Grant: `User/alice` may {line}" in text(notification(Life().requested(), grants=[grant])).splitlines()
+
+
+def test_a_risk_says_if_it_is_limited_to_named_objects() -> None:
+    """One grant without names removes that limit, and is the one that is shown."""
+    named = [rule("secrets pods/exec", resourceNames=[f"db-{index}"]) for index in range(20)]
+    limited, unlimited = (text(notification(Life().requested(), grants=each)) for each in (named, [*named, rule("secrets")]))
+    assert f"Risk: *Secrets*, for named objects only. {Risk.SECRETS.explanation}" in limited
+    assert f"Risk: *Secrets*. {Risk.SECRETS.explanation}" in unlimited
+    assert "may `get` `secrets` in `solar`" in unlimited
+
+
+def test_shortening_hides_no_risk() -> None:
+    """Each risk has a grant in the message, a long list starts with its risky words, and the omitted grants are described."""
+    harmless = " ".join(f"a{index:02}-harmless" for index in range(60))
+    grants = [rule(f"widgets{index}") for index in range(10)]
+    grants += [rule("clusterroles", f"{harmless} escalate", RBAC, resourceNames=[str(index)]) for index in range(10)]
+    grants += [rule(f"{harmless} secrets"), rule("secrets", subject="Group/all", namespace="vault")]
+    lines = text(notification(Life().requested(), grants=grants)).splitlines()
+    shown = [line for line in lines if line.startswith("Grant:")]
+    assert len(shown) == SHOWN_GRANTS
+    assert "may `escalate, a00-harmless" in shown[0]
+    assert "`secrets, a00-harmless" in shown[-1]
+    assert " more in `solar` (Secrets)" in shown[-1]
+    assert "Not shown: 15 of 22 grants, for `Group/all, User/alice` in `solar, vault` (escalate, Secrets)" in lines
+
+
+def test_a_message_that_an_earlier_release_stored_is_shown() -> None:
+    """It lacks the newer fields."""
+    message = notification(Life().approved())
+    old = {key: value for key, value in message.data.items() if key not in ("roles", "kinds", "approvers", "previousPhase")}
+    assert is_news(replace(message, data=old))
+    assert text(replace(message, data=old)).startswith(f"{BOTH}: permit `solar/inc-1042` in cluster `prod`")
