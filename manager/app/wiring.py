@@ -77,7 +77,7 @@ class WiredController(Controller):
             status_loops.append(templates)
             tasks.append(partial(keeping_keys, permits.keyring))
             if (notifier := permits.notifier) is not None and (options.kinds is None or PERMIT in options.kinds):
-                tasks.append(lambda: notifier.run(elector.holds, self.queue.add))
+                tasks.append(lambda: notifier.run(elector.holds, self.queue.add, cache))
             listeners |= {"template_changed": templates.changed, "spaces_changed": templates.moved}
             self.leftovers = LeftoverLoop(elector, permits.observer, standby=shared)
             tasks.append(lambda: self.leftovers.run(self))

@@ -9,15 +9,20 @@ from apis.copyhold.resourcepermit import TemplateKind
 from apis.meta import Manifest
 from policy.permits.chat_grants import grant_lines, risk_labels
 from policy.permits.chat_text import Bold, Line, Quote, listed
-from policy.permits.notification import Event, Notification
+from policy.permits.notification import REMINDERS, Event, Notification
 from policy.permits.reasons import TransitionReason
 from policy.permits.roles import RoleKey
 from policy.permits.summary import length_of, shorten
 
 CHAT_EVENTS = frozenset(Event) - {Event.CREATED, Event.ACTIVE, Event.RETRYING}
 
+_REVIEWS = frozenset({Event.REQUESTED, Event.REMINDER})
+"""The types that ask for a review."""
+
 _STEPS = frozenset({TransitionReason.APPROVAL_RECORDED, TransitionReason.ACTIVATION_BEGUN})
 """Transitions within a phase."""
+
+_TITLES = {Event.REMINDER: "Still waiting for a review", Event.EXPIRING: "Ends soon"}
 
 _CAUSES: dict[str, str] = {
     TransitionReason.EXPIRED: "its duration is over",
@@ -32,14 +37,13 @@ _CAUSES: dict[str, str] = {
 def is_news(message: Notification) -> bool:
     """Whether a chat gets the notification. A denial is the last message of its permit."""
     data = message.data
-    return (
-        message.event in CHAT_EVENTS and data["transition"]["reason"] not in _STEPS and data.get("previousPhase") != Phase.DENIED
-    )
+    step = data["transition"]["reason"] in _STEPS and message.event not in REMINDERS
+    return message.event in CHAT_EVENTS and not step and data.get("previousPhase") != Phase.DENIED
 
 
 def is_unreviewed(message: Notification) -> bool:
     """Whether the message is about access that no reviewer has approved. It then shows the grants, and mentions the group."""
-    return message.event is Event.REQUESTED or (message.event is Event.APPROVED and not _approvers(message.data))
+    return message.event in _REVIEWS or (message.event is Event.APPROVED and not _approvers(message.data))
 
 
 def chat_lines(message: Notification) -> list[Line]:
@@ -75,8 +79,10 @@ def _headline(message: Notification) -> Line:
             return (Bold("Failed at activation" if after_approval else "Failed before its review"),)
         case Event.EXPIRED:
             return Bold("Ended" if data["end"] else "Ended without access"), *by
+        case Event.DENIED:
+            return Bold("Denied"), *by
         case _:
-            return Bold(message.event.capitalize()), *by
+            return (Bold(_TITLES.get(message.event, message.event.capitalize())),)
 
 
 def _approvers(data: Manifest) -> list[str]:
@@ -102,13 +108,15 @@ def _details(message: Notification) -> Iterator[Line]:
     by_system = transition["actor"]["type"] == ActorType.SYSTEM
     if by_system and message.event in (Event.FAILED, Event.EXPIRED):
         yield (f"Cause: {_CAUSES.get(transition['reason'], transition['reason'])}",)
-    unreviewed = is_unreviewed(message)
+    if blocked := data.get("blocked"):
+        yield "Cause: ", Quote(f"{blocked['reason']}: {blocked['message']}", 600)
+    automatic = by_system and message.event is Event.APPROVED
     for label, text, limit, wanted in (
-        ("Message", transition.get("message"), 400, not (by_system and message.event is Event.APPROVED)),
+        ("Message", transition.get("message"), 400, not automatic and message.event not in REMINDERS),
         ("Reason", data["reason"], 600, True),
-        ("Parameters", data["params"] and json.dumps(data["params"], ensure_ascii=False), 400, unreviewed),
+        ("Parameters", data["params"] and json.dumps(data["params"], ensure_ascii=False), 400, is_unreviewed(message)),
         ("Extends", data["extends"], 120, True),
-        ("Start", data["start"], 40, data["end"] or message.event in (Event.REQUESTED, Event.APPROVED)),
+        ("Start", data["start"], 40, data["end"] or message.event in (*_REVIEWS, Event.APPROVED)),
         ("End", data["end"], 40, True),
     ):
         if wanted and text and text.strip():
@@ -117,8 +125,14 @@ def _details(message: Notification) -> Iterator[Line]:
 
 def _next_step(message: Notification) -> Iterator[Line]:
     data = message.data
-    if message.event is Event.REQUESTED:
+    if message.event in _REVIEWS:
+        if approvers := _approvers(data):
+            yield "Approved so far by ", *listed(approvers, 300)
         yield "To review and approve: ", _command(data, "approve", "--digest", data["transition"]["digest"])
+    if message.event is Event.EXPIRING:
+        yield "The requester can extend it: ", _command(data, "extend", "--duration", data["duration"] or "1h")
+    if data.get("followUp"):
+        yield "The follow-up ", Quote(data["followUp"], 260), " continues the access."
 
 
 def _command(data: Manifest, verb: str, *flags: str) -> Quote:

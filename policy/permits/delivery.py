@@ -21,7 +21,7 @@ class DeliveryResult(StrEnum):
     """The values of the label `result` of `copyhold_notifications_total`."""
 
     DELIVERED = "delivered"
-    SKIPPED = "skipped"  # the receiver does not want the message
+    SKIPPED = "skipped"  # the receiver does not select the message, or a reminder is out of date
     FAILED = "failed"  # the message is sent again
     REJECTED = "rejected"  # the message stays in the outbox, and is not sent again
     DROPPED = "dropped"  # the message is lost
@@ -34,6 +34,7 @@ class Entry:
     """A message in an outbox, without its payload.
 
     `name` and `uid` identify its Secret. `permit` is the permit's UID, and `final` means that the payload has the export.
+    `reminder` is the type of a reminder, and empty for a transition. Only a reminder stays in the outbox when it is `sent`.
     """
 
     name: str
@@ -45,6 +46,8 @@ class Entry:
     final: bool = False
     rejected: bool = False
     not_before: datetime | None = None
+    reminder: str = ""
+    sent: bool = False
 
 
 def result_of(status: int) -> DeliveryResult:
@@ -74,13 +77,20 @@ def retry_after(header: str, now: datetime) -> float:
 
 def sending_order(entries: Sequence[Entry], failures: Mapping[str, int]) -> list[Entry]:
     """The pending messages, permit by permit. Permits with fewer `failures` come first, so one cannot block the others."""
-    pending = sorted((entry for entry in entries if not entry.rejected), key=lambda entry: entry.created)
+    pending = sorted((entry for entry in entries if not (entry.rejected or entry.sent)), key=lambda entry: entry.created)
     oldest = {entry.permit: entry.created for entry in reversed(pending)}
-    return sorted(pending, key=lambda entry: (failures.get(entry.permit, 0), oldest[entry.permit], entry.permit, entry.index))
+    return sorted(
+        pending,
+        key=lambda entry: (failures.get(entry.permit, 0), oldest[entry.permit], entry.permit, entry.index, entry.reminder),
+    )
 
 
 def overflow(entries: Sequence[Entry]) -> list[Entry]:
-    """The messages to drop from a full outbox: the oldest, and exports last, because an export has all transitions."""
+    """The messages to drop from a full outbox: the oldest, and exports last, because an export has all transitions.
+
+    Reminders do not count. They have no payload, and would be added again.
+    """
+    entries = [entry for entry in entries if not entry.reminder]
     count, size = len(entries), sum(entry.size for entry in entries)
     dropped = []
     for entry in sorted(entries, key=lambda entry: (entry.final, entry.created, entry.index)):

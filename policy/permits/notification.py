@@ -1,6 +1,6 @@
 """A notification about a permit, before it has the format of a receiver."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from apis.meta import Manifest
@@ -17,6 +17,13 @@ class Event(StrEnum):
     FAILED = "failed"
     RETRYING = "retrying"
     EXPIRED = "expired"
+    REMINDER = "reminder"
+    EXPIRING = "expiring"
+    BLOCKED = "blocked"
+
+
+REMINDERS = frozenset({Event.REMINDER, Event.EXPIRING, Event.BLOCKED})
+"""The types that no transition causes (`policy.permits.reminders`)."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,3 +40,7 @@ class Notification:
         """The notification about the transition of a summary."""
         transition = summary["transition"]
         return cls(Event(transition["type"].lower()), transition["hash"], transition["timestamp"], summary)
+
+    def in_cluster(self, name: str) -> "Notification":
+        """The same notification with the name of the cluster."""
+        return replace(self, data={"cluster": name} | self.data)

@@ -10,7 +10,9 @@ import yaml
 from manager.permits.controller.events import line
 from manager.permits.notifications.receiver import FIELDS, parse_receiver
 from policy.permits.delivery import DeliveryResult
-from policy.permits.notification import Notification
+from policy.permits.formats import CHATS
+from policy.permits.notification import Event, Notification
+from policy.permits.subscription import KEYS
 from policy.permits.summary import summarize
 from tests.docs.pages import DOCS, table
 from tests.manager.permits.lifecycle import Life
@@ -19,12 +21,12 @@ from tests.support.receiver import receiver_secret
 TEXT = (DOCS / "guides/notifications.md").read_text()
 PERMIT = Life().active().permit
 TRANSITION = PERMIT["status"]["transitions"][-1]
-MESSAGE = Notification.of({"cluster": "prod"} | summarize(PERMIT, TRANSITION))
+MESSAGE = Notification.of(summarize(PERMIT, TRANSITION)).in_cluster("prod")
 
 
-def block(language: str) -> str:
-    """The first code block in a language."""
-    return str(re.findall(rf"^```{language}\n(.*?)^```$", TEXT, re.MULTILINE | re.DOTALL)[0])
+def block(language: str, index: int = 0) -> str:
+    """A code block in a language."""
+    return str(re.findall(rf"^```{language}\n(.*?)^```$", TEXT, re.MULTILINE | re.DOTALL)[index])
 
 
 def named(head: str) -> set[str]:
@@ -54,9 +56,28 @@ def test_the_example_accepts_either_key_during_a_rotation() -> None:
     assert [scope["is_authentic"](key, headers, body) for key in (new, old, other)] == [True, True, False]
 
 
+def test_the_example_of_a_selection_is_valid_and_uses_every_key() -> None:
+    """It selects the message that the page shows, whose text is that of the code."""
+    fields = yaml.safe_load(block("yaml", 2))["stringData"]
+    grant = {"subject": "User/alice", "namespace": "shop", "verbs": ["get"], "apiGroups": [""], "resources": ["secrets"]}
+    data = summarize(PERMIT, PERMIT["status"]["transitions"][1]) | {
+        "permit": {"namespace": "shop", "name": "incident-7"},
+        "template": {"kind": "GlobalResourcePermitTemplate", "name": "db-password"},
+        "roles": [{"kind": "ClusterRole", "name": "db-password"}],
+        "grants": [grant | {"resourceNames": ["db"]}],
+        "reason": "INC-7, orders are stuck",
+    }
+    message = Notification.of(data).in_cluster("prod-eu")
+    receiver = parse_receiver(receiver_secret("example", **fields), "example")
+    assert set(KEYS) <= set(fields)
+    assert receiver.subscription.wants(message)
+    assert block("text").removesuffix("9f2c...`\n") in json.loads(receiver.request(message, 0)[0])["text"]
+
+
 def test_the_tables_are_complete() -> None:
-    """They list the keys of the Secret, the fields of the log line, and the results of the metric."""
+    """They list the keys of the Secret, the types, the chats, the fields of the log line, and the results of the metric."""
     assert named("Key") == set(FIELDS)
+    assert (named("Type"), named("`format`")) == (set(Event), set(CHATS))
     assert named("Field") == set(line(PERMIT, TRANSITION | {"message": "any"}))
     monitoring = (DOCS / "guides/monitoring.md").read_text()
     assert [result for result in DeliveryResult if f"`{result}`" not in monitoring] == []

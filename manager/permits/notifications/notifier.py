@@ -11,16 +11,20 @@ from datetime import datetime, timedelta
 
 import structlog
 
+from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest, Ref
 from apis.problems import Gone, Problem
+from manager.controller.cache import Cache
 from manager.kube.interfaces import Cluster
 from manager.kube.resources import CONFIG_MAPS
 from manager.permits.export import bundle
+from manager.permits.notifications.known_permits import KnownPermits
 from manager.permits.notifications.outbox import Outbox
 from manager.permits.notifications.sender import Sender
-from manager.permits.signing import keys, verify
+from manager.permits.signing import keys
 from manager.telemetry.notifications import NotificationMetrics
 from policy.permits.delivery import DeliveryResult, backoff
+from policy.permits.reminders import continued_by
 from policy.permits.schedule import ENDED
 from policy.permits.summary import summarize
 
@@ -48,7 +52,10 @@ class Notifier:
         now: Callable[[], datetime],
         cluster_name: str = "",
     ) -> None:
-        self.senders = {name: Sender(Outbox(cluster, namespace, name), metrics, now, cluster_name) for name in receivers}
+        self.permits = KnownPermits(keyring)
+        self.senders = {
+            name: Sender(Outbox(cluster, namespace, name), self.permits, metrics, now, cluster_name) for name in receivers
+        }
         self._cluster = cluster
         self._namespace = namespace
         self._keyring = keyring
@@ -88,8 +95,9 @@ class Notifier:
         """The permit is deleted. If its transitions are not in the outboxes yet, the attempts to copy them continue."""
         self._copied.pop(uid, None)
 
-    async def run(self, holds: Callable[[str], bool], requeue: Callable[[str], None]) -> None:
+    async def run(self, holds: Callable[[str], bool], requeue: Callable[[str], None], cache: Cache) -> None:
         """Copy and send until cancelled. One replica sends for all. `requeue` triggers a reconcile of a permit."""
+        self.permits.cache = cache
         async with asyncio.TaskGroup() as tasks:
             for sender in self.senders.values():
                 tasks.create_task(sender.run(lambda: holds(SENDER)))
@@ -129,15 +137,15 @@ class Notifier:
     async def _copy(self, permit: Manifest) -> None:
         uid, status = permit["metadata"]["uid"], permit["status"]
         transitions = status.get("transitions") or ()
-        await self._keyring.learn(verify.key_ids(permit))
-        if findings := verify.check(permit, self._keyring.public):
-            log.error("notification not sent: the permit fails verification", permit=Ref.of(permit), message=str(findings[0]))
+        if not await self.permits.verifies(permit):
             self._count(DeliveryResult.UNVERIFIED)
             self._copied[uid] = dict.fromkeys(self.senders, len(transitions))
             return
         copied = self._copied.setdefault(uid, dict.fromkeys(self.senders, 0))
         for transition in transitions[max(status[CURSOR], min(copied.values())) :]:
             summary = summarize(permit, transition)
+            if transition["type"] == Phase.EXPIRED:
+                summary["followUp"] = continued_by(permit, self.permits.related(permit), self._now())
             if transition["type"] in ENDED:
                 summary["export"] = bundle(permit, await self._public_keys())
             for name, sender in self.senders.items():

@@ -20,6 +20,7 @@ from manager.kube.interfaces import Cluster
 from manager.kube.resources import SECRETS
 from policy.kube.timestamps import parse_time
 from policy.permits.delivery import Entry
+from policy.permits.reminders import Reminder
 
 RECEIVER_LABEL = f"notification.{GROUP}/receiver"
 REJECTED_LABEL = f"notification.{GROUP}/rejected"
@@ -27,6 +28,7 @@ REJECTED_LABEL = f"notification.{GROUP}/rejected"
 
 _ENTRY = f"notification.{GROUP}/entry"
 _NOT_BEFORE = f"notification.{GROUP}/not-before"
+_SENT = f"notification.{GROUP}/sent"
 _PAYLOAD = "message.json.gz"
 _MAX_PAYLOAD = 1 << 20
 
@@ -45,17 +47,24 @@ class Outbox:
         payload = gzip.compress(json.dumps(summary).encode(), compresslevel=6)  # orjson refuses deeply nested parameters
         if len(payload) > _MAX_PAYLOAD:
             return False
-        entry = {"permit": summary["permit"]["uid"], "index": transition["index"], "size": len(payload)}
+        entry = {"permit": summary["permit"]["uid"], "size": len(payload), "final": "export" in summary}
+        await self._create(transition, "", entry, {_PAYLOAD: b64encode(payload).decode()})
+        return True
+
+    async def add_reminder(self, permit: str, reminder: Reminder) -> None:
+        """Store that a reminder is due for the permit with this UID. Releases without reminders ignore the entry."""
+        await self._create(reminder.anchor, f"-{reminder.event}", {"permit": permit, "reminder": reminder.event}, {})
+
+    async def _create(self, transition: Manifest, suffix: str, entry: Manifest, data: Manifest) -> None:
         metadata = {
             "namespace": self.namespace,
-            "name": f"notification-{self.receiver}-{transition['hash'].removeprefix('sha256:')[:32]}",
+            "name": f"notification-{self.receiver}-{transition['hash'].removeprefix('sha256:')[:32]}{suffix}",
             "labels": {RECEIVER_LABEL: self.receiver},
-            "annotations": {_ENTRY: orjson.dumps(entry | {"final": "export" in summary}).decode()},
+            "annotations": {_ENTRY: orjson.dumps(entry | {"index": transition["index"]}).decode()},
         }
         secret = {"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "type": f"{GROUP}/notification", "immutable": True}
         with contextlib.suppress(AlreadyExists):  # an earlier attempt, or the previous owner of the shard, stored it
-            await self.cluster.create(SECRETS, self.namespace, secret | {"data": {_PAYLOAD: b64encode(payload).decode()}})
-        return True
+            await self.cluster.create(SECRETS, self.namespace, secret | {"data": data})
 
     async def entries(self) -> list[Entry]:
         """All messages, without their payloads."""
@@ -74,6 +83,10 @@ class Outbox:
         """Delete a message."""
         with contextlib.suppress(Gone):  # it is deleted already
             await self.cluster.delete(SECRETS, self.namespace, entry.name, uid=entry.uid, resource_version="")
+
+    async def complete(self, entry: Entry) -> None:
+        """Delete a delivered message, or record that a reminder was sent."""
+        await (self._patch(entry, {"annotations": {_SENT: "true"}}) if entry.reminder else self.remove(entry))
 
     async def reject(self, entry: Entry, why: str) -> None:
         """Keep a message without sending it again."""
@@ -95,6 +108,7 @@ def _entry(metadata: Manifest) -> Entry | None:
             uid=metadata["uid"],
             created=parse_time(metadata["creationTimestamp"]),
             rejected=REJECTED_LABEL in metadata["labels"],
+            sent=_SENT in annotations,
             not_before=parse_time(annotations[_NOT_BEFORE]) if _NOT_BEFORE in annotations else None,
             **orjson.loads(annotations[_ENTRY]),
         )

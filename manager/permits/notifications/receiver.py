@@ -3,6 +3,7 @@
 import hmac
 import ssl
 from base64 import b64decode, b64encode
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from functools import lru_cache
 from urllib.parse import urlsplit
@@ -10,31 +11,43 @@ from urllib.parse import urlsplit
 from apis.meta import Manifest
 from apis.problems import Invalid
 from apis.reasons import Reason
+from apis.suggest import closest
+from manager.controller.cache import Cache
 from manager.transport.agent import USER_AGENT
 from manager.transport.tls import client_context, trust
 from policy.permits.formats import Format, body_of
 from policy.permits.notification import Notification
+from policy.permits.subscription import KEYS, InvalidKey, Subscription, parse_subscription
 
 KEY_PREFIX = "whsec_"
 MIN_KEY_BYTES = 24
 """The form of a key in the Standard Webhooks specification."""
 
-FIELDS = ("url", "format", "key", "previousKey", "ca.crt", "proxy")
+FIELDS = ("url", "format", "key", "previousKey", "ca.crt", "proxy", *KEYS)
 
 
 @dataclass(frozen=True, slots=True, repr=False)
 class Receiver:
-    """Where and how messages are sent. The URLs and the keys are credentials."""
+    """Where and how messages are sent. The URLs and the keys are credentials. `unknown` are ignored keys of the Secret."""
 
     url: str
     format: Format
     keys: tuple[bytes, ...]
     tls: ssl.SSLContext
     proxy: str
+    subscription: Subscription
+    unknown: tuple[str, ...]
+
+    def doubts(self, cache: Cache) -> Iterator[str]:
+        """The settings that are probably mistakes, each with a remedy. They may be intended, so they delay no message."""
+        for key in self.unknown:
+            yield f"`{key}` is unknown, and is ignored: remove it, or rename it to one of {', '.join(FIELDS)}"
+        for key, position in self.subscription.unmatched(cache.namespaces, cache.templates.values()):
+            yield f"entry {position} of `{key}` matches nothing that exists: correct or remove it"
 
     def request(self, message: Notification, timestamp: int) -> tuple[bytes, dict[str, str]]:
         """The body and the headers for a message, signed as Standard Webhooks specifies. `timestamp` is the Unix time."""
-        body = body_of(message, self.format, ())
+        body = body_of(message, self.format, self.subscription.mentions)
         headers = {
             "Content-Type": "application/json",
             "User-Agent": USER_AGENT,
@@ -51,30 +64,43 @@ def parse_receiver(secret: Manifest | None, place: str) -> Receiver:
     """The receiver that the Secret `place` (namespace/name) describes. Raises Invalid, without any value of the Secret."""
     if secret is None:
         raise Invalid(Reason.INVALID, f"Secret {place} does not exist: create it with the keys `url`, `format` and `key`")
-    data = secret.get("data") or {}
-    url, form, key, previous, authority, proxy = (
-        b64decode(data.get(field, "")).decode(errors="replace").strip() for field in FIELDS
-    )
-
-    def invalid(field: str, remedy: str) -> Invalid:
-        return Invalid(Reason.INVALID, f"Secret {place}: `{field}` is {'invalid' if data.get(field) else 'missing'}: {remedy}")
-
-    if not _is_url(url):
-        raise invalid("url", "set it to a percent-encoded URL that starts with https:// or http://")
-    if proxy and not _is_url(proxy):
-        raise invalid("proxy", "set it to a URL such as http://proxy.example.com:3128")
-    if form not in ("", *Format):
-        raise invalid("format", f"set it to one of {', '.join(Format)}")
-    decoded = _decode_key(key)
-    if len(decoded) < MIN_KEY_BYTES and (key or form in ("", Format.JSON)):
-        raise invalid("key", f"set it to the output of `echo {KEY_PREFIX}$(openssl rand -base64 32)`, or set `format` to a chat")
-    if previous and len(_decode_key(previous)) < MIN_KEY_BYTES:
-        raise invalid("previousKey", "set it to the value that `key` had before the rotation, or remove it")
+    values = {key: b64decode(value).decode(errors="replace").strip() for key, value in (secret.get("data") or {}).items()}
     try:
-        tls = _tls(authority)
+        return _parse(values)
+    except InvalidKey as error:
+        state = "unknown" if error.key not in FIELDS else "invalid" if values.get(error.key) else "missing"
+        raise Invalid(Reason.INVALID, f"Secret {place}: `{error.key}` is {state}: {error.remedy}") from None
+
+
+def _parse(values: Mapping[str, str]) -> Receiver:
+    """A misspelt key could send messages to the wrong readers. Other unknown keys are allowed, as in earlier releases."""
+    unknown = tuple(key for key in values if key not in FIELDS)
+    for key in unknown:
+        if meant := closest(key, set(FIELDS).difference(values)):
+            raise InvalidKey(key, f"rename it to `{meant}`, or remove it")
+    url, proxy, name = values.get("url", ""), values.get("proxy", ""), values.get("format") or Format.JSON
+    if not _is_url(url):
+        raise InvalidKey("url", "set it to a percent-encoded URL that starts with https:// or http://")
+    if proxy and not _is_url(proxy):
+        raise InvalidKey("proxy", "set it to a URL such as http://proxy.example.com:3128")
+    if name not in tuple(Format):
+        raise InvalidKey("format", f"set it to one of {', '.join(Format)}")
+    form = Format(name)
+    try:
+        tls = _tls(values.get("ca.crt", ""))
     except ValueError:
-        raise invalid("ca.crt", "set it to PEM-encoded certificates") from None
-    return Receiver(url, Format(form or Format.JSON), tuple(filter(None, (decoded, _decode_key(previous)))), tls, proxy)
+        raise InvalidKey("ca.crt", "set it to PEM-encoded certificates") from None
+    return Receiver(url, form, _keys(values, form), tls, proxy, parse_subscription(values, form), unknown)
+
+
+def _keys(values: Mapping[str, str], form: Format) -> tuple[bytes, ...]:
+    key, previous = (_decode_key(values.get(field, "")) for field in ("key", "previousKey"))
+    if len(key) < MIN_KEY_BYTES and (values.get("key") or form is Format.JSON):
+        remedy = f"set it to the output of `echo {KEY_PREFIX}$(openssl rand -base64 32)`; only the format `json` needs it"
+        raise InvalidKey("key", remedy)
+    if len(previous) < MIN_KEY_BYTES and values.get("previousKey"):
+        raise InvalidKey("previousKey", "set it to the value that `key` had before the rotation, or remove it")
+    return tuple(filter(None, (key, previous)))
 
 
 def _is_url(text: str) -> bool:

@@ -11,20 +11,20 @@ import structlog
 
 from apis.problems import Invalid, Problem, Unavailable
 from manager.kube.resources import NAMESPACES, SECRETS
+from manager.permits.notifications.known_permits import KnownPermits
 from manager.permits.notifications.outbox import REJECTED_LABEL, Outbox
 from manager.permits.notifications.receiver import Receiver, parse_receiver
+from manager.permits.notifications.reminders import Reminders
 from manager.telemetry.notifications import NotificationMetrics
 from manager.transport.webhook import post
 from policy.kube.timestamps import EARLIEST, later
-from policy.permits.chat import is_news
 from policy.permits.delivery import MAX_BACKOFF, DeliveryResult, Entry, backoff, overflow, result_of, retry_after, sending_order
-from policy.permits.formats import Format
 from policy.permits.notification import Notification
 
 log = structlog.get_logger("copyhold")
 
 POLL_PERIOD = 5.0
-"""Seconds between two lists of an outbox. They find the messages of other replicas."""
+"""Seconds between two lists of an outbox. They find the messages of other replicas, and the reminders that are due."""
 
 BATCH = 50
 """Messages that are sent before the outbox and the receiver's Secret are read again."""
@@ -33,9 +33,13 @@ BATCH = 50
 class Sender:
     """The delivery to one receiver."""
 
-    def __init__(self, outbox: Outbox, metrics: NotificationMetrics, now: Callable[[], datetime], cluster_name: str) -> None:
+    def __init__(
+        self, outbox: Outbox, permits: KnownPermits, metrics: NotificationMetrics, now: Callable[[], datetime], cluster_name: str
+    ) -> None:
         self.outbox = outbox
         self.wake = asyncio.Event()
+        self._permits = permits
+        self._reminders = Reminders(outbox, permits, now)
         self._metrics = metrics
         self._now = now
         self._cluster_name = cluster_name
@@ -43,6 +47,7 @@ class Sender:
         self._failures = 0  # in a row
         self._failures_by_permit: Counter[str] = Counter()
         self._not_before = EARLIEST
+        self._doubts: set[str] = set()  # about the Secret, so that each is logged once
         self._delivered: set[str] = set()  # UIDs of entries, so that a failed delete does not repeat a message
 
     async def run(self, leads: Callable[[], bool]) -> None:
@@ -64,7 +69,8 @@ class Sender:
             await self._send_batch(leads)
         except Problem as problem:
             self._failures += 1
-            log.warning("notifications are delayed", receiver=self._name, message=str(problem), failures=self._failures)
+            report = log.error if isinstance(problem, Invalid) else log.warning
+            report("notifications are delayed", receiver=self._name, message=str(problem), failures=self._failures)
         except Exception:
             self._failures += 1
             log.exception("notifications are delayed by an internal error", receiver=self._name)
@@ -75,10 +81,10 @@ class Sender:
 
     async def _send_batch(self, leads: Callable[[], bool]) -> None:
         entries = await self._entries()
-        pending = sending_order(entries, self._failures_by_permit)
-        delay = max(((self._now() - entry.created).total_seconds() for entry in pending), default=0.0)
-        self._metrics.outbox(self._name, pending=len(pending), rejected=len(entries) - len(pending), delay=max(delay, 0.0))
         receiver = await self._receiver()
+        if await self._remind(entries, receiver):
+            entries = await self._entries()
+        pending = sending_order(entries, self._failures_by_permit)
         self._not_before = max([self._not_before, *(entry.not_before for entry in pending if entry.not_before)])
         for entry in pending[:BATCH]:
             if not leads() or self._now() < self._not_before:
@@ -90,7 +96,7 @@ class Sender:
             self.wake.set()  # for the next batch, and for the metrics
 
     async def _entries(self) -> list[Entry]:
-        """The messages that remain after a full outbox has been cut to its limits."""
+        """The messages that remain after a full outbox has been cut to its limits. Updates the gauges."""
         entries = await self.outbox.entries()
         self._delivered &= {entry.uid for entry in entries}
         self._failures_by_permit = Counter({entry.permit: self._failures_by_permit[entry.permit] for entry in entries})
@@ -99,16 +105,34 @@ class Sender:
             await self.outbox.remove(entry)
             self._metrics.count(self._name, DeliveryResult.DROPPED)
             log.error("notification dropped: the outbox is full", receiver=self._name, uid=entry.permit, transition=entry.index)
-        return [entry for entry in entries if entry not in dropped]
+        entries = [entry for entry in entries if entry not in dropped]
+        pending = sending_order(entries, {})
+        delay = max([0.0, *((self._now() - entry.created).total_seconds() for entry in pending)])
+        self._metrics.outbox(self._name, pending=len(pending), rejected=sum(entry.rejected for entry in entries), delay=delay)
+        return entries
+
+    async def _remind(self, entries: list[Entry], receiver: Receiver) -> bool:
+        """Returns whether the outbox may have changed. A failure does not stop the sending, which frees a ResourceQuota."""
+        try:
+            return await self._reminders.update(entries, receiver.subscription)
+        except Problem as problem:
+            log.warning("notification not stored", receiver=self._name, message=str(problem))
+            self._metrics.count(self._name, DeliveryResult.NOT_STORED)
+            return True
 
     async def _receiver(self) -> Receiver:
         secret = await self.outbox.cluster.get(SECRETS, self.outbox.namespace, self._name)
+        place = f"{self.outbox.namespace}/{self._name}"
         try:
-            receiver = parse_receiver(secret, f"{self.outbox.namespace}/{self._name}")
+            receiver = parse_receiver(secret, place)
         except Invalid:
             self._metrics.configured(self._name, valid=False)
             raise
         self._metrics.configured(self._name, valid=True)
+        doubts = {f"Secret {place}: {doubt}" for doubt in receiver.doubts(self._permits.cache)}
+        for doubt in sorted(doubts - self._doubts):
+            log.error("notifications may be misconfigured", receiver=self._name, message=doubt)
+        self._doubts = doubts
         return receiver
 
     async def _cluster(self) -> str:
@@ -121,14 +145,12 @@ class Sender:
     async def _send(self, receiver: Receiver, entry: Entry) -> None:
         if entry.uid not in self._delivered:
             try:
-                summary = await self.outbox.read(entry)
-                if summary is None:
-                    return
-                message = Notification.of({"cluster": await self._cluster()} | summary)
-                if receiver.format is not Format.JSON and not is_news(message):
+                message = await self._read(entry, receiver)
+                if message is None or not receiver.subscription.wants(message):
                     await self.outbox.remove(entry)
                     self._metrics.count(self._name, DeliveryResult.SKIPPED)
                     return
+                message = message.in_cluster(await self._cluster())
                 # Ranking the grants of a large permit would block the event loop.
                 body, headers = await asyncio.to_thread(receiver.request, message, int(time.time()))
             except (KeyError, ValueError):
@@ -140,7 +162,13 @@ class Sender:
                 return
             self._metrics.count(self._name, DeliveryResult.DELIVERED)
             self._delivered.add(entry.uid)
-        await self.outbox.remove(entry)
+        await self.outbox.complete(entry)
+
+    async def _read(self, entry: Entry, receiver: Receiver) -> Notification | None:
+        if entry.reminder:
+            return await self._reminders.read(entry, receiver.subscription)
+        summary = await self.outbox.read(entry)
+        return None if summary is None else Notification.of(summary)
 
     async def _post(self, receiver: Receiver, entry: Entry, body: bytes, headers: dict[str, str]) -> int:
         """Return the status of a final response. Raises Unavailable if the message must be sent again."""

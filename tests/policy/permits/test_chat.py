@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 from dataclasses import replace
+from datetime import timedelta
 from typing import Any
 
 import pytest
@@ -61,6 +62,12 @@ def send_back(life: Life, reason: str) -> Life:
     return life.take(manager_steps.send_back(life.status, reason, "a role has changed", snapshot(), life.now))
 
 
+def next_week(life: Life) -> Life:
+    """The approvals so far become too old."""
+    life.now += timedelta(weeks=1)
+    return life
+
+
 def approve_by_condition(life: Life) -> Life:
     """The controller approves, although `approvals.auto` is false."""
     return life.take(manager_steps.auto_approve(life.status, snapshot(required=1), life.now))
@@ -85,6 +92,10 @@ LIVES: dict[str, tuple[Callable[[Life], Life], list[str]]] = {
     "second review": (
         lambda life: send_back(life.approved(), "ApprovalRulesChanged").ask("Approved", MALLORY).ask("Approved", BOB),
         [REVIEW, BOTH, "*Review needed again*", "*Approved* by `mallory, bob`"],
+    ),
+    "lapsed approval": (
+        lambda life: next_week(life.requested().ask("Approved", MALLORY)).ask("Approved", BOB).ask("Approved", CAROL),
+        [REVIEW, BOTH],
     ),
     "discarded approval": (
         lambda life: (

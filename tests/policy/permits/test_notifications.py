@@ -105,6 +105,11 @@ def test_messages_are_sent_in_order_for_each_permit(failures: dict[str, int], or
     assert [each.name for each in sending_order(entries, failures)] == order.split()
 
 
+def test_a_full_outbox_drops_no_reminder() -> None:
+    """Without its entry, a reminder would be sent again."""
+    assert overflow([entry(str(index), 1, 0, reminder="reminder", sent=True) for index in range(delivery.MAX_MESSAGES + 1)]) == []
+
+
 def test_a_full_outbox_drops_the_oldest_messages_and_exports_last() -> None:
     """Both the number and the size are limited."""
     export = entry("a", 5, 0, final=True)

@@ -5,6 +5,7 @@ import json
 import os
 from itertools import count
 from pathlib import Path
+from typing import Any
 
 import pytest
 from click.testing import CliRunner
@@ -14,12 +15,15 @@ from apis.problems import Forbidden
 from manager.cli.permit.main import permit as permit_command
 from manager.permits.notifications.notifier import CURSOR
 from manager.permits.notifications.outbox import RECEIVER_LABEL
+from manager.permits.notifications.receiver import parse_receiver
+from manager.permits.status import place_of
 from tests.scenario.permits.actions import expire, given, pass_time, target
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller import RunningController
 from tests.support.controller_rbac import NAMESPACE
 from tests.support.faults import Call, Fault, Faulty, Once, Send, fail, kill_after, kill_before
-from tests.support.permits import Permits
+from tests.support.permits import Permits, role_binding
+from tests.support.rbac import in_force
 from tests.support.receiver import Receiver, hashes_in
 
 STRIDE = int(os.environ.get("COPYHOLD_STRIDE", "3"))
@@ -91,6 +95,87 @@ def test_an_archive_and_a_chat_get_their_messages_while_another_receiver_hangs(
     (file := tmp_path / "export.json").write_text(json.dumps(export))
     verified = CliRunner().invoke(permit_command, ["verify", str(file), "--keys", str(file), "--known", archive.ids()[-1]])
     assert verified.exit_code == 0, verified.output
+
+
+def deliver(manager: RunningController) -> None:
+    """Let the senders look at their outboxes now."""
+
+    async def wake(running: Any) -> None:
+        for sender in running.permits.notifier.senders.values():
+            sender.wake.set()
+
+    manager.call(wake)
+
+
+def headlines(manager: RunningController, chat: Receiver, permit: Manifest, count: int) -> list[str]:
+    """Wait for this many Slack messages about a permit. Returns what precedes its name in each."""
+
+    def found() -> list[str]:
+        deliver(manager)
+        parts = (each.json["text"].partition(f": permit `{place_of(permit)}`") for each in chat.accepted)
+        texts = [before for before, name, _ in parts if name]
+        return texts if len(texts) >= count else []
+
+    return eventually(found)
+
+
+@pytest.mark.e2e
+@pytest.mark.essential
+@pytest.mark.usefixtures("archive")
+def test_a_chat_is_reminded_and_warned_once_and_learns_of_a_follow_up(permits: Permits) -> None:
+    """The controller restarts after the reminder. The permit of another template is not selected."""
+
+    async def doubts(running: Any) -> list[str]:
+        return list(parse_receiver(chat.secret("chat", format="slack", **keys), "chat").doubts(running.cache))
+
+    selected = f"ResourcePermitTemplate/{permits.home}/{permits.stage.name('reader')}"
+    keys = {"templates": selected, "mention": "<!here>", "remindAfter": "10m", "warnBefore": "15m"}
+    chat = add_receiver(permits, "chat", format="slack", **keys).listen()
+    manager = controller(permits, "chat").start()
+    template = permits.template(defaultDuration="1h")
+    other, permit = permits.asked(permits.template("other")), permits.asked(template)
+    pass_time(manager, minutes=11)
+    headlines(manager, chat, permit, 2)
+    eventually(
+        lambda: ["notification.copyhold.dev/sent" in each["metadata"]["annotations"] for each in outbox(permits)] == [True]
+    )
+    manager.restart()
+    permits.approve(permit)
+    permits.reaches(permit, "Active")
+    pass_time(manager, minutes=50)
+    headlines(manager, chat, permit, 4)
+    follow_up = permits.asked(template, extends=permit["metadata"]["name"])
+    permits.approve(follow_up)
+    pass_time(manager, minutes=6)
+    permits.reaches(follow_up, "Active")
+    pass_time(manager, minutes=5)
+    assert headlines(manager, chat, permit, 5) == [
+        "<!here>\n*Review needed*",
+        "<!here>\n*Still waiting for a review*",
+        f"*Approved* by `{permits.bob}`",
+        "*Ends soon*",
+        "*Ended*",
+    ]
+    texts = "\n".join(each.json["text"] for each in chat.accepted)
+    assert f"The follow-up `{follow_up['metadata']['name']}` continues the access." in texts
+    assert other["metadata"]["name"] not in texts
+    assert manager.call(doubts) == []
+
+
+@pytest.mark.e2e
+@pytest.mark.usefixtures("archive")
+def test_admin_and_edit_read_differently_in_a_chat(permits: Permits) -> None:
+    """The roles are the cluster's own. Only admin can write RoleBindings."""
+    chat = add_receiver(permits, "chat", format="slack").listen()
+    manager = controller(permits, "chat").start()
+    runner = role_binding("runner", permits.home, "admin", f"system:serviceaccount:{permits.home}:{permits.account}")
+    in_force(permits.stage.api, permits.stage.create(runner))
+    for role in ("admin", "edit"):
+        template = permits.template(role, {"targets": [role_binding(role, permits.home, role, permits.alice)]})
+        headlines(manager, chat, permits.asked(template), 1)
+        text = chat.accepted[-1].json["text"]
+        assert f"Roles: `ClusterRole {role}`\nRisk: *escalate*" in text
+        assert ("Risk: *Secrets*." in text, "Risk: *grants access*" in text) == (True, role == "admin")
 
 
 @pytest.mark.soak

@@ -11,7 +11,10 @@ from typing import Any
 import pytest
 from structlog.testing import capture_logs
 
+from apis.copyhold.resourcepermit import KIND
+from apis.kind import Parent
 from apis.problems import Unavailable
+from manager.controller.cache import Cache
 from manager.kube.client import ApiCluster
 from manager.permits.notifications.notifier import CURSOR, Notifier
 from manager.permits.notifications.outbox import REJECTED_LABEL, Outbox
@@ -58,6 +61,10 @@ class Setup:
         del life.permit["spec"]["requester"]["seal"]
         life.seal()
         return life
+
+    def cache(self, *lives: Life) -> None:
+        """Replace the permits that the controller knows."""
+        self.notifier.permits.cache = Cache({life.permit["metadata"]["uid"]: Parent(KIND, life.permit) for life in lives})
 
     async def store(self, life: Life) -> list[str]:
         """Copy all transitions to the outbox. Returns their hashes."""
@@ -183,6 +190,36 @@ async def test_a_chat_gets_three_messages_for_a_permit(setup: Setup, form: str) 
         4,
         [],
     )
+
+
+async def test_messages_wait_while_a_key_is_misspelt(setup: Setup) -> None:
+    """The corrected key then selects among them."""
+    setup.configure(event="requested")
+    _, requested = await setup.store(setup.life().requested())
+    with capture_logs() as lines:
+        await setup.deliver()
+    assert [(line["log_level"], line["message"]) for line in lines] == [
+        ("error", f"Secret {setup.namespace}/hook: `event` is unknown: rename it to `events`, or remove it")
+    ]
+    setup.configure(events="requested")
+    await setup.deliver()
+    assert setup.receiver.ids() == [requested]
+
+
+async def test_a_doubtful_key_is_logged_once_and_delays_nothing(setup: Setup) -> None:
+    """A Secret of an earlier release may have any key, and a selected namespace may be created later."""
+    setup.configure(channel=TOKEN, url2=TOKEN, namespaces=f"solar, {TOKEN}")
+    setup.notifier.permits.cache = Cache(namespaces={"solar": {}})
+    hashes = await setup.store(setup.life().created())
+    with capture_logs() as lines:
+        await setup.deliver()
+        await setup.deliver()
+    assert sorted(line["message"].split(": ")[1] for line in lines) == [
+        "`channel` is unknown, and is ignored",
+        "`url2` is unknown, and is ignored",
+        "entry 2 of `namespaces` matches nothing that exists",
+    ]
+    assert (TOKEN in str(lines), setup.receiver.ids()) == (False, hashes)
 
 
 async def test_a_permit_that_fails_verification_is_not_announced(setup: Setup) -> None:

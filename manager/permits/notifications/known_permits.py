@@ -1,0 +1,43 @@
+"""The permits of all shards as notifications read them: from the controller's cache, and verified before they are sent."""
+
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+
+import structlog
+
+from apis.meta import Manifest, Ref
+from manager.controller.cache import Cache
+from manager.permits.signing import verify
+from manager.permits.signing.keys import Keyring
+
+log = structlog.get_logger("copyhold")
+
+
+@dataclass(slots=True)
+class KnownPermits:
+    """`cache` is set when the controller has filled it."""
+
+    keyring: Keyring
+    cache: Cache = field(default_factory=Cache)
+
+    def all(self) -> list[Manifest]:
+        """Every permit."""
+        return [parent.object for parent in self.cache.parents.values() if parent.kind.gated]
+
+    def get(self, uid: str) -> Manifest | None:
+        """A permit, or None if it is deleted."""
+        parent = self.cache.parents.get(uid)
+        return None if parent is None else parent.object
+
+    def related(self, permit: Manifest) -> Iterator[Manifest]:
+        """The permits that name the same template. They include the follow-ups of this one, and the permit that it extends."""
+        template = permit["spec"]["template"]
+        for parent in self.cache.permits(template["kind"], template["name"]):
+            yield parent.object
+
+    async def verifies(self, permit: Manifest) -> bool:
+        """Whether a permit passes verification. Logs the cause if it does not. Raises the problems of reading the keys."""
+        await self.keyring.learn(verify.key_ids(permit))
+        if findings := verify.check(permit, self.keyring.public):
+            log.error("notification not sent: the permit fails verification", permit=Ref.of(permit), message=str(findings[0]))
+        return not findings
