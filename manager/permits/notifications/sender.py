@@ -58,7 +58,8 @@ class Sender:
                 await asyncio.sleep(pause)
                 continue
             with contextlib.suppress(TimeoutError):  # it is time to list the outbox
-                await asyncio.wait_for(self.wake.wait(), POLL_PERIOD)
+                async with asyncio.timeout(POLL_PERIOD):
+                    await self.wake.wait()
 
     async def deliver(self, leads: Callable[[], bool]) -> float:
         """Send a batch of messages, up to the first failure. Returns the seconds to wait; 0 if nothing failed."""

@@ -1,5 +1,6 @@
 """From a stored permit to the receiver, one step at a time and with a clock that the test moves."""
 
+import asyncio
 import json
 from collections.abc import AsyncIterator
 from dataclasses import dataclass
@@ -275,3 +276,15 @@ async def test_only_the_replica_with_the_shard_sends_and_reports(setup: Setup) -
     await setup.store(setup.life().created())
     await setup.notifier.senders["hook"].deliver(lambda: False)
     assert (setup.receiver.requests, setup.metric("notifications_pending")) == ([], None)
+
+
+async def test_a_sender_stops_although_a_message_arrives_at_that_moment(setup: Setup) -> None:
+    """On Python 3.11, `asyncio.wait_for` would ignore that cancellation, and the controller would not stop."""
+    sender, waiting = setup.notifier.senders["hook"], asyncio.Event()
+    task = asyncio.create_task(sender.run(lambda: bool(waiting.set())))
+    await waiting.wait()
+    sender.wake.set()
+    task.cancel()
+    stopped, _ = await asyncio.wait([task], timeout=5)
+    task.cancel()
+    assert stopped
