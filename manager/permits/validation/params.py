@@ -55,6 +55,7 @@ def validate(schema: Mapping[str, Any] | None, params: Mapping[str, Any] | None)
         filled = structural.default(structure, {FIELD: {}})
     causes = structural.validate(structure, filled)
     problems = [*_unknown(unknown, causes), *(_line(cause) for cause in causes if cause != _UNCHECKED)]
+    problems += _repeated(schema, filled[FIELD], FIELD)
     if problems:
         raise _refused(problems)
     given: Manifest = filled[FIELD]
@@ -91,7 +92,7 @@ def _structure(text: str) -> Schema:
     whole = {"type": "object", "properties": {FIELD: schema}}
     causes = definition_schema.problems(whole, "#", status=False)
     if causes:
-        raise _refused(_line(cause).replace(_ROOT, PATH) for cause in causes)
+        raise _refused(": ".join(filter(None, (_line(one).replace(_ROOT, PATH), schema_keywords.remedy(one)))) for one in causes)
     structure = structural.read(whole)
     about_change = list(_about_change(structure.properties[FIELD], PATH))
     if about_change:
@@ -111,6 +112,21 @@ def _about_change(node: Schema, path: str) -> Iterator[str]:
     for word, each in (("items", node.items), ("additionalProperties", node.additional)):
         if each is not None:
             yield from _about_change(each, f"{path}.{word}")
+
+
+def _repeated(schema: Any, value: Any, path: str) -> Iterator[str]:
+    """The violations of `uniqueItems`. CRDs forbid that keyword, because the API server would compare each pair of items."""
+    if not isinstance(schema, Mapping):
+        return
+    if isinstance(value, Mapping):
+        for name, inner in value.items():
+            below = (schema.get("properties") or {}).get(name, schema.get("additionalProperties"))
+            yield from _repeated(below, inner, f"{path}.{name}")
+    first: dict[str, int] = {}
+    for place, item in enumerate(value if isinstance(value, list) else ()):
+        if schema.get("uniqueItems") and first.setdefault(json.dumps(item, sort_keys=True), place) != place:
+            yield _cut(f"{path}[{place}]: repeats an earlier item: remove it")
+        yield from _repeated(schema.get("items"), item, f"{path}[{place}]")
 
 
 def _unknown(paths: Iterable[str], causes: Iterable[Cause]) -> Iterator[str]:

@@ -3,10 +3,12 @@
 Other JSON Schema 2020-12 keywords are rejected by name, because they would not be enforced. CRD validation checks the rest later.
 """
 
+import re
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
-from manager.embedded.meta.causes import child, index, key
+from manager.embedded.meta.causes import FORBIDDEN, REQUIRED, child, index, key
+from manager.embedded.meta.status import Cause
 from manager.permits.validation.forms import FORM, problem
 
 DEEPEST = 24
@@ -35,23 +37,33 @@ def wrong(raw: Any, path: str, depth: int = 0) -> Iterator[str]:
         yield f"{child(path, PRESERVE)}: contradicts additionalProperties: remove one of them"
 
 
-def plain(raw: Mapping[str, Any]) -> dict[str, Any]:
+def plain(raw: Mapping[str, Any], *, combined: bool = False) -> dict[str, Any]:
     """The schema in the words of structural schemas alone.
 
-    Hints go, and so does `additionalProperties: false`: what is not described is refused anyhow.
+    Hints go, and so does `additionalProperties: false`: what is not described is refused anyhow. `uniqueItems` is checked
+    separately, unless the schema is `combined` with others by `allOf`, `anyOf`, `oneOf` or `not`.
     """
-    kept = {word: value for word, value in raw.items() if word not in (FORM, "$schema", "$comment") and value is not None}
+    dropped = (FORM, "$schema", "$comment", *(() if combined else ("uniqueItems",)))
+    kept = {word: value for word, value in raw.items() if word not in dropped and value is not None}
     if kept.get("additionalProperties") is False:
         del kept["additionalProperties"]
     for word in ("items", "not", "additionalProperties"):
         if isinstance(kept.get(word), Mapping):
-            kept[word] = plain(kept[word])
+            kept[word] = plain(kept[word], combined=combined or word == "not")
     for word in ("allOf", "anyOf", "oneOf"):
         if word in kept:
-            kept[word] = [plain(each) for each in kept[word]]
+            kept[word] = [plain(each, combined=True) for each in kept[word]]
     if "properties" in kept:
-        kept["properties"] = {name: plain(each) for name, each in kept["properties"].items()}
+        kept["properties"] = {name: plain(each, combined=combined) for name, each in kept["properties"].items()}
     return kept
+
+
+def remedy(cause: Cause) -> str:
+    """What to do about a keyword that CRD validation refuses, or "" if its own message says that."""
+    *above, word = re.sub(r"\[[^\]]*\]", "", cause.field).split(".")
+    if cause.reason == FORBIDDEN and {"allOf", "anyOf", "oneOf", "not"}.intersection(above):
+        return f"move it out of {_COMBINING}"
+    return _REMEDIES.get((word, cause.reason), "")
 
 
 def _text(value: Any, path: str, _: int) -> Iterator[str]:
@@ -193,12 +205,20 @@ _WORDS: dict[str, _Check] = {
     FORM: _form,
 }
 
-_NAMED = "not supported in structural schemas: write additionalProperties and a rule"
-_RULED = "not supported in structural schemas: write a rule in x-kubernetes-validations"
+_COMBINING = "allOf, anyOf, oneOf and not"
+_REMEDIES = {
+    ("type", REQUIRED): f"add a type, or {PRESERVE}: true for any value",
+    ("items", REQUIRED): "add the schema of the items, such as {type: string}",
+    ("additionalProperties", FORBIDDEN): "remove additionalProperties or properties",
+}
+
+_NAMED = "not supported in structural schemas: write additionalProperties in place of properties, and a rule for the names"
+_RULED = f"not supported in structural schemas: write a rule in x-kubernetes-validations, outside {_COMBINING}"
 _WRITTEN_OUT = "not supported in structural schemas: write the schema out where it is used"
 _INSTEAD = {
     "const": "not supported in structural schemas: write enum with one value",
-    **dict.fromkeys(("$ref", "$defs", "definitions", "$anchor", "$dynamicRef", "$dynamicAnchor", "$id", "id"), _WRITTEN_OUT),
+    **dict.fromkeys(("$ref", "$defs", "definitions", "$dynamicRef"), _WRITTEN_OUT),
+    **dict.fromkeys(("$anchor", "$dynamicAnchor", "$id", "id"), "not supported in structural schemas: remove it"),
     **dict.fromkeys(("if", "then", "else", "dependentRequired", "dependentSchemas", "dependencies", "contains"), _RULED),
     **dict.fromkeys(("minContains", "maxContains", "prefixItems", "additionalItems", "unevaluatedItems"), _RULED),
     **dict.fromkeys(("patternProperties", "propertyNames"), _NAMED),

@@ -156,8 +156,10 @@ def test_a_schema_is_accepted(schema: Any) -> None:
         ),
         pytest.param(
             {**of(a={"type": "string"}), "allOf": [{"if": {}, "then": {}}]},
-            "spec.paramSchema.allOf[0].if: not supported in structural schemas: write a rule in x-kubernetes-validations; "
-            "spec.paramSchema.allOf[0].then: not supported in structural schemas: write a rule in x-kubernetes-validations",
+            "spec.paramSchema.allOf[0].if: not supported in structural schemas: write a rule in x-kubernetes-validations, "
+            "outside allOf, anyOf, oneOf and not; "
+            "spec.paramSchema.allOf[0].then: not supported in structural schemas: write a rule in x-kubernetes-validations, "
+            "outside allOf, anyOf, oneOf and not",
             id="if",
         ),
         pytest.param(
@@ -188,7 +190,8 @@ def test_a_schema_is_accepted(schema: Any) -> None:
         ),
         pytest.param(
             of(a={}),
-            "spec.paramSchema.properties[a].type: Required value: must not be empty for specified object fields",
+            "spec.paramSchema.properties[a].type: Required value: must not be empty for specified object fields: "
+            "add a type, or x-kubernetes-preserve-unknown-fields: true for any value",
             id="a property without a type",
         ),
         pytest.param(
