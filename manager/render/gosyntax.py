@@ -3,6 +3,8 @@
 import re
 from collections import deque
 
+from manager.render.names import Names, field
+
 _ACTION = re.compile(r"\{\{-?\s*((?:(?!\{\{).){1,300}?)\s*-?\}\}", re.DOTALL)
 _STRING = r'"(?:\\.|[^"\\])*"|`[^`]*`'
 _TOKEN = re.compile(rf"{_STRING}|:=|[(),|]|[^\s(),|]+")
@@ -14,6 +16,10 @@ _VARIABLE = re.compile(r"\$?(\w*)((?:\.[A-Za-z_][\w-]*)*)")
 
 FILTERS = {
     "toYaml": "toyaml",
+    "toYAML": "toyaml",
+    "toJSON": "tojson",
+    "toLower": "lower",
+    "toUpper": "upper",
     "to_nice_yaml": "toyaml",
     "toJson": "tojson",
     "to_nice_json": "tojson",
@@ -67,39 +73,57 @@ _NOT_GO = "templates are Jinja2, not Go templates"
 _GO_ENGINE = "Go syntax works only in the field `template` with `engine: gotemplate`, and not in permit templates"
 
 _OPERATORS = {"eq": "==", "ne": "!=", "lt": "<", "le": "<=", "gt": ">", "ge": ">=", "and": "and", "or": "or", "add": "+"}
-_STATEMENTS = {"end": "{% endif %}` or `{% endfor %}", "else": "{% else %}", "range": "{% for item in items %}"}
+_BLOCK = re.compile(
+    r"\{%[-+]?\s*(?:(?P<tag>if|for|endif|endfor)\b)(?:\s+(?:\w+\s*,\s*)?(?P<target>\w+)\s+in\b)?"
+    r"|\{\{-?\s*(?P<word>if|range|with|end)\b(?:\s+(?:\$\w+\s*,\s*)?\$(?P<variable>\w+)\s*:=)?"
+)
+_END = re.compile(r"\{\{-?\s*end\s*-?\}\}")
 
 
 class _Untranslatable(Exception):
     """The action has no simple Jinja2 form."""
 
 
-def advice(source: str, line: int, variables: frozenset[str], literal: str) -> str:
+def advice(source: str, line: int, names: Names, literal: str) -> str:
     """What to do about the Go action in this line of a template, or "" if it has none. `literal` is the fallback remedy."""
-    action = _action_in(source, line)
-    if action is None:
+    found = _action_in(source, line)
+    if found is None:
         return ""
+    action = found[1]
     if "||" in action or "request.object" in action:
         return "templates are Jinja2, not JMESPath: write `{{ namespace.metadata.labels['example.com/key'] | default('x') }}`"
     if _PROMETHEUS.search(action):
         return f"{_NOT_GO}, and this looks like a template for Prometheus or Alertmanager: {literal}"
-    return f"{_translation(action, variables, literal)}; {_GO_ENGINE}"
+    return f"{_translation(found, names, literal)}; {_GO_ENGINE}"
 
 
-def _translation(action: str, variables: frozenset[str], literal: str) -> str:
+def line_of_end(source: str) -> int:
+    """The line of the first `{{ end }}`, or 0. Jinja2 reads it as a variable, and then misses the end of a block."""
+    found = _END.search(source)
+    return 0 if found is None else source.count("\n", 0, found.start()) + 1
+
+
+def _translation(found: re.Match[str], names: Names, literal: str) -> str:
+    action, variables = found[1], ", ".join(names.variables)
     if _HELM.search(action):
-        return f"{_NOT_GO}, and Helm's values and includes do not exist here: use {', '.join(sorted(variables))}; {literal}"
+        return f"{_NOT_GO}, and Helm's values and includes do not exist here: use {variables}; {literal}"
+    translator = _Translator(names, _open_blocks(found.string[: found.start()]))
     try:
-        written = _statement(action)
+        written = translator.statement(action)
     except (_Untranslatable, IndexError):  # IndexError: the action ends too early
         if function := next((word for word in _TOKEN.findall(action) if word in OTHERWISE), None):
             return f"{_NOT_GO}: in place of `{function}`, use {OTHERWISE[function]}"
         return f"{_NOT_GO}: write `{{{{ a.b | filter(argument) }}}}`, `{{% if a %}}` and `{{% for x in a %}}`; {literal}"
-    roots = set(re.findall(r"(?<![\w)\]])\$?\.(\w+)", re.sub(_STRING, "", action)))
-    return f"{_NOT_GO}: write `{written}`" + (f"; {literal}" if roots - variables else "")
+    # A comment or a raw string is not repeated, because only double quotes are masked in a group with a Secret.
+    shown = "" if "`" in action or action.startswith("/*") else f" in place of `{found[0]}`"
+    if not translator.unknown:
+        return f"{_NOT_GO}: write `{written}`{shown}"
+    if names.params is None:
+        return f"{_NOT_GO}, and `.{translator.unknown[0]}` does not exist here: the variables are {variables}; {literal}"
+    return f"{_NOT_GO}: write `{written}`{shown}, and add `{translator.unknown[0]}` to spec.paramSchema.properties; {literal}"
 
 
-def _action_in(source: str, line: int) -> str | None:
+def _action_in(source: str, line: int) -> re.Match[str] | None:
     start = sum(len(text) + 1 for text in source.split("\n")[: max(line - 1, 0)])
     end = (source + "\n").find("\n", start)
     for found in _ACTION.finditer(source, start, end + 300):
@@ -107,79 +131,111 @@ def _action_in(source: str, line: int) -> str | None:
         called = re.match(r"(\w+)\s+[\w(]", action)
         is_call = called is not None and called[1] in {*FILTERS, *OTHERWISE, *_OPERATORS, "index"}
         if found.start() < end and (is_call or _GO.search(re.sub(rf"{_STRING}|'[^']*'", '""', action))):
-            return action
+            return found
     return None
 
 
-def _statement(action: str) -> str:
-    if action.startswith("/*"):
-        return "{# comment #}"
-    if action in _STATEMENTS:
-        return _STATEMENTS[action]
-    action = re.sub(r"\btoYaml\b(.*?)\s*\|\s*n?indent \d+", r"toJson\1", action)  # JSON is YAML that needs no indentation
-    keyword = re.match(r"(?:(if|else if|range|with)\s+)?(?:(?:\$(\w+)\s*,\s*)?\$(\w+)\s*:=\s*)?", action)
-    assert keyword is not None  # noqa: S101 - the pattern matches the empty string
-    word, key, name = keyword.groups()
-    tokens = deque(_TOKEN.findall(action[keyword.end() :]))
-    value = _pipeline(tokens)
-    if tokens:
-        raise _Untranslatable
-    forms = {
-        "if": f"{{% if {value} %}}",
-        "else if": f"{{% elif {value} %}}",
-        "with": f"{{% with {name or 'item'} = {value} %}}",
-        "range": f"{{% for {key}, {name} in {value}.items() %}}" if key else f"{{% for {name or 'item'} in {value} %}}",
-    }
-    return forms.get(word) or (f"{{% set {name} = {value} %}}" if name else f"{{{{ {value} }}}}")
+def _open_blocks(before: str) -> list[str]:
+    """For each block that is open after this text, in either syntax: the variable of its loop, or "" for an `if`."""
+    blocks: list[str] = []
+    for found in _BLOCK.finditer(before):
+        word = found["tag"] or found["word"]
+        if word.startswith("end"):
+            del blocks[-1:]
+        else:
+            blocks.append("" if word == "if" else found["target"] or found["variable"] or "item")
+    return blocks
 
 
-def _pipeline(tokens: deque[str]) -> str:
-    value = _command(tokens, [])
-    while tokens and tokens[0] == "|":
-        tokens.popleft()
-        value = _command(tokens, [value])
-    return value
+class _Translator:
+    """Translates one action. `unknown` collects the fields of Go's root that the group does not have."""
 
+    def __init__(self, names: Names, blocks: list[str]) -> None:
+        self._names, self._blocks = names, blocks
+        self.unknown: list[str] = []
 
-def _command(tokens: deque[str], piped: list[str]) -> str:
-    """One stage of a pipeline. In Go, the piped value is the last argument."""
-    is_call = bool(piped) or (tokens[0].isidentifier() and len(tokens) > 1 and tokens[1] not in ("|", ")"))
-    function = tokens.popleft() if is_call else ""
-    values = []
-    while tokens and tokens[0] not in ("|", ")"):
-        values.append(_operand(tokens))
-    values += piped
-    if function in FILTERS:
-        *arguments, subject = values or [""]
-        return f"{subject} | {FILTERS[function]}" + (f"({', '.join(arguments)})" if arguments else "")
-    if function in ("index", "get"):
-        return values[0] + "".join(f"[{key.replace(chr(34), chr(39))}]" for key in values[1:])
-    if function in _OPERATORS and len(values) == 2:
-        return f" {_OPERATORS[function]} ".join(values)
-    if function == "printf":
-        return f"{values[0]} | format({', '.join(values[1:])})"
-    if function not in ("", "not") or len(values) != 1:
-        raise _Untranslatable
-    return f"{function} {values[0]}".lstrip()
+    def statement(self, action: str) -> str:
+        end = "{% endfor %}" if any(self._blocks[-1:]) else "{% endif %}"
+        if fixed := {"end": end, "else": "{% else %}", "range": "{% for item in items %}"}.get(action):
+            return fixed
+        if action.startswith("/*"):
+            return "{# comment #}"
+        action = re.sub(
+            r"\bto(?:Yaml|YAML)\b(.*?)\s*\|\s*n?indent \d+", r"toJson\1", action
+        )  # JSON is YAML that needs no indentation
+        keyword = re.match(r"(?:(if|else if|range|with)\s+)?(?:(?:\$(\w+)\s*,\s*)?\$(\w+)\s*:=\s*)?", action)
+        assert keyword is not None  # noqa: S101 - the pattern matches the empty string
+        word, key, name = keyword.groups()
+        tokens = deque(_TOKEN.findall(action[keyword.end() :]))
+        value, item = self._pipeline(tokens), name or "item"
+        if tokens:
+            raise _Untranslatable
+        forms = {
+            "if": f"{{% if {value} %}}",
+            "else if": f"{{% elif {value} %}}",
+            "with": f"{{% for {item} in [{value}] if {item} %}}",  # Jinja2's `with` tests nothing, and has no `else`
+            "range": f"{{% for {key}, {item} in {value}.items() %}}" if key else f"{{% for {item} in {value} %}}",
+        }
+        return forms.get(word) or (f"{{% set {name} = {value} %}}" if name else f"{{{{ {value} }}}}")
 
+    def _pipeline(self, tokens: deque[str]) -> str:
+        value = self._command(tokens, [])
+        while tokens and tokens[0] == "|":
+            tokens.popleft()
+            value = self._command(tokens, [value])
+        return value
 
-def _operand(tokens: deque[str]) -> str:
-    token = tokens.popleft()
-    if token == "(":  # noqa: S105 - a token of the syntax
-        inner = _pipeline(tokens)
-        tokens.popleft()
-        fields = _fields(tokens.popleft()) if tokens and tokens[0].startswith(".") and " " not in inner else ""
-        return f"({inner})" if " " in inner else inner + fields
-    if token[0] in '"`':
-        return f'"{token[1:-1]}"'
-    variable = _VARIABLE.fullmatch(token)
-    if variable is None or token == "$":  # noqa: S105 - a token of the syntax
-        raise _Untranslatable
-    path = (variable[1] + _fields(variable[2])).removeprefix(".")
-    return re.sub(
-        r"^(tenant|namespace|parent)\.(?i:(name|labels|annotations))\b", lambda m: f"{m[1]}.metadata.{m[2].lower()}", path
-    )
+    def _command(self, tokens: deque[str], piped: list[str]) -> str:
+        """One stage of a pipeline. In Go, the piped value is the last argument."""
+        is_call = bool(piped) or (tokens[0].isidentifier() and len(tokens) > 1 and tokens[1] not in ("|", ")"))
+        function = tokens.popleft() if is_call else ""
+        values = []
+        while tokens and tokens[0] not in ("|", ")"):
+            values.append(self._operand(tokens))
+        values += piped
+        if function in FILTERS:
+            *arguments, subject = values or [""]
+            return f"{subject} | {FILTERS[function]}" + (f"({', '.join(arguments)})" if arguments else "")
+        if function in ("index", "get"):
+            return values[0] + "".join(f"[{key.replace(chr(34), chr(39))}]" for key in values[1:])
+        if function in _OPERATORS and len(values) == 2:
+            return f" {_OPERATORS[function]} ".join(values)
+        if function == "printf":
+            return f"{values[0]} | format({', '.join(values[1:])})"
+        if function not in ("", "not") or len(values) != 1:
+            raise _Untranslatable
+        return f"{function} {values[0]}".lstrip()
 
+    def _operand(self, tokens: deque[str]) -> str:
+        token = tokens.popleft()
+        if token == "(":  # noqa: S105 - a token of the syntax
+            inner = self._pipeline(tokens)
+            tokens.popleft()
+            chained = tokens.popleft().split(".")[1:] if tokens and tokens[0].startswith(".") and " " not in inner else []
+            return f"({inner})" if " " in inner else inner + "".join(map(field, chained))
+        if token[0] in '"`':
+            return f'"{token[1:-1]}"'
+        dot = next(filter(None, reversed(self._blocks)), "")
+        variable = _VARIABLE.fullmatch(f"{dot}{token}".removesuffix(".") if token[0] == "." else token)
+        if variable is None or not (variable[1] or variable[2]):
+            raise _Untranslatable
+        fields = variable[2].split(".")[1:]
+        root, *fields = [variable[1], *fields] if variable[1] else self._from_root(*fields)
+        return re.sub(
+            r"^(tenant|namespace|parent)\.(?i:(name|labels|annotations))\b",
+            lambda found: f"{found[1]}.metadata.{found[2].lower()}",
+            root + "".join(map(field, fields)),
+        )
 
-def _fields(text: str) -> str:
-    return "".join(f"['{name}']" if "-" in name else f".{name}" for name in text.split(".")[1:])
+    def _from_root(self, name: str, *rest: str) -> list[str]:
+        """The variable and the fields for a path from Go's root, where Capsule also has the parameters and the indexes."""
+        if variable := self._names.variable_with(name):
+            return [variable, name, *rest]
+        if (name, *rest[:1]) == ("context", "resources"):
+            return [name, *rest[1:]]
+        if name == "replications":
+            return ["parent", *rest]
+        if name in self._names.variables:
+            return [name, *rest]
+        self.unknown.append(name)
+        return ["params", name, *rest]

@@ -12,6 +12,7 @@ from apis.reasons import Reason
 from manager.render import functions, jinja, template_warnings, text, unknown_names, wire
 from manager.render.insertion import Draft
 from manager.render.jinja import CompiledTemplate, Failed
+from manager.render.names import Names
 from manager.render.taint import taint
 from manager.render.template_warnings import Warnings
 from manager.render.tree import Fields, Node, Path, Run, Static, Tree, compile_tree, invalid, leaf_of, leaves
@@ -320,24 +321,25 @@ def _literal_problems(group: Tree) -> Iterator[Invalid]:
 
 
 def _template_problems(group: Tree) -> list[Invalid]:
-    root = group["path"]
+    root, names = group["path"], Names(group["indexes"], group.get("params"))
+    in_query = Names((), names.params)  # a query cannot read the context
     problems: list[Invalid] = []
     trees = [(target, f"{root}.targets[{index}]") for index, target in enumerate(group["targets"])]
     trees += [(group[name], f"{root}.additionalMetadata.{name}") for name in ("labels", "annotations")]
-    nodes = [compile_tree(tree, place, problems) for tree, place in trees]
+    nodes = [compile_tree(tree, place, problems, names) for tree, place in trees]
     used = [(leaf.place, leaf.template) for node in nodes for leaf in leaves(node)]
     if group["template"]:
         try:
-            used.append((f"{root}.template", jinja.compile_template(group["template"], text=True)))
+            used.append((f"{root}.template", jinja.compile_template(group["template"], text=True, known=names)))
         except Failed as failure:
             problems.append(invalid(f"{root}.template", failure))
-    in_queries = [leaf for place, source in group["queries"] for leaf in leaves(compile_tree(source, place, problems))]
-    problems += _name_problems(used, group["indexes"], clocked=group["clocked"])
-    problems += _name_problems([(leaf.place, leaf.template) for leaf in in_queries], (), clocked=False)
+    in_queries = [leaf for place, source in group["queries"] for leaf in leaves(compile_tree(source, place, problems, in_query))]
+    problems += _name_problems(used, names, clocked=group["clocked"])
+    problems += _name_problems([(leaf.place, leaf.template) for leaf in in_queries], in_query, clocked=False)
     return problems
 
 
-def _name_problems(used: Sequence[tuple[str, CompiledTemplate]], indexes: Sequence[str], *, clocked: bool) -> Iterator[Invalid]:
+def _name_problems(used: Sequence[tuple[str, CompiledTemplate]], names: Names, *, clocked: bool) -> Iterator[Invalid]:
     known = KNOWN | functions.CLOCKED
     for place, template in used:
         if not clocked:
@@ -345,7 +347,7 @@ def _name_problems(used: Sequence[tuple[str, CompiledTemplate]], indexes: Sequen
                 _unclocked(place, template)
             except Invalid as problem:
                 yield problem
-        for failure in jinja.unknown_variables(template.source, template.names - known, indexes):
+        for failure in jinja.unknown_variables(template.source, template.names - known, names):
             yield invalid(place, failure)
 
 

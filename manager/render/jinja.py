@@ -9,7 +9,7 @@ import functools
 import operator
 import re
 from collections import OrderedDict
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from types import TracebackType
 from typing import Any
@@ -24,8 +24,9 @@ from jinja2.visitor import NodeTransformer
 from manager.render import gosyntax, layout, template_warnings, unknown_names
 from manager.render.functions import CLOCKED, DECODERS, FILTERS, GLOBALS, LONGEST, BadArguments, tojson
 from manager.render.lexer import COMMENT, ScriptLexer
+from manager.render.names import NO_NAMES, Names
 from manager.render.taint import CheckedText, Slot, composed, concat, is_tainted, taint
-from manager.render.unknown_names import LITERAL, VARIABLES
+from manager.render.unknown_names import LITERAL
 
 CACHED = 2048
 SOURCE = 1 << 20  # characters of one template
@@ -314,13 +315,13 @@ TEXTS = TextEnvironment()
 _compiled: OrderedDict[tuple[bool, str], CompiledTemplate] = OrderedDict()
 
 
-def compile_template(source: str, *, text: bool = False) -> CompiledTemplate:
-    """The template, from the cache or compiled now. Raises Failed."""
+def compile_template(source: str, *, text: bool = False, known: Names = NO_NAMES) -> CompiledTemplate:
+    """The template, from the cache or compiled now. Raises Failed, whose hint uses the `known` names."""
     key = (text, source)
     if key in _compiled:
         _compiled.move_to_end(key)
         return _compiled[key]
-    made = _compiled[key] = _compile(source, TEXTS if text else VALUES, typed=not text)
+    made = _compiled[key] = _compile(source, TEXTS if text else VALUES, known, typed=not text)
     if len(_compiled) > CACHED:
         _compiled.popitem(last=False)
     return made
@@ -331,7 +332,7 @@ def is_template(text: str) -> bool:
     return "{" in text and _DELIMITER.search(text) is not None
 
 
-def _compile(source: str, environment: ValueEnvironment, *, typed: bool) -> CompiledTemplate:
+def _compile(source: str, environment: ValueEnvironment, known: Names, *, typed: bool) -> CompiledTemplate:
     if len(source) > SOURCE:
         raise Failed(f"the template has more than {SOURCE} characters: split it, or set `engine: none` on the group")
     try:
@@ -344,8 +345,12 @@ def _compile(source: str, environment: ValueEnvironment, *, typed: bool) -> Comp
         template = Template.from_code(environment, environment.compile(tree), {})
     except TemplateSyntaxError as error:
         message = error.message or "the syntax is wrong"
-        advice = _no_function(message, source) or gosyntax.advice(source, error.lineno, VARIABLES, LITERAL)
-        raise (Failed(advice, error.lineno) if advice else _syntax_error(message, error.lineno)) from None
+        if advice := _no_function(message, source):
+            raise Failed(advice, error.lineno) from None
+        for line in filter(None, (error.lineno, "end of template" in message and gosyntax.line_of_end(source))):
+            if advice := gosyntax.advice(source, line, known, LITERAL):
+                raise Failed(advice, line) from None
+        raise _syntax_error(message, error.lineno) from None
     except BadArguments as error:
         raise _syntax_error(str(error)) from None
     except (RecursionError, SyntaxError, MemoryError):
@@ -403,7 +408,7 @@ def _undefined(message: str | None, source: str, variables: Variables, line: int
     if not isinstance(message, _MissingName) or not message or message not in source:  # a computed name may be a Secret's
         return "a value is not defined: if it is optional, use `is defined` or `default`"
     if message.owner is missing:
-        return unknown_names.unknown_variable(message, source, variables.get("context", ()))
+        return unknown_names.unknown_variable(message, source, Names(variables.get("context", ()), variables.get("params")))
     return unknown_names.unknown_field(message.name, message.owner, _accesses(source), variables, line)
 
 
@@ -434,14 +439,14 @@ def name_advice(source: str) -> str:
     return f"`{found[1]}` is a whole object, not a string: did you mean `{found[1]}.metadata.name`?{converter}"
 
 
-def unknown_variables(source: str, names: frozenset[str], indexes: Sequence[str]) -> list[Failed]:
-    """The failures of a template that reads these unknown names, in the order of its text. `indexes` are those of the context."""
+def unknown_variables(source: str, names: frozenset[str], known: Names) -> list[Failed]:
+    """The failures of a template that reads these unknown names, in the order of its text."""
     lines: dict[str, int] = {}
     for node in VALUES.parse(source).find_all(nodes.Name) if names else ():
         if node.name in names:
             lines.setdefault(node.name, node.lineno)
     messages = {
-        (gosyntax.advice(source, line, VARIABLES, LITERAL) or unknown_names.unknown_variable(name, source, indexes), line): None
+        (gosyntax.advice(source, line, known, LITERAL) or unknown_names.unknown_variable(name, source, known), line): None
         for name, line in lines.items()
     }
     return [Failed(message, line) for message, line in messages]

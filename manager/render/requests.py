@@ -11,6 +11,7 @@ from apis.problems import Problem
 from apis.selector import Requirement, Selector
 from manager.render.copies import copy_document
 from manager.render.documents import GoJob, Job
+from manager.render.names import NO_NAMES, Names
 
 
 class Numbers:
@@ -61,7 +62,7 @@ def group_as_sent(group: Group) -> Manifest:
     }
 
 
-def group_to_check(index: int, group: Group) -> Manifest:
+def group_to_check(index: int, group: Group, shared: Names = NO_NAMES) -> Manifest:
     """The group with all that a check of it looks at, and where it stands in the spec."""
     root = f"spec.resources[{index}]"
     texts = [
@@ -70,10 +71,10 @@ def group_to_check(index: int, group: Group) -> Manifest:
         for position, query in enumerate(queries)
         for text in query_texts(query, f"{root}.{where}[{position}]")
     ]
-    indexes = [query.index for query in group.context]
+    names = {"indexes": [*(query.index for query in group.context), *shared.indexes], "params": shared.params}
     expressions = {"condition": group.policy.condition, "readyExpr": group.policy.ready_expr}
     gotemplate = group.template if group.engine is Engine.GOTEMPLATE else ""
-    return {**group_as_sent(group), "path": root, "queries": texts, "indexes": indexes, "gotemplate": gotemplate, **expressions}
+    return {**group_as_sent(group), "path": root, "queries": texts, "gotemplate": gotemplate, **names, **expressions}
 
 
 def gojob_as_sent(job: GoJob) -> Manifest:

@@ -10,6 +10,7 @@ from apis.problems import Invalid
 from apis.reasons import Reason
 from manager.render import functions, jinja, template_warnings
 from manager.render.jinja import CompiledTemplate, Failed
+from manager.render.names import NO_NAMES, Names
 
 Tree = dict[str, Any]
 Path = tuple[str | int, ...]
@@ -51,22 +52,22 @@ class ListNode:
 Node = Static | Leaf | Fields | ListNode
 
 
-def compile_tree(value: Any, place: str, problems: list[Invalid] | None = None) -> Node:
+def compile_tree(value: Any, place: str, problems: list[Invalid] | None = None, names: Names = NO_NAMES) -> Node:
     """The tree with its strings compiled. Raises Invalid, or collects it in `problems`."""
     if isinstance(value, str):
-        return leaf_of(value, place, problems) if jinja.is_template(value) else Static(value)
+        return leaf_of(value, place, problems, names) if jinja.is_template(value) else Static(value)
     if isinstance(value, dict):
         entries = tuple(
             (
-                leaf_of(key, f"{place}{step(key)}", problems) if jinja.is_template(key) else key,
-                compile_tree(item, f"{place}{step(key)}", problems),
+                leaf_of(key, f"{place}{step(key)}", problems, names) if jinja.is_template(key) else key,
+                compile_tree(item, f"{place}{step(key)}", problems, names),
             )
             for key, item in value.items()
         )
         static = all(isinstance(key, str) and isinstance(node, Static) for key, node in entries)
         return Static(value) if static else Fields(tuple((k, n) for k, n in entries if not isinstance(k, Static)), place)
     if isinstance(value, list):
-        items = tuple(compile_tree(item, f"{place}[{index}]", problems) for index, item in enumerate(value))
+        items = tuple(compile_tree(item, f"{place}[{index}]", problems, names) for index, item in enumerate(value))
         return Static(value) if all(isinstance(node, Static) for node in items) else ListNode(items)
     return Static(value)
 
@@ -76,10 +77,10 @@ def step(key: str) -> str:
     return f".{key}" if re.fullmatch(r"[A-Za-z0-9_-]+", key) else f"[{key}]"
 
 
-def leaf_of(source: str, place: str, problems: list[Invalid] | None) -> Any:
+def leaf_of(source: str, place: str, problems: list[Invalid] | None, names: Names = NO_NAMES) -> Any:
     """The template, or the string as it is when it does not compile and `problems` takes that. Raises Invalid."""
     try:
-        return Leaf(jinja.compile_template(source), place)
+        return Leaf(jinja.compile_template(source, known=names), place)
     except Failed as failure:
         problem = invalid(place, failure)
         if problems is None:

@@ -13,6 +13,7 @@ from jinja2 import nodes
 from apis.suggest import closest, did_you_mean
 from manager.render import gosyntax
 from manager.render.functions import CLOCKED, FILTERS, GLOBALS
+from manager.render.names import Names, field
 
 Step = str | int
 
@@ -58,14 +59,14 @@ def _steps(node: nodes.Node) -> tuple[Step, ...]:
     return ()
 
 
-def unknown_variable(name: str, source: str, indexes: Iterable[str] = ()) -> str:
-    """The message for a name that is no variable or function. `indexes` are those of the group's context."""
+def unknown_variable(name: str, source: str, names: Names) -> str:
+    """The message for a name that is no variable or function."""
     head = f"`{name}` is not defined"
+    if variable := names.variable_with(name):
+        return f"{head}: did you mean `{variable}{field(name)}`?"
     if name in _ABSENT:
         is_placeholder = re.search(rf"\{{\{{\s*(?={name})(?:tenant\.name|namespace)\s*\}}\}}", source)
         return f"{head}: {_ABSENT[name]}" + (f". {gosyntax.CONVERTER}" if is_placeholder else "")
-    if name in indexes:
-        return f"{head}: did you mean `context.{name}`?"
     if re.search(rf"\.\w+[-/](?:\w+[-/])*{re.escape(name)}\b", source):
         return f"{head}: put a key that contains `-`, `/` or `.` in brackets, as in `labels['example.com/team']`"
     if name in ("endif", "endfor"):
@@ -74,11 +75,11 @@ def unknown_variable(name: str, source: str, indexes: Iterable[str] = ()) -> str
         return f"{head}: use {gosyntax.OTHERWISE[name]}"
     if re.search(rf"\b{re.escape(name)}\s*\(", source) and (name in gosyntax.FILTERS or name in FILTERS):
         return f"{head}: did you mean the filter, as in `value | {gosyntax.FILTERS.get(name, name)}`?"
-    if joined := re.fullmatch(r"(tenant|namespace|parent)_?name", name, re.IGNORECASE):
-        return f"{head}: did you mean `{joined[1].lower()}.metadata.name`?"
-    if suggestion := did_you_mean(name, {*VARIABLES, *CLOCKED, *GLOBALS}):
+    if (joined := re.fullmatch(r"(tenant|namespace|parent)_?name", name.lower())) and joined[1] in names.variables:
+        return f"{head}: did you mean `{joined[1]}.metadata.name`?"
+    if suggestion := did_you_mean(name, {*names.variables, *CLOCKED, *GLOBALS}):
         return f"{head}: {suggestion} Or, {LITERAL}"
-    return f"{head}: the variables are {_listed(VARIABLES)}; {LITERAL}"
+    return f"{head}: the variables are {_listed(names.variables)}; {LITERAL}"
 
 
 def unknown_function(what: str, name: str, known: Iterable[str]) -> str:

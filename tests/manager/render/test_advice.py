@@ -21,7 +21,7 @@ VARIABLES: dict[str, Any] = {
 
 def checked(text: str, kind: str = "ConfigMap") -> str:
     """The first problem that admission finds in a string of a target."""
-    return check_group(group(targets=[config(a=text) | {"kind": kind}], indexes=["secrets"]))[0].message
+    return check_group(group(targets=[config(a=text) | {"kind": kind}], indexes=["secrets", "a", "b", "m", "x"]))[0].message
 
 
 def failure(**parts: Any) -> str:
@@ -37,18 +37,18 @@ def failure(**parts: Any) -> str:
         ("{{ .tenant.metadata.name }}", "{{ tenant.metadata.name }}"),
         ("x-{{$.namespace.metadata.name}}", "{{ namespace.metadata.name }}"),
         ("{{ .tenant.name }}", "{{ tenant.metadata.name }}"),
-        ("{{- if .x }}a{{ end }}", "{% if x %}"),
+        ("{{- if .x }}a{{ end }}", "{% if context.x %}"),
         ('{{ if eq .tenant.kind "a" }}', '{% if tenant.kind == "a" %}'),
-        ("{{ if not (or .a .b) }}", "{% if not (a or b) %}"),
+        ("{{ if not (or .a .b) }}", "{% if not (context.a or context.b) %}"),
         ("{{ range .tenant.spec.owners }}", "{% for item in tenant.spec.owners %}"),
-        ("{{ range $k, $v := .m }}", "{% for k, v in m.items() %}"),
-        ("{{ $n := .a | upper }}", "{% set n = a | upper %}"),
-        ('{{ .a | default "x" | quote }}', '{{ a | default("x") | tojson }}'),
+        ("{{ range $k, $v := .m }}", "{% for k, v in context.m.items() %}"),
+        ("{{ $n := .a | upper }}", "{% set n = context.a | upper %}"),
+        ('{{ .a | default "x" | quote }}', '{{ context.a | default("x") | tojson }}'),
         ('{{ tenant.x | default "x" }}', '{{ tenant.x | default("x") }}'),
         ('{{ index .namespace.metadata.labels "a/b" }}', "{{ namespace.metadata.labels['a/b'] }}"),
-        ("{{ (index .secrets 0).data.key | b64dec }}", "{{ secrets[0].data.key | b64decode }}"),
+        ("{{ (index .secrets 0).data.key | b64dec }}", "{{ context.secrets[0].data.key | b64decode }}"),
         ("{{- toYaml .tenant.spec | nindent 4 }}", "{{ tenant.spec | tojson }}"),
-        ('{{ printf "%s-x" .a }}', '{{ "%s-x" | format(a) }}'),
+        ('{{ printf "%s-x" .a }}', '{{ "%s-x" | format(context.a) }}'),
         ("{{/* note */}}", "{# comment #}"),
         ("{{ end }}", "{% endif %}"),
         ("{{ range }}", "{% for item in items %}"),
@@ -161,4 +161,4 @@ def test_no_suggestion_reveals_a_secret(text: str) -> None:
 
 def test_a_literal_in_a_secret_is_not_quoted() -> None:
     """A default value may be a password."""
-    assert 'write `{{ a | default("...") }}`' in checked('{{ .a | default "hunter2" }}', kind="Secret")
+    assert 'write `{{ context.a | default("...") }}`' in checked('{{ .a | default "hunter2" }}', kind="Secret")
