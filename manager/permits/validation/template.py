@@ -16,6 +16,7 @@ from apis.meta import Manifest
 from apis.problems import Invalid
 from apis.reasons import Reason
 from manager.permits.validation.params import check_schema
+from manager.render.names import Names
 from policy.cel import CelError, regex
 from policy.permits.approvals import check_conditions
 
@@ -38,7 +39,7 @@ UNNAMED = "spec.approvals.approvers is omitted: every user with the RBAC permiss
 MOST = 10
 """Problems that one message lists; more are counted."""
 
-Check = Callable[[Sequence[Group]], Awaitable[list[Invalid]]]
+Check = Callable[[Sequence[Group], Names], Awaitable[list[Invalid]]]
 """What is wrong with the templates and conditions of groups: `manager.render.pool.Renderer.check`."""
 
 
@@ -127,12 +128,14 @@ def _approvals(spec: PermitTemplateSpec) -> Iterator[Invalid]:
 async def _rendered(spec: PermitTemplateSpec, check: Check) -> list[Invalid]:
     """What the workers say of templates, queries and apply conditions."""
     groups = [group.lower(place) for place, group in enumerate(spec.resources)]
+    properties = (spec.param_schema or {}).get("properties")
+    params = list(properties) if isinstance(properties, dict) else []
     if spec.context is None:
-        return await check(groups)
+        return await check(groups, Names((), params))
     # The queries of all groups travel as a group of their own, whose place in messages is not the one in the spec.
     shared = Group("context", context=tuple(one.query(one.index) for one in spec.context.resources))
     place = f"spec.resources[{len(groups)}].context"
-    found = await check([*groups, shared])
+    found = await check([*groups, shared], Names([query.index for query in shared.context], params))
     return [Invalid(problem.reason, problem.message.replace(place, "spec.context")) for problem in found]
 
 
