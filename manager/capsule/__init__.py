@@ -1,1 +1,1 @@
-"""`copyhold import capsule`: reads Capsule's replications, and hands their targets over to Copyhold."""
+"""`copyhold import capsule`: converts Capsule's replications and permit templates, and hands targets over to Copyhold."""

@@ -73,7 +73,8 @@ class _Options:
     "--service-account",
     type=account,
     metavar="NAMESPACE/NAME",
-    help="The ServiceAccount for replications that name none. A TenantResource uses it only if it is in the same namespace.",
+    help="The ServiceAccount for replications and permit templates that name none. A namespaced one uses it only if it is in "
+    "the same namespace.",
 )
 @click.option("--rbac", is_flag=True, help="Also print the ServiceAccounts, ClusterRoles and bindings that the parents need.")
 @click.option("--rbac-only", is_flag=True, help="Print only the objects of --rbac. Apply them before a hand-over.")
@@ -89,11 +90,12 @@ class _Options:
 @context_option
 @failing_plainly
 def capsule(names: tuple[str, ...], hand_over: tuple[str, ...], **given: Any) -> int:
-    """Convert Capsule's GlobalTenantResources and TenantResources.
+    """Convert Capsule's GlobalTenantResources, TenantResources and permit templates.
 
-    The command reads the files of -f, or else the cluster, and prints Copyhold's manifests. Other objects in the files are
-    printed unchanged. Each dropped field causes a warning. After an error, no manifest is printed. KIND/NAME selects a
-    replication in the cluster: gtr/NAME or tr/NAMESPACE/NAME.
+    The command reads the files of -f, or else the replications in the cluster, and prints Copyhold's manifests. A permit of
+    Capsule is an error. Other objects in the files are printed unchanged. Each dropped field and each change of behaviour causes
+    a warning. After an error, no manifest is printed. KIND/NAME selects a replication in the cluster: gtr/NAME or
+    tr/NAMESPACE/NAME.
 
     Only --hand-over changes the cluster. Pause the tool that syncs the replication from Git first. If the hand-over is
     interrupted, run it again.
@@ -101,6 +103,7 @@ def capsule(names: tuple[str, ...], hand_over: tuple[str, ...], **given: Any) ->
     \b
     Examples:
       copyhold import capsule -f replications/ --service-account platform/replicator --rbac
+      copyhold import capsule -f permit-templates/
       copyhold import capsule gtr/baseline --service-account platform/replicator --rbac-only
       copyhold import capsule --hand-over gtr/baseline --service-account platform/replicator --dry-run
 
@@ -133,7 +136,7 @@ def _warn(message: str) -> None:
 
 
 async def _convert(options: _Options, renderer: Renderer) -> int:
-    from manager.capsule.replications import import_all
+    from manager.capsule.documents import import_all
     from manager.yaml_writer import to_yaml
 
     found, served = await _read(options)

@@ -41,7 +41,7 @@ def check(group: Tree) -> Iterator[Invalid]:
     try:
         template = _PARSED.parse(_NAME, source)
     except TemplateError as error:
-        yield Invalid(Reason.RENDER_FAILED, _message(error, place, secret="Secret" in source))
+        yield Invalid(Reason.RENDER_FAILED, located(error, place, secret="Secret" in source))
         return
     for token in () if group["clocked"] else tokens(source):
         if token.kind is TokenKind.IDENTIFIER and token.text in CLOCKED:
@@ -82,10 +82,10 @@ def execute(job: Tree, now: datetime, limits: wire.WorkerLimits, budget: Executi
         template = _PARSED.parse(_NAME, job["text"])
         return gotexts.run(template, job["data"], limits, budget, missingkey=options["missing_key"], **clock)
     except TemplateError as error:
-        raise gotexts.problem_of(error, _message(error, job["name"], secret=job["secret"] or "Secret" in job["text"])) from None
+        raise gotexts.problem_of(error, located(error, job["name"], secret=job["secret"] or "Secret" in job["text"])) from None
 
 
-def _message(error: TemplateError, place: str, *, secret: bool) -> str:
+def located(error: TemplateError, place: str, *, secret: bool) -> str:
     """Go's message, with the position in the form that Jinja2 errors have. With `secret`, it quotes no value and no literal."""
     text = re.sub(rf'^template: {_NAME}[:\d]* (?:executing "{_NAME}" )?', "", error.safe if secret else error.message)
     if unknown := re.fullmatch(r'function "(\w+)" not defined', text):

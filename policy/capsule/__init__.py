@@ -1,1 +1,1 @@
-"""The rules for moving Capsule's replications to Copyhold: conversion, permissions and the hand-over."""
+"""The rules for moving Capsule's replications and permit templates to Copyhold: conversion, permissions and the hand-over."""

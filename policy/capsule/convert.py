@@ -12,20 +12,19 @@ from apis.copyhold.duration import seconds
 from apis.intent import Identity
 from apis.invalid import explain
 from apis.kind import Parent
-from apis.meta import Manifest, text_at
+from apis.meta import Manifest, Ref, text_at
 from apis.problems import Blocked, Invalid
 from policy.account import Accounts, resolve_account
 from policy.capsule.hand_over import status_account
+from policy.capsule.metadata import IDENTITY, converted_metadata, non_empty, without_unset
 from policy.capsule.model import NATIVE_KINDS, Block, Replication, Spec
+from policy.capsule.permit_kinds import permit_kind
 from policy.ssa.fields import step
-from policy.ssa.payload import SERVER_SET
 
 _SYNTAX = re.compile(r"\{\{(.*?)\}\}|\{[{%#]", re.DOTALL)
 """A placeholder of Capsule, or text that would start a Jinja2 tag."""
 
-_TOOL_KEY = re.compile(r"([a-z0-9.-]+\.)?(capsule\.clastix\.io|projectcapsule\.dev|kubectl\.kubernetes\.io)(/.*)?")
 _NATIVE_PLACE = re.compile(r"spec\.resources\[(\d+)\](\.targets|\.template|\.missingKey)?")
-_IDENTITY = ("apiVersion", "kind", "metadata")
 _NO_REQUIREMENTS: tuple[object, ...] = (("matchLabels", {}), ("matchExpressions", []))
 _RESERVED_LABELS = (capsule.LEGACY_LABEL, f"{capsule.GROUP}/managed-by", *capsule.REPLICATION_LABELS)
 
@@ -59,10 +58,10 @@ class Conversion:
 
 def convert(replication: Parent, account: Identity | None = None) -> Conversion:
     """Convert a replication. `account` is the ServiceAccount for one that names none."""
-    given = _without_unset(replication.object)
+    given = without_unset(replication.object, ("rawItems",))
     result = Conversion(Parent(replication.kind, given))
     try:
-        spec = Replication.model_validate({name: value for name, value in given.items() if name not in _IDENTITY}).spec
+        spec = Replication.model_validate({name: value for name, value in given.items() if name not in IDENTITY}).spec
         result.manifest = _Converter(result, spec).manifest(account)
         if not result.errors:
             resolve_account(result.parent.intent().identity, result.parent.namespace or "default", Accounts())
@@ -73,19 +72,6 @@ def convert(replication: Parent, account: Identity | None = None) -> Conversion:
     except Blocked as problem:  # the controller may allow this ServiceAccount
         result.warnings.append(f"spec.serviceAccount: {problem}")
     return result
-
-
-def _without_unset(value: Any) -> Any:
-    """The API server drops a null field, except inside a raw item."""
-    if isinstance(value, list):
-        return list(map(_without_unset, value))
-    if not isinstance(value, dict):
-        return value
-    return {key: inner if key == "rawItems" else _without_unset(inner) for key, inner in value.items() if inner is not None}
-
-
-def _set(**fields: Any) -> Manifest:
-    return {name: value for name, value in fields.items() if value}
 
 
 class _Converter:
@@ -114,10 +100,12 @@ class _Converter:
         return value if when else None
 
     def manifest(self, account: Identity | None) -> Manifest:
-        spec, kind, metadata = self._spec, self._result.parent.kind, self._metadata()
+        spec, kind = self._spec, self._result.parent.kind
+        metadata, warnings = converted_metadata(self._replication.object["metadata"], namespaced=self._local)
+        self._result.warnings += warnings
         never = spec.resync_period is not None and seconds(spec.resync_period) == 0
         selector = dict(item for item in (spec.tenant_selector or {}).items() if item not in _NO_REQUIREMENTS)
-        converted = _set(
+        converted = non_empty(
             scope=self._kept(spec.scope, "spec.scope", when=not self._local),
             tenantSelector=self._kept(selector, "spec.tenantSelector", when=not self._local and self._scope != "None"),
             serviceAccount=self._account(account),
@@ -135,21 +123,6 @@ class _Converter:
             "metadata": metadata,
             "spec": converted | {"resources": groups},
         }
-
-    def _metadata(self) -> Manifest:
-        given = dict(self._replication.object["metadata"])
-        if isinstance(finalizers := given.get("finalizers"), list):
-            given["finalizers"] = [name for name in finalizers if not _TOOL_KEY.fullmatch(str(name))]
-        namespace = self._kept(given.get("namespace"), "metadata.namespace", when=self._local, reason="the kind has none")
-        metadata = {"name": given["name"], "namespace": namespace}
-        for name in ("labels", "annotations"):
-            metadata[name] = {key: value for key, value in given.get(name, {}).items() if not _TOOL_KEY.fullmatch(key)}
-            for key in sorted(given.get(name, {}).keys() - metadata[name].keys()):
-                if not key.startswith("kubectl.") and key not in capsule.MEMBER_LABELS:  # no user has written those
-                    self._warn(f"metadata.{name}{step(key)}", "dropped, because the key belongs to Capsule")
-        for name in sorted(_set(**given).keys() - metadata.keys() - SERVER_SET):
-            self._warn(f"metadata.{name}", "dropped: add it to the output if the new object needs it")
-        return _set(**metadata)
 
     def _account(self, given: Identity | None) -> Manifest | None:
         named, home = self._spec.service_account, self._replication.namespace
@@ -172,16 +145,16 @@ class _Converter:
         if block.policy is not None:
             return block.policy
         adopt, force, keeps = self._spec.settings.adopt, self._spec.settings.force, not self._spec.pruning_on_delete
-        return _set(creation=adopt and "Merge", force=force, deletion=keeps and "Orphan") | {"protect": not adopt}
+        return non_empty(creation=adopt and "Merge", force=force, deletion=keeps and "Orphan") | {"protect": not adopt}
 
     def _groups(self, block: Block, place: str) -> Iterator[Manifest]:
         """One group for the raw items and copies of a block, and one for each generator."""
         context = [self._context(one, f"{place}.context.resources[{at}]") for at, one in enumerate(block.context.resources)]
-        shared = _set(
+        shared = non_empty(
             policy=self._policy(block),
             namespaceSelector=self._kept(block.namespace_selector, f"{place}.namespaceSelector", when=self._in_namespaces),
             additionalMetadata=self._additional_metadata(block, f"{place}.additionalMetadata"),
-            context=_set(resources=context),
+            context=non_empty(resources=context),
         )
         sources = dict(self._sources(block, place))
         if not sources:
@@ -195,7 +168,7 @@ class _Converter:
         copies = [self._copy(item, f"{place}.namespacedItems[{at}]") for at, item in enumerate(items)]
         targets = [self._target(item, f"{place}.rawItems[{at}]") for at, item in enumerate(block.raw_items)]
         if copies or targets:
-            yield "", _set(namespacedItems=copies, targets=targets)
+            yield "", non_empty(namespacedItems=copies, targets=targets)
         for at, generator in enumerate(block.generators):
             path = f".generators[{at}]"
             if re.search(r"""\.tenant(\.|\s+["`])rbac\b""", generator.template):
@@ -212,11 +185,13 @@ class _Converter:
                     self._fail(path, "a key cannot have a placeholder here: move it to the metadata of a raw item or generator")
                 elif self._kept(key, path, when=name != "labels" or key not in _RESERVED_LABELS, reason="Capsule reserves it"):
                     values[key] = self._text(value, path)
-        return _set(**converted)
+        return non_empty(**converted)
 
     def _target(self, item: Manifest, place: str) -> Manifest:
         target: Manifest = self._templated(item, place)
         namespace = text_at(target, "metadata", "namespace")
+        if kind := permit_kind(Ref.of({name: text_at(item, name) for name in ("apiVersion", "kind")})):
+            self._warn(place, f"stays a {kind} of Capsule, which Copyhold's permits do not use: convert it separately")
         if isinstance(target.get("metadata"), dict) and (self._in_namespaces or target["metadata"].get("namespace") == ""):
             target["metadata"].pop("namespace", None)
             if namespace not in ("", self._placeholders.get("namespace")):

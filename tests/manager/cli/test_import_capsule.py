@@ -8,10 +8,12 @@ import yaml
 from apis.capsule import API_VERSION
 from manager.examples.catalog import root
 from tests.support.api import Manifest, ref
+from tests.support.capsule_permits import ADD_ON, GLOBAL, LOCAL, closed, permit_template
 from tests.support.replications import import_capsule, printed, replication
-from tests.support.stage import config_map
+from tests.support.stage import VERSION, config_map
 
 RAW = {"rawItems": [config_map("x")]}
+NATIVE = ("TenantResource", "ResourcePermit", "ResourcePermitTemplate")
 ACCOUNT = {"namespace": "platform", "name": "replicator"}
 
 
@@ -42,8 +44,8 @@ def test_all_errors_name_file_and_field_and_nothing_is_printed(tmp_path: Path) -
 
 def test_other_documents_pass_through() -> None:
     """That includes Capsule's other kinds, and parents that are converted already."""
-    kinds = ("Tenant", "TenantOwner", "ResourcePool", "GlobalResourceQuota", "GlobalCustomQuota", "ResourcePermit")
-    others = [*(ref(API_VERSION, kind, "a") for kind in kinds), ref("copyhold.dev/v1alpha1", "TenantResource", "a")]
+    kinds = ("Tenant", "TenantOwner", "ResourcePool", "GlobalResourceQuota", "ResourcePoolClaim", "GlobalCustomQuota")
+    others = [*(ref(API_VERSION, kind, "a") for kind in kinds), *(ref(VERSION, kind, "a") for kind in NATIVE)]
     result = import_capsule(documents=others)
     assert printed(result) == others
     assert "warning: found no GlobalTenantResource" in result.stderr
@@ -73,3 +75,50 @@ def test_wrong_arguments_are_refused_before_connecting(arguments: str, code: int
     """The message has the remedy."""
     result = import_capsule(*arguments.split(), "--kubeconfig", "absent")
     assert (result.exit_code, text in result.stderr) == (code, True)
+
+
+@pytest.mark.parametrize("version", [API_VERSION, ADD_ON])
+@pytest.mark.parametrize(
+    ("kind", "namespace", "edit"),
+    [
+        *((kind, "a", "`copyhold permit request`") for kind in ("ResourcePermit", "ResourceLease", "BreakRequest")),
+        *((kind, "a", f"kind: write {LOCAL}") for kind in ("ResourceLeaseTemplate", "BreakRequestTemplate", f"{LOCAL}s")),
+        *((kind, None, f"kind: write {GLOBAL}") for kind in ("GlobalResourceLeaseTemplate", "GlobalBreakRequestTemplate")),
+        ("BreakRequestTemplate", None, f"kind: write {GLOBAL}"),
+    ],
+)
+def test_no_permit_kind_passes_unchanged(version: str, kind: str, namespace: str | None, edit: str) -> None:
+    """Permits cannot be carried over, and a template with an earlier or misspelt kind needs an edit."""
+    result = import_capsule(documents=[permit_template() | ref(version, kind, "a", namespace)])
+    assert (result.exit_code, result.stdout, edit in result.stderr) == (1, "", True)
+
+
+@pytest.mark.parametrize("version", [API_VERSION, ADD_ON])
+def test_a_permit_template_of_either_api_group_is_converted(version: str) -> None:
+    """Its warnings name the object and the field."""
+    result = import_capsule(documents=[permit_template() | {"apiVersion": version}])
+    assert printed(result) == [permit_template() | {"apiVersion": VERSION}]
+    assert f"{GLOBAL} reader: spec.approvals: unlike in Capsule" in result.stderr
+
+
+@pytest.mark.parametrize(
+    ("manifest", "error"),
+    [
+        (permit_template() | {"apiVersion": "addons.projectcapsule.dev/v1"}, f"apiVersion: write {ADD_ON}"),
+        (permit_template(autoApprove=True), "spec.autoApprove: move it to spec.approvals.auto"),
+        (permit_template(paramSchema=closed(a={"const": "x"})), "spec.paramSchema.properties[a].const: not supported"),
+        (permit_template(approvals={"conditions": ["x =="]}), "spec.approvals: "),
+        (permit_template({"template": "\n{{ now }}"}), "spec.resources[0].template, line 2: "),
+    ],
+)
+def test_a_template_that_copyhold_would_refuse_is_not_printed(manifest: Manifest, error: str) -> None:
+    """The converted template passes the checks of admission."""
+    result = import_capsule(documents=[manifest])
+    assert (result.exit_code, result.stdout) == (1, "")
+    assert f"{GLOBAL} reader: {error}" in result.stderr.splitlines()[-1]
+
+
+def test_a_permit_template_inside_a_replication_is_reported() -> None:
+    """Copyhold distributes it, but only Capsule can use it."""
+    result = import_capsule(documents=[replication({"rawItems": [ref(ADD_ON, LOCAL, "a")]}, serviceAccount=ACCOUNT)])
+    assert f"spec.resources[0].rawItems[0]: stays a {LOCAL} of Capsule" in result.stderr
