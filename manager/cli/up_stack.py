@@ -212,7 +212,8 @@ class _View:
                 self._taken()
                 live.update(self._board(controller), refresh=True)
                 with contextlib.suppress(TimeoutError):
-                    await asyncio.wait_for(self._news.wait(), REFRESH)
+                    async with asyncio.timeout(REFRESH):  # `wait_for` of Python 3.11 can swallow a cancellation
+                        await self._news.wait()
                 await asyncio.sleep(BURST)
 
     def _taken(self) -> list[ActivityLine]:

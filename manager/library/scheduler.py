@@ -13,7 +13,6 @@ from manager.reconcile.plan_context import Dependencies, PlanContext
 from manager.reconcile.planner import Proposal
 from manager.reconcile.sources import Source
 from manager.reconcile.state import ParentState
-from manager.render.names import NO_NAMES, Names
 from manager.render.pool import Renderer
 from policy.plan import apply_condition
 
@@ -21,7 +20,7 @@ from policy.plan import apply_condition
 class ConditionsOnly(Renderer):
     """Evaluates conditions in this process, within CEL's cost limit. The library renders nothing, so it starts no worker."""
 
-    async def check(self, groups: Sequence[Group], _shared: Names = NO_NAMES) -> list[Invalid]:
+    async def check(self, groups: Sequence[Group]) -> list[Invalid]:
         found = []
         for group in groups:
             try:

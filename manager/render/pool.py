@@ -27,7 +27,6 @@ from manager.render.copies import Copier, blank_copy
 from manager.render.documents import ChartJob, ChartTexts, Document, Documents, GoJob, Job, Origin, SubstitutionJob
 from manager.render.godata import GoJobs
 from manager.render.long_renders import BEFORE_LONG_RENDER, LongRenders
-from manager.render.names import NO_NAMES, Names
 from manager.render.output import RenderedText
 from manager.render.process import Ended, Overran, Worker
 from manager.render.requests import (
@@ -105,17 +104,14 @@ class Renderer:
             for job, answer in zip(jobs, answers, strict=True)
         ]
 
-    async def check(self, groups: Sequence[Group], shared: Names = NO_NAMES) -> list[Invalid]:
-        """What is wrong with the templates and conditions of `spec.resources`, with field paths; empty when nothing is.
-
-        `shared` has the names that a permit template defines for all its groups.
-        """
+    async def check(self, groups: Sequence[Group]) -> list[Invalid]:
+        """What is wrong with the templates and conditions of `spec.resources`, with field paths; empty when nothing is."""
         described = [(index, group) for index, group in enumerate(groups)]
         needs = {wire.CEL for group in groups if group.policy.condition is not None or group.policy.ready_expr}
         needs |= {wire.GOTEMPLATE for group in groups if group.engine is Engine.GOTEMPLATE}
         answers = await self._answers(
             described,
-            lambda batch: {"op": "check", "groups": [group_to_check(index, group, shared) for index, group in batch]},
+            lambda batch: {"op": "check", "groups": [group_to_check(index, group) for index, group in batch]},
             lambda item: item[1],
             needs=" ".join(needs),
         )

@@ -1,7 +1,7 @@
 """Encodes requests to a worker as JSON. An object that several jobs share is sent only once."""
 
 from collections.abc import Callable, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Any
 
@@ -12,6 +12,13 @@ from apis.selector import Requirement, Selector
 from manager.render.copies import copy_document
 from manager.render.documents import GoJob, Job
 from manager.render.names import NO_NAMES, Names
+
+
+@dataclass(frozen=True, slots=True)
+class PermitGroup(Group):
+    """A group to check, with the names that its permit template defines for all groups."""
+
+    shared: Names = NO_NAMES
 
 
 class Numbers:
@@ -62,7 +69,7 @@ def group_as_sent(group: Group) -> Manifest:
     }
 
 
-def group_to_check(index: int, group: Group, shared: Names = NO_NAMES) -> Manifest:
+def group_to_check(index: int, group: Group) -> Manifest:
     """The group with all that a check of it looks at, and where it stands in the spec."""
     root = f"spec.resources[{index}]"
     texts = [
@@ -71,6 +78,7 @@ def group_to_check(index: int, group: Group, shared: Names = NO_NAMES) -> Manife
         for position, query in enumerate(queries)
         for text in query_texts(query, f"{root}.{where}[{position}]")
     ]
+    shared = group.shared if isinstance(group, PermitGroup) else NO_NAMES
     names = {"indexes": [*(query.index for query in group.context), *shared.indexes], "params": shared.params}
     expressions = {"condition": group.policy.condition, "readyExpr": group.policy.ready_expr}
     gotemplate = group.template if group.engine is Engine.GOTEMPLATE else ""

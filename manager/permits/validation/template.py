@@ -3,6 +3,7 @@
 import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable, Iterator, Sequence
+from dataclasses import fields
 
 from pydantic import ValidationError
 
@@ -17,6 +18,7 @@ from apis.problems import Invalid
 from apis.reasons import Reason
 from manager.permits.validation.params import check_schema
 from manager.render.names import Names
+from manager.render.requests import PermitGroup
 from policy.cel import CelError, regex
 from policy.permits.approvals import check_conditions
 
@@ -39,7 +41,7 @@ UNNAMED = "spec.approvals.approvers is omitted: every user with the RBAC permiss
 MOST = 10
 """Problems that one message lists; more are counted."""
 
-Check = Callable[[Sequence[Group], Names], Awaitable[list[Invalid]]]
+Check = Callable[[Sequence[Group]], Awaitable[list[Invalid]]]
 """What is wrong with the templates and conditions of groups: `manager.render.pool.Renderer.check`."""
 
 
@@ -127,15 +129,17 @@ def _approvals(spec: PermitTemplateSpec) -> Iterator[Invalid]:
 
 async def _rendered(spec: PermitTemplateSpec, check: Check) -> list[Invalid]:
     """What the workers say of templates, queries and apply conditions."""
-    groups = [group.lower(place) for place, group in enumerate(spec.resources)]
     properties = (spec.param_schema or {}).get("properties")
-    params = list(properties) if isinstance(properties, dict) else []
+    params = tuple(properties) if isinstance(properties, dict) else ()
+    names = Names(tuple(one.index for one in spec.context.resources) if spec.context else (), params)
+    lowered = (group.lower(place) for place, group in enumerate(spec.resources))
+    groups = [PermitGroup(**{one.name: getattr(group, one.name) for one in fields(Group)}, shared=names) for group in lowered]
     if spec.context is None:
-        return await check(groups, Names((), params))
+        return await check(groups)
     # The queries of all groups travel as a group of their own, whose place in messages is not the one in the spec.
-    shared = Group("context", context=tuple(one.query(one.index) for one in spec.context.resources))
+    shared = PermitGroup("context", context=tuple(one.query(one.index) for one in spec.context.resources), shared=names)
     place = f"spec.resources[{len(groups)}].context"
-    found = await check([*groups, shared], Names([query.index for query in shared.context], params))
+    found = await check([*groups, shared])
     return [Invalid(problem.reason, problem.message.replace(place, "spec.context")) for problem in found]
 
 

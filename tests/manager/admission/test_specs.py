@@ -33,7 +33,7 @@ async def many_errors(_: Sequence[Group]) -> list[Invalid]:
     return [Invalid(Reason.RENDER_FAILED, str(number)) for number in range(12)]
 
 
-async def down(_: Sequence[Group], _names: object = None) -> list[Invalid]:
+async def down(_: Sequence[Group]) -> list[Invalid]:
     """A renderer that cannot start a worker."""
     raise Unavailable("no worker")
 

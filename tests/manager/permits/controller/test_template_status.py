@@ -28,7 +28,7 @@ NOW = datetime(2026, 1, 1, tzinfo=UTC)
 RESOURCES = [Resource(kind.group, kind.version, kind.kind, kind.plural, namespaced=kind.namespaced) for kind in (LOCAL, GLOBAL)]
 
 
-async def _fine(_: Sequence[Group], _names: object) -> list[Invalid]:
+async def _fine(_: Sequence[Group]) -> list[Invalid]:
     """A renderer that finds nothing."""
     return []
 
@@ -254,7 +254,7 @@ async def test_namespaces_that_move_are_seen_without_judging_anew() -> None:
     """A label of a namespace changes where permits can be had, not whether the template is sound."""
     asked: list[int] = []
 
-    async def check(groups: Sequence[Group], _names: object) -> list[Invalid]:
+    async def check(groups: Sequence[Group]) -> list[Invalid]:
         asked.append(len(groups))
         return []
 
@@ -285,7 +285,7 @@ async def test_a_template_that_could_not_be_judged_comes_again(monkeypatch: pyte
     monkeypatch.setattr(status_loop, "RETRY_DELAY", 0.001)
     tries: list[int] = []
 
-    async def check(groups: Sequence[Group], _names: object) -> list[Invalid]:
+    async def check(groups: Sequence[Group]) -> list[Invalid]:
         tries.append(len(groups))
         if len(tries) == 1:
             raise Unavailable("no worker")
@@ -300,7 +300,7 @@ async def test_a_template_that_could_not_be_judged_comes_again(monkeypatch: pyte
 async def test_a_defect_of_one_template_keeps_no_other() -> None:
     """It stays as it is, so that no permit is made from it, and the others are judged."""
 
-    async def check(groups: Sequence[Group], _names: object) -> list[Invalid]:
+    async def check(groups: Sequence[Group]) -> list[Invalid]:
         if not groups[0].labels:
             raise RuntimeError("a defect")
         return []
@@ -330,7 +330,7 @@ async def test_a_template_that_is_not_ready_is_looked_at_again(monkeypatch: pyte
     monkeypatch.setattr(templates, "REVALIDATE_DELAY", 0.001)
     tries: list[int] = []
 
-    async def check(groups: Sequence[Group], _names: object) -> list[Invalid]:
+    async def check(groups: Sequence[Group]) -> list[Invalid]:
         tries.append(len(groups))
         return [Invalid(templates.Reason.RENDER_FAILED, "took too long")] if len(tries) == 1 else []
 

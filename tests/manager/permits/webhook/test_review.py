@@ -52,7 +52,7 @@ def never(_: bytes) -> tuple[str, str]:
     raise AssertionError("something was signed")
 
 
-async def fine(_: Sequence[Group], _names: object) -> list[Invalid]:
+async def fine(_: Sequence[Group]) -> list[Invalid]:
     """A renderer that finds nothing."""
     return []
 

@@ -58,7 +58,7 @@ async def _template_of(kind: str, namespace: str, name: str) -> Manifest | None:
     return TEMPLATE if (kind, name) == (LOCAL.kind, "reader") else None
 
 
-async def _fine(_: Sequence[Group], _names: object) -> list[Invalid]:
+async def _fine(_: Sequence[Group]) -> list[Invalid]:
     return []
 
 
