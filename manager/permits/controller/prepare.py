@@ -13,6 +13,7 @@ from manager.permits.snapshot.build import Prepared, Stuck, prepare, recheck_sna
 from manager.permits.validation.permit import check_offered
 from manager.reconcile.context import ReconcileContext
 from manager.reconcile.sources import Source
+from policy.kube.conditions import ready_of
 from policy.permits import manager_steps
 from policy.permits.approvable import check_approvable
 from policy.permits.errors import Refused
@@ -90,7 +91,9 @@ async def _template(permits: Permits, parent: Parent) -> Manifest:
     try:
         check_offered(template, parent.namespace)
     except Refused as refused:
-        raise Stuck(Reason.TEMPLATE_RESOLUTION_FAILED, Blocked(Reason.SOURCE_MISSING, refused.message)) from refused
+        no_runner = ready_of(template.get("status") or {}).get("reason") == Reason.IMPERSONATION_FAILED
+        reason = Reason.IMPERSONATION_FAILED if no_runner else Reason.TEMPLATE_RESOLUTION_FAILED
+        raise Stuck(reason, Blocked(Reason.SOURCE_MISSING, refused.message)) from refused
     return template
 
 
