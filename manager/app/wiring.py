@@ -72,7 +72,13 @@ class WiredController(Controller):
             status_loops += loops
             listeners |= {"library_changed": loops.changed}
         if permits is not None:
-            templates = PermitTemplateLoop(*common, renderer.check, observer.template)
+            templates = PermitTemplateLoop(
+                *common,
+                renderer.check,
+                observer.template,
+                accounts=options.accounts,
+                watch_accounts=lambda changed, listed: self.informers.accounts(changed, listed),
+            )
             reconcilers[PERMIT] = PermitReconciler(permits, now)
             status_loops.append(templates)
             tasks.append(partial(keeping_keys, permits.keyring))

@@ -9,6 +9,7 @@
 | targets with the label copyhold.dev/managed, by kind | metadata | the unit of a target that differs from its record |
 | sources, by query | metadata | the units that read them |
 | a limited number of unmanaged objects | metadata | the unit that waits for the object |
+| ServiceAccounts, once a permit template exists | metadata | the templates that use the ServiceAccount |
 | CRDs; Copyhold's admission policies | metadata | the parents that use or wait for a kind; the repair of the policies |
 """
 
@@ -35,7 +36,7 @@ from manager.controller.source_watches import SourceWatches
 from manager.controller.triggers import Triggers
 from manager.kube.discovery import REFRESH_INTERVAL
 from manager.kube.interfaces import Cluster, Event, Listing, Resource
-from manager.kube.resources import CAPSULE_TENANTS, CRDS, NAMESPACES
+from manager.kube.resources import CAPSULE_TENANTS, CRDS, NAMESPACES, SERVICE_ACCOUNTS
 from manager.kube.watch import Outage, Replace, WatchState, follow, places_of
 from manager.progress import ended
 from manager.reconcile.context import Wait
@@ -457,6 +458,10 @@ class Informers:
     def unwatched(self, sources: Iterable[Source]) -> list[Source]:
         """The sources whose watch is refused, or that are beyond the watch limit."""
         return self._sources.unwatched(sources)
+
+    def accounts(self, changed: Callable[[Event], None], listed: Callable[[], None]) -> None:
+        """Watch all ServiceAccounts, unless that watch runs already. Readiness of the controller does not depend on it."""
+        self._follow(SERVICE_ACCOUNTS, SERVICE_ACCOUNTS, changed, metadata=True, seen=listed)
 
     # Unmanaged objects.
 

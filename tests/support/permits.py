@@ -147,20 +147,20 @@ class Permits:
 
     # Templates and permits.
 
-    def template(self, word: str = "reader", *groups: Manifest, **spec: Any) -> Manifest:
-        """A template in `home` that acts as the account, Ready; answers it."""
+    def template(self, word: str = "reader", *groups: Manifest, ready: str = "True", **spec: Any) -> Manifest:
+        """A template in `home` that acts as the account, once its Ready condition has the status `ready`."""
         body = {"impersonation": {"name": self.account}, "resources": list(groups) or [config_map()], **spec}
-        return self._offered(ref(VERSION, LOCAL, self.stage.name(word), self.home) | {"spec": body})
+        return self._offered(ref(VERSION, LOCAL, self.stage.name(word), self.home) | {"spec": body}, ready)
 
-    def global_template(self, word: str = "everywhere", *groups: Manifest, **spec: Any) -> Manifest:
-        """A global template that acts as the account, Ready; answers it."""
+    def global_template(self, word: str = "everywhere", *groups: Manifest, ready: str = "True", **spec: Any) -> Manifest:
+        """A global template that acts as the account, once its Ready condition has the status `ready`."""
         account = {"name": self.account, "namespace": self.home}
         body = {"impersonation": account, "resources": list(groups) or [config_map()], **spec}
-        return self._offered(ref(VERSION, GLOBAL, self.stage.name(word)) | {"spec": body})
+        return self._offered(ref(VERSION, GLOBAL, self.stage.name(word)) | {"spec": body}, ready)
 
-    def _offered(self, manifest: Manifest) -> Manifest:
+    def _offered(self, manifest: Manifest, ready: str) -> Manifest:
         made = self.stage.create(manifest)
-        self.stage.ready(made)
+        self.stage.ready(made, ready)
         return made
 
     def ask(self, template: Manifest, *, by: str = "", groups: tuple[str, ...] = (), namespace: str = "", **spec: Any) -> Reply:

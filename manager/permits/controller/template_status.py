@@ -1,17 +1,19 @@
-"""Reports in the status of each permit template whether it is valid, and in which namespaces it can be used."""
+"""Reports in the status of each permit template whether it is valid and has a usable runner, and where it can be used."""
 
 from collections.abc import Callable, Mapping
 from datetime import datetime
 from typing import Any
 
 from apis.meta import Manifest
-from apis.problems import Invalid
+from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from manager.controller.cache import Cache
 from manager.controller.status_loop import StatusLoop
 from manager.election.elector import Elector
 from manager.kube.interfaces import Cluster
+from manager.permits.controller.runners import FIELD, Runners, WatchAccounts
 from manager.permits.validation.template import EVERYWHERE, GLOBAL, KINDS, Check, judge, selects, warnings
+from policy.account import Accounts
 from policy.kube.conditions import condition
 from policy.kube.timestamps import format_time
 
@@ -37,10 +39,17 @@ class PermitTemplateLoop(StatusLoop[str]):
         now: Callable[[], datetime],
         check: Check,
         ready: Callable[[Manifest, bool | None], None] = lambda _template, _ready: None,
+        *,
+        accounts: Accounts | None = None,
+        watch_accounts: WatchAccounts = lambda _changed, _listed: None,
     ) -> None:
-        """`check` validates templates and conditions. `ready` receives each result, and None for a deleted template."""
+        """`check` validates templates and conditions. `ready` receives each result, and None for a deleted template.
+
+        Without `accounts`, the runners are not checked.
+        """
         super().__init__(cluster, cache, elector, now)
         self._check, self._ready = check, ready
+        self._runners = accounts and Runners(cluster, accounts, watch_accounts, self.later)
         self._reported: dict[str, Manifest] = {}  # the templates that were passed to `ready`
         self._sound: dict[str, int] = {}  # the generation that passed validation
 
@@ -58,7 +67,7 @@ class PermitTemplateLoop(StatusLoop[str]):
         return KINDS[template["kind"]].title(template) if template else key
 
     async def _settle(self, key: str, manifest: Manifest) -> None:
-        problem = await self._validate(key, manifest)
+        problem = await self._validate(key, manifest) or await self._runner_problem(manifest)
         self._reported[key] = manifest
         self._ready(manifest, problem is None)
         status = template_status(manifest, problem, self._cache.namespaces, format_time(self._now()))
@@ -77,21 +86,31 @@ class PermitTemplateLoop(StatusLoop[str]):
         self._sound[uid] = generation
         return None
 
+    async def _runner_problem(self, template: Manifest) -> Blocked | None:
+        problem = await self._runners.problem(template) if self._runners else None
+        return problem and Blocked(problem.reason, f"{KINDS[template['kind']].title(template)}: {FIELD}: {problem}")
+
     def _forget(self, key: str) -> None:
+        if self._runners:
+            self._runners.forget(key)
         self._sound.pop(key, None)
         if (deleted := self._reported.pop(key, None)) is not None:
             self._ready(deleted, None)
 
 
-def template_status(template: Manifest, problem: Invalid | None, namespaces: Mapping[str, Manifest], now: str) -> Manifest:
-    """The status of a template of which `problem` is known (None: it is sound). Pure.
+def template_status(
+    template: Manifest, problem: Invalid | Blocked | None, namespaces: Mapping[str, Manifest], now: str
+) -> Manifest:
+    """The status of a template with a `problem` in its spec (Invalid) or with its runner (Blocked), or with none. Pure.
 
     While a global template is not Ready its list of namespaces is empty, so that what it once allowed gives nothing.
     """
     ready = "True" if problem is None else "False"
     before = next((each for each in (template.get("status") or {}).get("conditions") or () if each["type"] == "Ready"), None)
     generation = template["metadata"].get("generation", 0)
-    reason = Reason.SUCCEEDED if problem is None else Reason.FAILED
+    reason = (
+        Reason.SUCCEEDED if problem is None else Reason.IMPERSONATION_FAILED if isinstance(problem, Blocked) else Reason.FAILED
+    )
     caveats = [] if template["kind"] == GLOBAL else [LOCAL_CAVEAT]
     message = "; ".join(["reconciled", *warnings(template), *caveats]) if problem is None else str(problem)
     told = condition(before, "Ready", ready, reason, message, generation=generation, now=now)

@@ -7,7 +7,7 @@ import pytest
 
 from apis.meta import GROUP, PROTECTED, TARGET_PREFIX
 from policy.account import Accounts
-from tests.scenario.permits.actions import MAPS, expire, given, said, strip, target, unwritable, wake
+from tests.scenario.permits.actions import MAPS, expire, given, strip, target, unwritable, wake
 from tests.support.api import Manifest, ref
 from tests.support.permits import LOCAL, Permits, config_map
 from tests.support.policies import refused
@@ -59,12 +59,11 @@ def test_10_4_19_a_global_template_that_names_none_acts_as_the_configured_accoun
 
 
 def test_10_4_19_the_manager_lends_no_rights_of_its_own(permits: Permits) -> None:
-    """Without any account the permit waits, and says what to set: on purpose there is no fallback to the manager."""
+    """Without any account the request is refused, and says what to set: on purpose there is no fallback to the manager."""
     permits.stage.manager(permits=True, accounts=Accounts())
-    permit = permits.asked(permits.global_template(impersonation=None), phase="Created")
-    live = permits.stage.becomes(permit, lambda live: said(live)[0] == "ImpersonationFailed")
-    assert "spec.impersonation" in said(live)[1]
-    assert "--default-service-account" in said(live)[1]
+    message = permits.ask(permits.global_template(impersonation=None, ready="False")).expect(409).message
+    assert "spec.impersonation" in message
+    assert "--default-service-account" in message
 
 
 # 20 and 21: rights that are missing.

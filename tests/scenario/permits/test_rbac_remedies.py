@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from tests.realserver.access import Access
-from tests.support.api import eventually, ref
+from tests.support.api import ref
 from tests.support.permits import Permits, config_map
 from tests.support.printed_rbac import follow_remedy
 
@@ -17,16 +17,12 @@ def test_a_permit_stands_for_its_template_and_can_be_revoked_after_an_edit(
     """The roles of a template also cover what its active permits have applied."""
     stage = permits.stage
     stage.manager(permits=True)
-    template = permits.template("reader", config_map("old"), impersonation={"name": "absent"})
-    permit = permits.asked(template, phase="Created")
-
-    def message() -> str:
-        text = str(stage.read(permit)["status"]["conditions"])
-        assert "does not exist" in text
-        return text
-
-    follow_remedy(stage, server, tmp_path, denial := eventually(message), permit)
-    permits.approve(permits.reaches(permit, "Requested"))
+    template = permits.template("reader", config_map("old"), impersonation={"name": "absent"}, ready="False")
+    follow_remedy(stage, server, tmp_path, denial := stage.condition(template)["message"], template)
+    stage.ready(template)
+    permit = permits.asked(template)
+    follow_remedy(stage, server, tmp_path, denial, permit)
+    permits.approve(permit)
     permits.reaches(permit, "Active")
     stage.edit(template, resources=[config_map("new")])
     follow_remedy(stage, server, tmp_path, denial, template)

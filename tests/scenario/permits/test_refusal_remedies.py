@@ -99,7 +99,8 @@ def test_the_advised_role_may_review(permits: Permits, kind: str, role: str) -> 
 def test_the_command_in_a_refused_deletion_ends_the_permit(permits: Permits, run: Run, phase: str) -> None:
     """A permit that is not rendered yet cannot be denied."""
     permits.stage.manager(permits=True)
-    template = permits.template(**{"impersonation": {"name": "missing"}} if phase == "Created" else {})
+    missing = {"index": "s", "apiVersion": "v1", "kind": "ConfigMap", "name": "missing", "optional": False}
+    template = permits.template(**{"context": {"resources": [missing]}} if phase == "Created" else {})
     permit = active(permits, template) if phase == "Active" else permits.asked(template, phase)
     message = advises(permits.as_(permits.requester("carol")).delete(permit), "with: copyhold permit ")
     run(*message.partition("with: copyhold ")[2].split())

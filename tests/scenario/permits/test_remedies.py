@@ -2,7 +2,6 @@
 
 import pytest
 
-from apis.intent import Identity
 from tests.scenario.permits.tampering import as_the_manager, look
 from tests.scenario.remedies.commands import Run, run
 from tests.support import stage as stages
@@ -84,17 +83,14 @@ def test_the_command_in_a_refusal_ends_the_permit(permits: Permits, run: Run) ->
     stage.gone(target)
 
 
-@pytest.mark.parametrize("missing", ["ServiceAccount", "ConfigMap"])
-def test_a_permit_continues_when_a_missing_object_is_created(permits: Permits, missing: str) -> None:
+def test_a_permit_continues_when_a_missing_object_is_created(permits: Permits) -> None:
     """It has no snapshot yet, so it needs no retry."""
     stage = permits.stage
     stage.manager(permits=True)
     query = {"index": "s", "apiVersion": "v1", "kind": "ConfigMap", "name": "late", "optional": False}
-    spec = {"context": {"resources": [query]}} if missing == "ConfigMap" else {"impersonation": {"name": "late"}}
-    permit = permits.asked(permits.template("waiting", **spec), "Created")
+    permit = permits.asked(permits.template("waiting", context={"resources": [query]}), "Created")
     says(permits, permit, "late does not exist: ", "create it")
-    stage.grant(Identity(permits.home, "late"), [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["*"]}])
-    stage.create(ref("v1", missing, "late", permits.home))
+    stage.create(ref("v1", "ConfigMap", "late", permits.home))
     activate(permits, permit)
 
 

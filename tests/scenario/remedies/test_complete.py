@@ -26,9 +26,8 @@ FOLLOWED = {
     "permits/test_acceptance_c.py::test_10_4_18_a_template_that_is_mended_lets_the_permit_go_on": "TemplateRenderingFailed",
     "permits/test_attacks_meanwhile.py::test_a_finalizer_does_not_prolong_the_access": "RevocationIncomplete",
     "permits/test_remedies.py::test_a_fix_in_the_cluster_needs_a_retry": "ResourceDryRunFailed",
-    "permits/test_remedies.py::test_a_permit_continues_when_a_missing_object_is_created": (
-        "ImpersonationFailed TemplateContextFailed"
-    ),
+    "permits/test_remedies.py::test_a_permit_continues_when_a_missing_object_is_created": "TemplateContextFailed",
+    "permits/test_runners.py::test_a_created_permit_says_why_and_continues_after_the_fix": "ImpersonationFailed",
     "permits/test_remedies.py::test_a_permit_continues_when_its_snapshot_fits": "SnapshotTooLarge",
     "permits/test_remedies.py::test_a_permit_continues_when_its_template_hides_the_secret": "SecretInPlainTarget",
     "permits/test_remedies.py::test_a_permit_that_fails_verification_is_replaced": "TrailBroken",

@@ -1,0 +1,108 @@
+"""Checks that the runner of a permit template exists, and that the controller may impersonate it.
+
+One watch of the metadata of ServiceAccounts reports their creation and deletion, so a usable runner is not polled.
+"""
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from math import inf
+from time import monotonic
+
+import structlog
+
+from apis.intent import Identity
+from apis.meta import Manifest
+from apis.problems import Blocked, Forbidden
+from apis.reasons import Reason
+from manager.kube.interfaces import Cluster, Event
+from manager.kube.permissions import is_allowed
+from manager.kube.resources import SERVICE_ACCOUNTS
+from policy.account import Accounts, resolve_account
+from policy.indexes import Index
+from policy.plan.denials import SEE_RBAC
+
+log = structlog.get_logger("copyhold")
+
+FIELD = "spec.impersonation"
+
+FIRST_DELAY, LAST_DELAY = 2.0, 600.0
+"""Seconds until an unusable runner is checked again. The delay doubles. No event reports a new permission of the controller."""
+
+WatchAccounts = Callable[[Callable[[Event], None], Callable[[], None]], None]
+"""Starts the watch, unless it runs. The first callback receives its events, and the second is called after each list."""
+
+
+@dataclass(slots=True)
+class _Check:
+    runner: Identity
+    problem: Blocked | None = None
+    delay: float = FIRST_DELAY / 2
+    valid_until: float = -inf
+
+
+class Runners:
+    """The last check of each template's runner. `later` queues the template with this UID after some seconds."""
+
+    def __init__(self, cluster: Cluster, accounts: Accounts, watch: WatchAccounts, later: Callable[[str, float], None]) -> None:
+        self._cluster, self._accounts, self._watch, self._later = cluster, accounts, watch, later
+        self._checks: dict[str, _Check] = {}
+        self._templates: Index[Identity] = Index()
+
+    async def problem(self, template: Manifest) -> Blocked | None:
+        """Why the runner of a valid template cannot be used. Raises Unavailable."""
+        uid, home = template["metadata"]["uid"], template["metadata"].get("namespace", "")
+        named = template["spec"].get("impersonation")
+        try:
+            runner = resolve_account(named and Identity(home or named["namespace"], named["name"]), home, self._accounts, FIELD)
+        except Blocked as problem:
+            return problem
+        self._watch(self._event, self._listed)
+        if uid not in self._checks or self._checks[uid].runner != runner:
+            self._checks[uid] = _Check(runner)
+            self._templates.put(uid, [runner])
+        check = self._checks[uid]  # an event during the requests drops it, so that their result is not used again
+        if monotonic() >= check.valid_until:
+            check.problem, check.delay = await self._ask(runner), min(check.delay * 2, LAST_DELAY)
+            check.valid_until = monotonic() + check.delay if check.problem else inf
+        if check.problem:
+            self._later(uid, max(check.valid_until - monotonic(), FIRST_DELAY))
+        return check.problem
+
+    def forget(self, uid: str) -> None:
+        """Drop the check of a template."""
+        self._checks.pop(uid, None)
+        self._templates.put(uid, ())
+
+    def _event(self, event: Event) -> None:
+        metadata = event.object["metadata"]
+        for uid in tuple(self._templates.get(Identity(metadata["namespace"], metadata["name"]))):
+            self._check_again(uid)
+
+    def _listed(self) -> None:
+        """A runner that was deleted before the list causes no event."""
+        for uid in tuple(self._checks):
+            self._check_again(uid)
+
+    def _check_again(self, uid: str) -> None:
+        self.forget(uid)
+        self._later(uid, 0.0)
+
+    async def _ask(self, runner: Identity) -> Blocked | None:
+        title, other = f"ServiceAccount {runner.namespace}/{runner.name}", f"or name another in {FIELD}"
+        remedy = f"grant it the verbs get and impersonate on that ServiceAccount, {other}"
+        try:
+            if await self._cluster.get(SERVICE_ACCOUNTS, runner.namespace, runner.name, metadata=True) is None:
+                return Blocked(Reason.ACCOUNT_MISSING, f"{title} does not exist: create it, {other}{SEE_RBAC}")
+        except Forbidden:
+            return Forbidden(f"the controller may not read {title}: {remedy}")
+        if not await self._may_impersonate(runner):
+            return Forbidden(f"the controller may not impersonate {title}: {remedy}")
+        return None
+
+    async def _may_impersonate(self, runner: Identity) -> bool:
+        attributes = {"verb": "impersonate", "resource": "serviceaccounts", "namespace": runner.namespace, "name": runner.name}
+        try:
+            return await is_allowed(self._cluster, attributes)
+        except Forbidden as problem:  # a cluster may refuse access reviews; the dry run of a permit then reports a denial
+            log.info("the controller's permissions could not be checked", message=str(problem))
+            return True
