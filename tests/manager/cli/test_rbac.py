@@ -14,7 +14,7 @@ from apis.meta import Manifest, Ref
 from apis.record import Record
 from manager.cli.commands import main
 from manager.dryrun.files import parse
-from manager.inspect.template_outline import outlined
+from manager.dryrun.template_outline import outlined
 from policy.inventory import status_items
 from policy.rbac.needs import Outline, ResourceName, needs, written_kinds
 from policy.rbac.permissions import RBAC, WATCHED
