@@ -264,10 +264,11 @@ async def connect(
     groups: tuple[str, ...] = (),
     heard: Heard | None = None,
     allow_as: bool = False,
+    warn: Callable[[str], None] | None = None,
 ) -> AsyncIterator[ApiCluster]:
     """The cluster of a kubeconfig, within the block, as `user` if one is named. Raises Invalid, Unavailable.
 
-    `allow_as` accepts a kubeconfig user with `as`; see `load`.
+    `allow_as` accepts a kubeconfig user with `as`; see `load`. `warn` replaces `say_warning` for the API server's warnings.
     """
     from manager.kube.client import ApiCluster
     from manager.kube.config import load
@@ -279,7 +280,7 @@ async def connect(
         endpoint = replace(endpoint, credentials=As(endpoint.credentials, user, groups))
     client = Client(endpoint)
     try:
-        yield ApiCluster(client, heard=heard, patience=PATIENCE, warn=say_warning)
+        yield ApiCluster(client, heard=heard, patience=PATIENCE, warn=warn or say_warning)
     finally:
         await client.close(1.0)
 
