@@ -1,14 +1,17 @@
 """Reads a permit's phase, digest, approvals and remaining time for display. Any status field may be missing. Pure."""
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Mapping
 from datetime import datetime, timedelta
 from typing import Any, NamedTuple
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
+from apis.reasons import Reason
+from policy.kube.conditions import ready_of
 from policy.kube.timestamps import parse_time
 from policy.permits.actors import same
 from policy.permits.approvals import required_approvals
+from policy.permits.reasons import NOT_APPROVABLE
 from policy.permits.schedule import UNDECIDED, deadline, holds, rules_of
 from policy.permits.snapshot import Snapshot
 
@@ -71,13 +74,16 @@ def approval_objection(permit: Manifest, wanted: str | None) -> str:
     return ""
 
 
-def remaining_access(ended: Manifest, permits: Iterable[Manifest]) -> Iterator[tuple[str, str]]:
-    """The name of each Active permit that extends the ended one or is extended by it, and a warning: it grants the same."""
-    for other in permits:
-        name = other["metadata"]["name"]
-        follows = other["spec"].get("extends") == ended["metadata"]["name"]
-        if phase_of(other) == Phase.ACTIVE and (follows or name == ended["spec"].get("extends")):
-            yield name, f"the {'follow-up' if follows else 'extended'} permit {place_of(other)} is still Active"
+def obstacle(permit: Manifest) -> str:
+    """The reason and the message of a Ready condition that needs somebody to act. Empty if there is none."""
+    ready = ready_of(status_of(permit))
+    blocked = ready.get("status") == "False" and ready.get("reason") not in (Reason.PROGRESSING, Phase.DENIED, Phase.EXPIRED)
+    return f"{ready.get('reason', '')}: {ready.get('message', '')}" if blocked else ""
+
+
+def awaits_review(permit: Manifest) -> bool:
+    """Whether the permit is undecided, and the rules of its template allow an approval."""
+    return phase_of(permit) in UNDECIDED and ready_of(status_of(permit)).get("reason") != NOT_APPROVABLE
 
 
 def was_withdrawn(permit: Manifest) -> bool:

@@ -15,9 +15,9 @@ from yarl import URL
 from apis.problems import Blocked, Forbidden, Gone, Invalid, Problem, Stale
 from apis.reasons import Reason
 from manager.cli.console.viewer import Viewer
-from manager.cli.permit.describe import approvers
+from manager.cli.permit.describe import approvers, automatic_and_start
 from manager.cli.permit.prompts import format_value
-from manager.permits.status import count_approvals, phase_end, span, who
+from manager.permits.status import count_approvals, obstacle, phase_end, span, who
 from manager.yaml_writer import to_yaml
 from policy.kube.timestamps import format_time
 from policy.permits.risks import risks_of
@@ -60,6 +60,7 @@ _TEMPLATES = Environment(
     auto_reload=False,
 )
 _TEMPLATES.filters |= {each.__name__: each for each in (approvers, count_approvals, counted, format_value, phase_end, risks_of)}
+_TEMPLATES.filters |= {each.__name__: each for each in (automatic_and_start, obstacle)}
 _TEMPLATES.filters |= {"explained": _explained, "span": span, "time_limit": time_limit, "utc": _utc, "who": who, "yaml": to_yaml}
 
 

@@ -10,8 +10,7 @@ from apis.problems import Problem, Unavailable
 from manager.cli.console.page import Page
 from manager.cli.console.review import refusal
 from manager.cli.permit import client
-from manager.permits.status import grants_access, is_requester, phase_of
-from policy.permits.schedule import UNDECIDED
+from manager.permits.status import awaits_review, grants_access, is_requester, phase_of
 from policy.plan.failures import counted
 
 CHECK_SECONDS = 5.0
@@ -31,7 +30,7 @@ async def show(page: Page) -> web.Response:
     viewer = page.viewer
     found = await viewer.find(await client.resource(viewer.session("")), page.namespace)
     permits = sorted(found.items, key=lambda each: (each["metadata"]["creationTimestamp"], each["metadata"]["name"]))
-    undecided = [each for each in permits if phase_of(each) in UNDECIDED]
+    undecided = [each for each in permits if awaits_review(each)]
     refusals = await asyncio.gather(*(_approval_refusal(page, each) for each in undecided))
     gaps = [found.gap]
     if unknown := [each for each in refusals if isinstance(each, Unavailable)]:

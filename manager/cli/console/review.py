@@ -16,6 +16,7 @@ from manager.cli.console.preview import preview, without_secret_values
 from manager.cli.console.request_form import create
 from manager.cli.console.viewer import Viewer
 from manager.cli.permit import client
+from manager.cli.permit.overlap import warnings_about
 from manager.cli.permit.trail import check_entries, cluster_keys
 from manager.cli.permit.transition import request_transition
 from manager.permits.status import (
@@ -24,14 +25,14 @@ from manager.permits.status import (
     is_requester,
     phase_of,
     place_of,
-    remaining_access,
     status_of,
     was_withdrawn,
 )
 from policy.kube.conditions import ready_of
 from policy.permits.extension import ended_early
+from policy.permits.overlap import overlap_warnings
 from policy.permits.risks import worst_first
-from policy.permits.schedule import UNDECIDED
+from policy.permits.schedule import ENDED, UNDECIDED
 
 DRY_RUN_SECONDS = 300.0
 """How long a dry run counts for an unchanged permit. Each one is a write in the API server's audit log."""
@@ -83,6 +84,8 @@ async def show(page: Page, problem: Problem | None = None) -> web.Response:
     neighbours = await viewer.find(await client.resource(viewer.session("")), page.namespace)  # its watch also sees the deletion
     permit, deleted = await _fetch(page)
     status, refusals = status_of(permit), {} if deleted else await _refusals(page, permit)
+    follow_ups = [each for each in neighbours.items if each["spec"].get("extends") == permit["metadata"]["name"]]
+    others = [each for each in neighbours.items if each not in follow_ups]
     return page.render(
         "permit",
         problem,
@@ -93,7 +96,8 @@ async def show(page: Page, problem: Problem | None = None) -> web.Response:
         deleted=deleted,
         allowed=[action for action, why in refusals.items() if why is None],
         refused=refusals,
-        follow_ups=[each for each in neighbours.items if each["spec"].get("extends") == permit["metadata"]["name"]],
+        follow_ups=follow_ups,
+        overlaps=[] if phase_of(permit) in ENDED else overlap_warnings(permit, others, viewer.now()),
         never_starts=not neighbours.gap and _never_starts(permit, neighbours.items, viewer.now()),
         grants=worst_first(status.get("grants") or ()),
         preview=await preview(viewer, permit),
@@ -168,18 +172,10 @@ async def _transition(page: Page, permit: Manifest) -> web.Response:
         request["duration"] = duration_of(page.field("duration")) if page.field("duration") else None
     stored = await request_transition(page.viewer.session(page.namespace), name, phase, review=review, request=request)
     if phase == Phase.EXPIRED:
-        page.viewer.notices += [("warn", text) for text in await _remaining_access(page, stored)]
+        page.viewer.notices += [("warn", text) for text in await warnings_about(page.viewer.session(page.namespace), stored)]
     deleted = phase in (Phase.DENIED, Phase.EXPIRED) and not (status_of(stored).get("request") or {}).get("keepFor")
     return page.redirect(
         f"You {'withdrew' if was_withdrawn(stored) else done} {place_of(permit)}.",
         "permits",
         *(() if deleted else (page.namespace, name)),
     )
-
-
-async def _remaining_access(page: Page, ended: Manifest) -> list[str]:
-    try:
-        permits = await client.list_permits(page.viewer.session(page.namespace), everywhere=False)
-    except Problem as problem:
-        return [f"Copyhold could not check whether a follow-up permit is Active: {problem}"]
-    return [f"The access continues, because {warning}. End it too." for _, warning in remaining_access(ended, permits)]

@@ -18,16 +18,10 @@ from manager.cli.permit.options import Session, program
 
 async def offered(connection: Session) -> list[Manifest]:
     """The templates that the webhook lists. Raises Blocked if the user may not create permits, or if it lists none."""
-    probe = {
-        "apiVersion": client.PERMIT.api_version,
-        "kind": client.PERMIT.kind,
-        "metadata": {
-            "namespace": connection.namespace,
-            "generateName": "list-templates-",
-            "annotations": {LIST_TEMPLATES: "true"},
-        },
-        "spec": {"template": {"kind": str(TemplateKind.LOCAL), "name": "list-templates"}},
-    }
+    probe = client.new_permit(
+        connection.namespace, None, {"template": {"kind": str(TemplateKind.LOCAL), "name": "list-templates"}}
+    )
+    probe["metadata"]["annotations"] = {LIST_TEMPLATES: "true"}
     params = (await client.create(connection, probe, dry_run=True))["spec"].get("params") or {}
     if "templates" not in params:
         raise Blocked(Reason.REFUSED, "the admission webhook of Copyhold did not list the templates")
@@ -64,8 +58,19 @@ async def _readable(connection: Session, note: Callable[[str], None]) -> list[Ma
     return offers(found, connection.namespace)
 
 
+async def _why_not_offered(connection: Session, kind: str, name: str) -> str:
+    """The server's refusal in parentheses. It has the Ready message of a template that the user may not read."""
+    probe = client.new_permit(connection.namespace, None, {"template": {"kind": kind, "name": name}})
+    try:
+        await client.create(connection, probe, dry_run=True)
+    except Blocked as refusal:
+        return f" ({refusal})"
+    return ""
+
+
 async def find(connection: Session, name: str, *, cluster_wide: bool) -> tuple[str, Mapping[str, Any] | None]:
     """The kind and the `paramSchema` of a template, preferring a local one. The schema is None if it is unknown. Raises Gone."""
+    why = ""
     for is_global in (True,) if cluster_wide else (False, True):
         kind = client.TEMPLATES[is_global].kind
         try:
@@ -81,7 +86,8 @@ async def find(connection: Session, name: str, *, cluster_wide: bool) -> tuple[s
                     raise Gone(f"{why} ({problem}): correct the name or the namespace, or add --global") from None
                 say(f"copyhold: {forbidden}; the parameters are sent as they are")
                 return kind, None
+            why = "" if found else await _why_not_offered(connection, kind, name)
         if found:
             return kind, (found[0].get("spec") or {}).get("paramSchema") or {}
     what = f"{'global ' if cluster_wide else ''}template {name} does not exist or is not offered in {connection.namespace}"
-    raise Gone(f"{what}: `{program()} templates -n {connection.namespace}` lists what you can request")
+    raise Gone(f"{what}{why}: `{program()} templates -n {connection.namespace}` lists what you can request")

@@ -13,8 +13,7 @@ from apis.reasons import Reason
 from manager.cli.common import MANAGER
 from manager.cli.permit.options import Session
 from manager.kube.interfaces import Resource
-from manager.permits.status import digest_of, phase_of, place_of, status_of
-from policy.permits.schedule import UNDECIDED
+from manager.permits.status import awaits_review, digest_of, phase_of, place_of, status_of
 
 PERMIT = resourcepermit.KIND
 TEMPLATES: Mapping[bool, Kind] = {False: resourcepermittemplate.KIND, True: globalresourcepermittemplate.KIND}
@@ -102,7 +101,7 @@ async def ask_by_annotation(connection: Session, name: str, status: Manifest) ->
 
 async def may_approve(connection: Session, permit: Manifest) -> bool:
     """Whether the server would accept this user's approval now, according to a server-side dry run."""
-    return phase_of(permit) in UNDECIDED and await refusal(connection, permit, Phase.APPROVED) is None
+    return awaits_review(permit) and await refusal(connection, permit, Phase.APPROVED) is None
 
 
 async def refusal(connection: Session, permit: Manifest, phase: Phase) -> Problem | None:

@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Key, Manifest
 from manager.cli.permit import grants as grant_lines
-from manager.permits.status import count_approvals, digest_of, phase_of, place_of, status_of, time_left, who
+from manager.permits.status import count_approvals, digest_of, obstacle, phase_of, place_of, status_of, time_left, who
 from manager.yaml_writer import compact_yaml
 from policy.kube.conditions import ready_of
 from policy.permits.grants import amounts_to_all
@@ -23,6 +23,9 @@ class StyledLine(NamedTuple):
     text: str
     style: str = ""
 
+
+AUTOMATIC_START_DELAY = "24h"
+"""The default of `approvals.maxStartDelay` for an automatic approval."""
 
 STYLES: Mapping[str, str] = {
     Phase.REQUESTED: "yellow",
@@ -60,7 +63,7 @@ def facts(permit: Manifest, now: datetime) -> Iterator[StyledLine]:
     phase = phase_of(permit)
     ready = ready_of(status_of(permit))
     said = f": {ready['message']}" if ready.get("message") else ""
-    yield fact("phase", f"{phase or 'not reconciled yet'}{said}", STYLES.get(phase, ""))
+    yield fact("phase", f"{phase or 'not reconciled yet'}{said}", "bold red" if obstacle(permit) else STYLES.get(phase, ""))
     for word, text in (*_asked(permit), *_given(permit, now)):
         if text:
             yield fact(word, text)
@@ -176,6 +179,7 @@ def _approvals(permit: Manifest) -> Iterator[StyledLine]:
         yield StyledLine("  approved without a reviewer, if a condition is true")
     else:
         yield StyledLine(f"  {count_approvals(permit)}, by {approvers(rules)}")
+    yield from (fact(label, text) for label, text in automatic_and_start(rules))
     for condition in rules.get("conditions") or ():
         yield StyledLine(f"  condition  {condition}")
     for approval in given:
@@ -187,6 +191,16 @@ def _approvals(permit: Manifest) -> Iterator[StyledLine]:
     review = status.get("review") or {}
     if review.get("verdict") == "Denied":
         yield StyledLine(f"  denied by {who(review.get('reviewer'))}: {review.get('message') or 'no message'}", "red")
+
+
+def automatic_and_start(rules: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
+    """What `autoIf` and `maxStartDelay` mean for a request, each with a label."""
+    if rules.get("autoIf"):
+        yield "automatic", f"approved at once if this is true, and otherwise reviewed: {rules['autoIf']}"
+    if rules.get("maxStartDelay") or rules.get("auto"):
+        yield "start", f"at most {rules.get('maxStartDelay') or AUTOMATIC_START_DELAY} after the request"
+    elif rules.get("autoIf"):
+        yield "start", f"at most {AUTOMATIC_START_DELAY} after the request, for an automatic approval"
 
 
 def approvers(rules: Mapping[str, Any]) -> str:

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec
 import click
 
 from apis.problems import Gone
-from manager.cli.common import NAMESPACE, connect, context_option, failing_plainly, kubeconfig_option, say
+from manager.cli.common import NAMESPACE, connect, context_option, failing_plainly, kubeconfig_option, say, say_warning
 from policy.kube.timestamps import format_time, parse_time
 
 if TYPE_CHECKING:
@@ -65,7 +65,9 @@ class Access:
         from manager.kube.clock import ServerTime
 
         now = ServerTime(lambda: datetime.now(UTC), time.monotonic)
-        server = connect(self.kubeconfig, self.context, user=self.user, groups=self.groups, heard=now.heard, allow_as=True)
+        server = connect(
+            self.kubeconfig, self.context, user=self.user, groups=self.groups, heard=now.heard, allow_as=True, warn=warn_once
+        )
         async with server as cluster:
             yield Session(cluster, self.namespace or cluster.client.endpoint.namespace or HOME, now)
 
@@ -167,6 +169,15 @@ def program() -> str:
     return context.parent.command_path
 
 
+def warn_once(text: str) -> None:
+    """Print a warning, unless this command has printed it. The admission webhook may send one that the command finds too."""
+    context = click.get_current_context(silent=True)
+    printed = context.meta.setdefault(f"{__name__}.warnings", set()) if context else set()
+    if text not in printed:
+        printed.add(text)
+        say_warning(text.replace("`copyhold permit ", f"`{program()} "))
+
+
 def as_json(document: Manifest, indent: int | None = None) -> str:
     """JSON in which every character that a terminal might obey, or a reader might take for a line break, is escaped."""
     text = json.dumps(document, indent=indent, ensure_ascii=False)
@@ -175,9 +186,12 @@ def as_json(document: Manifest, indent: int | None = None) -> str:
 
 def print_document(document: Manifest, output: str) -> None:
     """An object as `yaml` or `json`."""
-    from manager.yaml_writer import compact_yaml
+    from manager.yaml_writer import compact_yaml, to_yaml
 
     if output == "json":
         click.echo(as_json(document, indent=2))
-    else:
-        click.echo(compact_yaml(document, width=120), nl=False)
+    elif (text := compact_yaml(document, width=120)).replace("\n", "").isprintable():
+        click.echo(text, nl=False)
+    else:  # `to_yaml` puts such characters in double quotes, where they can be escaped
+        escaped = (each if each.isprintable() or each == "\n" else f"\\U{ord(each):08X}" for each in to_yaml(document))
+        click.echo("".join(escaped), nl=False)

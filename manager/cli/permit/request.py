@@ -19,6 +19,7 @@ from manager.cli.permit.options import (
     program,
     start_option,
     wait_option,
+    warn_once,
 )
 
 if TYPE_CHECKING:
@@ -71,7 +72,7 @@ def request(
     """Request the access that a template defines.
 
     TEMPLATE is a template in the namespace or, if there is none with that name, a global template. On a terminal, the command
-    asks for missing parameters.
+    asks for missing parameters. It warns if another permit grants the same access.
 
     \b
     Examples:
@@ -143,6 +144,7 @@ def _check_usage(*, dry_run: bool, output: str | None, wait: bool) -> None:
 async def _submit(connection: Session, name: str | None, spec: Manifest, *, dry_run: bool, output: str | None, wait: bool) -> int:
     """Create a permit with the fields of `spec` that are not None, and return the exit code."""
     from manager.cli.permit import client
+    from manager.cli.permit.overlap import warnings_about
     from manager.cli.permit.wait import wait_for_decision
     from manager.permits.status import place_of
 
@@ -151,9 +153,12 @@ async def _submit(connection: Session, name: str | None, spec: Manifest, *, dry_
     if dry_run or output:
         # The response to a dry run has fields that the server set, which do not belong in a manifest for `kubectl create`.
         print_document(manifest if dry_run else made, output or "yaml")
-        return DONE
-    click.echo(f"ResourcePermit {place_of(made)}: requested")
+    else:
+        click.echo(f"ResourcePermit {place_of(made)}: requested")
+    for warning in await warnings_about(connection, made, stored=not dry_run):
+        warn_once(warning)
     if wait:
         return await wait_for_decision(connection, made)
-    click.echo(f"to see its status, run: {program()} show {made['metadata']['name']} -n {connection.namespace}")
+    if not (dry_run or output):
+        click.echo(f"to see its status, run: {program()} show {made['metadata']['name']} -n {connection.namespace}")
     return DONE

@@ -2,11 +2,8 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 import click
 
-from apis.problems import Problem
 from manager.cli.common import confirm, in_loop, plain, say, yes_option
 from manager.cli.permit.options import (
     DONE,
@@ -14,19 +11,16 @@ from manager.cli.permit.options import (
     USAGE,
     Access,
     Named,
-    Session,
     duration_option,
+    everywhere_option,
     keys_namespace_option,
     length,
     permit_command,
-    program,
     start_option,
     wait_option,
+    warn_once,
 )
 from manager.cli.permit.show import present
-
-if TYPE_CHECKING:
-    from apis.meta import Manifest
 
 message_option = click.option("-m", "--message", metavar="TEXT", help="A comment, which is stored in the audit trail.")
 
@@ -123,19 +117,39 @@ def deny(access: Access, name: str, message: str | None) -> int:
 
 
 @click.command(cls=Named)
-@click.argument("name")
+@click.argument("name", required=False)
+@click.option("--user", "leaver", metavar="USER", help="End every permit that this user requested, or that names this user.")
+@everywhere_option
 @message_option
+@yes_option
 @permit_command
-def expire(access: Access, name: str, message: str | None) -> int:
+def expire(
+    access: Access, name: str | None, message: str | None, leaver: str | None = None, everywhere: bool = False, yes: bool = False
+) -> int:
     """End a permit now, or withdraw a request that is not decided yet.
 
-    Copyhold revokes the access. A requester needs only the requester role to end their own permit.
+    Copyhold revokes the access. A requester needs only the requester role to end their own permit. The command warns if another
+    permit grants the same access.
+
+    With --user in place of NAME, it lists the user's permits, asks for confirmation, and ends them. It fails if one remains. It
+    does not find access through a group.
 
     \b
-    Example:
+    Examples:
       copyhold permit expire pod-reader-x7k2p -n shop
+      copyhold permit expire --user alice -A -m "left the company"
     """
-    return _transition(access, name, "Expired", message)
+    if name and leaver is None and not everywhere:
+        return _transition(access, name, "Expired", message)
+    if name is not None or not leaver:
+        raise click.UsageError("pass either the NAME of a permit, or --user USER with an optional -A")
+    from manager.cli.permit.offboard import expire_user
+
+    async def work(user: str) -> int:
+        async with access.connect() as connection:
+            return await expire_user(connection, user, message, everywhere=everywhere, yes=yes)
+
+    return in_loop(work(leaver))
 
 
 @click.command(cls=Named)
@@ -157,6 +171,7 @@ def retry(access: Access, name: str, message: str | None, wait: bool) -> int:
 
 def _transition(access: Access, name: str, phase: str, message: str | None, *, wait: bool = False) -> int:
     from apis.copyhold.permitstatus import Phase
+    from manager.cli.permit.overlap import warnings_about
     from manager.cli.permit.transition import request_transition
     from manager.cli.permit.wait import wait_for_decision
     from manager.permits.status import phase_of, place_of, was_withdrawn
@@ -167,20 +182,8 @@ def _transition(access: Access, name: str, phase: str, message: str | None, *, w
             withdrawn = " (you withdrew the request)" if was_withdrawn(found) else ""
             click.echo(plain(f"ResourcePermit {place_of(found)}: {phase_of(found)}{withdrawn}"))
             if phase == Phase.EXPIRED:
-                await _warn_of_remaining_access(connection, found)
+                for warning in await warnings_about(connection, found):
+                    warn_once(warning)
             return await wait_for_decision(connection, found) if wait else DONE
 
     return in_loop(work())
-
-
-async def _warn_of_remaining_access(connection: Session, ended: Manifest) -> None:
-    from manager.cli.permit import client
-    from manager.permits.status import remaining_access
-
-    try:
-        permits = await client.list_permits(connection, everywhere=False)
-    except Problem as problem:
-        say(f"copyhold: could not check whether a follow-up permit is Active: {problem}")
-        return
-    for name, warning in remaining_access(ended, permits):
-        say(f"copyhold: {warning}: end it with `{program()} expire {name} -n {connection.namespace}`")

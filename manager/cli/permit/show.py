@@ -44,7 +44,7 @@ def list_(
 ) -> int:
     """List permits.
 
-    A permit must match all filters.
+    A permit must match all filters. Below the table, standard error says why a permit is not ready.
 
     \b
     Examples:
@@ -53,7 +53,7 @@ def list_(
     """
     from manager.cli.permit import client
     from manager.cli.permit.table import table
-    from manager.permits.status import is_requester, phase_of
+    from manager.permits.status import is_requester, obstacle, phase_of, place_of
     from policy.permits.actors import actor_of
 
     async def work() -> int:
@@ -73,6 +73,8 @@ def list_(
             else:
                 for line in table(found, connection.now(), namespaces=everywhere):
                     click.echo(line)
+                for one in filter(obstacle, found):
+                    say(f"ResourcePermit {place_of(one)} is not ready: {obstacle(one)}")
             return DONE
 
     return in_loop(work())

@@ -12,7 +12,8 @@ from manager.cli.permit.options import DONE, Access, Named, output_option, permi
 def templates(access: Access, output: str) -> int:
     """List the templates that you can request in a namespace.
 
-    The list has the local and global templates, with their parameters, durations and approvers.
+    The list has the local and global templates, with their purpose, the roles that they bind, and their parameters, durations
+    and approvers. A template that is not Ready is left out.
 
     \b
     Example:

@@ -11,15 +11,13 @@ from rich.text import Text
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from apis.problems import Gone
-from apis.reasons import Reason
 from manager.cli.common import plain
 from manager.cli.permit import client
 from manager.cli.permit.describe import StyledLine, approvers, facts
 from manager.cli.permit.options import DONE, FAILED, OVER, Session
 from manager.cli.permit.trail import describe_transition
 from manager.cli.watching import first_version
-from manager.permits.status import count_approvals, phase_of, place_of, status_of
-from policy.kube.conditions import ready_of
+from manager.permits.status import count_approvals, obstacle, phase_of, place_of, status_of
 
 ENDS: Mapping[str, int] = {Phase.ACTIVE: DONE, Phase.FAILED: FAILED, Phase.DENIED: OVER, Phase.EXPIRED: OVER}
 """The phases in which the wait is over, and the exit code of each."""
@@ -76,16 +74,17 @@ async def watch_until(
 
 
 class _Teller:
-    """Prints what was not said yet."""
+    """Prints the lines that the previous version did not have."""
 
     def __init__(self) -> None:
         self._said: set[str] = set()
 
     def __call__(self, permit: Manifest) -> None:
-        for line in story(permit):
-            if line.text not in self._said:
-                self._said.add(line.text)
-                click.echo(plain(line.text))
+        lines = dict.fromkeys(line.text for line in story(permit))
+        for text in lines:
+            if text not in self._said:
+                click.echo(plain(text))
+        self._said = set(lines)  # a permit can wait for the same thing a second time
 
 
 def story(permit: Manifest) -> Iterator[StyledLine]:
@@ -102,14 +101,12 @@ def waiting_for(permit: Manifest) -> str:
     status = status_of(permit)
     request = status.get("request") or {}
     match phase_of(permit):
+        case phase if phase not in ENDS and obstacle(permit):
+            return f"not ready: {obstacle(permit)}"
         case Phase.REQUESTED | Phase.PENDING:
             return f"waiting for reviewers: {count_approvals(permit)} approvals, by {approvers(request.get('approvals') or {})}"
         case Phase.APPROVED if request.get("startTime"):
             return f"waiting for the start at {request['startTime']}"
-        case Phase.CREATED:
-            ready = ready_of(status)
-            stuck = ready.get("reason") != Reason.PROGRESSING and ready.get("message")
-            return f"not ready: {ready.get('reason', '')}: {ready['message']}" if stuck else ""
         case _:
             return ""
 

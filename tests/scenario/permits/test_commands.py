@@ -64,7 +64,7 @@ def test_a_requester_finds_requests_extends_and_ends_access(permits: Permits, us
     erin, frank, reviewer = user("erin", "requester"), user("frank", "requester"), user("grace", "reviewer")
     template = permits.global_template(paramSchema=SCHEMA, maxDuration="1h", keepFor="1d", approvals={"requireReason": True})
     name = template["metadata"]["name"]
-    assert f"{name} (global)\n  duration   1h by default, at most 1h\n" in done(erin("templates"))
+    assert f"{name} (global)\n  binds      no role" in done(erin("templates"))
     first, second = permits.stage.name("first"), permits.stage.name("second")
     request = ("request", name, "--name", first, "--param", "ticket=4711")
     refusal = erin("request", name, "--param", "ticket=4711", "--dry-run").stderr

@@ -45,7 +45,7 @@ def test_a_requester_extends_and_ends_a_permit(permits: Permits, console: Start)
             "2h",
             "INC-7",
         ]
-        assert f"{name} is still Active" in press(alice, shown, "end").text
+        assert f"copyhold permit expire {name} -n" in press(alice, shown, "end").text
         permits.ended(permit)
         assert "unless its template sets keepFor" in alice.get(shown.url).text
         later = press(alice, alice.get(path_of(follow_up)), "extend", duration="1h").url

@@ -17,7 +17,8 @@ from manager.cli.console.preview import diff_lines
 from manager.cli.console.viewer import Found
 from manager.kube.resources import CONFIG_MAPS
 from policy.inventory import StoredInventory, plan_write
-from tests.manager.cli.permit.fake_cluster import KEY_ID, PUBLIC, active
+from policy.permits.conditions import with_ready
+from tests.manager.cli.permit.fake_cluster import KEY_ID, NOW, PUBLIC, active, requested
 from tests.support.build import ref
 from tests.support.console import MARKUP
 
@@ -148,6 +149,33 @@ async def test_an_open_request_form_does_not_read_its_template_again(served, mon
     for headers, reads in (({}, 1), ({"Copyhold-Refresh": "1"}, 1), ({}, 2)):
         assert "Send request" in (await served.client.get("/request/shop/ResourcePermitTemplate/x", headers=headers)).text
         assert catalog.call_count == reads
+
+
+async def test_the_template_pages_show_the_description_as_text_and_the_roles(served, monkeypatch) -> None:
+    """The catalog and the form."""
+    spec = {"description": MARKUP, "approvals": {"autoIf": "true"}}
+    template = {"kind": "ResourcePermitTemplate", "metadata": {"name": "x"}, "spec": spec, "roles": [{"name": "edit"}]}
+    monkeypatch.setattr(request_form, "_catalog", AsyncMock(return_value=([template], [])))
+    for path in ("/request?namespace=shop", "/request/shop/ResourcePermitTemplate/x"):
+        text = (await served.client.get(path)).text
+        assert [part for part in ("&lt;img src=x", "role edit", "otherwise reviewed: true") if part not in text] == []
+        assert "<img src=x" not in text
+
+
+async def test_a_waiting_request_shows_why_it_cannot_be_approved_and_an_equal_permit(served, monkeypatch) -> None:
+    """It is not in the list to review, whatever a dry run would answer."""
+    permit = requested("mine", approvals={"autoIf": "false", "maxStartDelay": "2h"})
+    permit["metadata"]["resourceVersion"] = "1"
+    permit["status"] = with_ready(permit["status"], NOW, "False", "NotApprovable", "bob is no approver")
+    serve_objects(served, {"mine": permit})
+    served.viewer.find = AsyncMock(return_value=Found([permit, active("2999-01-01T00:00:00Z")]))
+    served.viewer.all_namespaces = AsyncMock(return_value=[])
+    monkeypatch.setattr(review.client, "refusal", AsyncMock(return_value=None))
+    assert "Nothing to review" in (await served.client.get("/permits")).text
+    assert "NotApprovable: bob is no approver" in (await served.client.get("/permits?list=all")).text
+    text = (await served.client.get("/permits/shop/mine")).text
+    parts = ("bob is no approver", "copyhold permit expire incident-1042", "otherwise reviewed: false", "at most 2h")
+    assert [part for part in parts if part not in text] == []
 
 
 def test_characters_that_hide_or_reorder_text_are_replaced() -> None:

@@ -6,6 +6,7 @@ from collections.abc import AsyncIterator
 from typing import Any
 
 import pytest
+import yaml
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
@@ -13,9 +14,11 @@ from apis.problems import Blocked, Forbidden, Problem, Unavailable
 from apis.reasons import Reason
 from manager.cli.permit import request, transition
 from manager.kube.interfaces import Event
+from policy.permits.conditions import with_ready
 from policy.permits.transition import Transition
 from tests.manager.cli.permit.fake_cluster import (
     ALICE,
+    NOW,
     PLACE,
     SYSTEM,
     FakeCluster,
@@ -61,13 +64,19 @@ def deleted(one: Manifest) -> Manifest:
 
 def test_templates_shows_parameters_durations_and_approvers(opened: Open) -> None:
     """A global template that a local one hides needs --global."""
-    offered = [DEBUG, {"kind": LOCAL, "metadata": {"name": "debug"}, "spec": {"approvals": {"auto": True}}}]
+    spec = {"description": "Read the logs.\n\nNot in [b]prod[/b].\n", "approvals": {"auto": True}}
+    offered = [DEBUG, {"kind": LOCAL, "metadata": {"name": "debug"}, "spec": spec, "roles": [{"kind": "Role", "name": "logs"}]}]
     opened(offered=offered)
     assert call("templates").stdout.splitlines() == [
         "debug (local)",
+        "  purpose    Read the logs.",
+        "             Not in [b]prod[/b].",
+        "  binds      Role logs",
         "  duration   unlimited by default, no maximum",
         "  approvals  automatic",
+        "  start      at most 24h after the request",
         "debug (global; request it with --global)",
+        "  binds      unknown roles, which the reviewer sees after rendering",
         "  duration   30m by default, at most 8h",
         "  approvals  2, by Group sre",
         "  reason     required, must contain a match of INC-[0-9]+",
@@ -75,6 +84,27 @@ def test_templates_shows_parameters_durations_and_approvers(opened: Open) -> Non
         "  param      lines (integer), default 10",
     ]
     assert json.loads(call("templates", "-o", "json").stdout)["items"] == offered
+
+
+@pytest.mark.parametrize(
+    ("rules", "lines"),
+    [
+        ({"maxStartDelay": "2h"}, ["start      at most 2h after the request"]),
+        ({"auto": True, "maxStartDelay": "7d"}, ["start      at most 7d after the request"]),
+        (
+            {"autoIf": "'oncall' in requester.groups"},
+            [
+                "automatic  approved at once if this is true, and otherwise reviewed: 'oncall' in requester.groups",
+                "start      at most 24h after the request, for an automatic approval",
+            ],
+        ),
+    ],
+)
+def test_templates_and_show_explain_auto_if_and_max_start_delay(opened: Open, rules: Manifest, lines: list[str]) -> None:
+    """The default limit applies only to an automatic approval."""
+    opened(requested(approvals=rules), keys(), offered=[DEBUG | {"spec": {"approvals": rules}}])
+    for result in (call("templates"), call("show", "incident-1042")):
+        assert "".join(f"  {line}\n" for line in lines) in result.stdout
 
 
 def test_a_user_who_may_not_request_sees_the_templates_that_they_can_list(opened: Open) -> None:
@@ -97,21 +127,36 @@ def test_a_user_who_may_not_request_sees_the_templates_that_they_can_list(opened
 
 
 @pytest.mark.parametrize(
-    "words", [["templates"], ["templates", "-o", "json"], ["request", "debug"], ["request", "debug", "--param", "x=1"]]
+    "words",
+    [
+        ["templates"],
+        ["templates", "-o", "json"],
+        ["templates", "-o", "yaml"],
+        ["request", "debug"],
+        ["request", "debug", "--param", "x=1"],
+    ],
 )
 @pytest.mark.parametrize("terminal", [True, False])
 def test_a_template_cannot_send_terminal_escapes(
     opened: Open, monkeypatch: pytest.MonkeyPatch, words: list[str], *, terminal: bool
 ) -> None:
     """Not in a listing, a prompt or an error."""
-    evil = "\x1b]0;x\x07\x9b2J"
+    evil = "\x1b]0;x\x07\x9b2J\u202e"
     properties = {f"a{evil}": {"enum": [evil, "ok"], "description": evil}, f"b{evil}": {"type": "boolean"}, f"c{evil}": {}}
     spec = {"paramSchema": {"required": list(properties), "properties": properties}, "approvals": {"conditions": [evil]}}
-    opened(offered=[DEBUG | {"spec": spec}], refused=NO_GLOBALS)
+    roles = [{"name": evil}, {"parameter": evil, "choices": [evil]}]
+    opened(offered=[DEBUG | {"spec": spec | {"description": evil}, "roles": roles}], refused=NO_GLOBALS)
     monkeypatch.setattr(request, "at_terminal", lambda: terminal)
     output = call(*words, stdin="ok\ny\n1\n").output
     assert "]0;x" in output
     assert output.replace("\n", "").isprintable()
+
+
+def test_escaped_yaml_reads_back_unchanged(opened: Open) -> None:
+    """A character that reorders text is escaped, and not replaced."""
+    offered = [DEBUG | {"spec": {"description": "a\u202eb\nc\u00a0é"}}]
+    opened(offered=offered)
+    assert yaml.safe_load(call("templates", "-o", "yaml").stdout)["items"] == offered
 
 
 # request, extend
@@ -247,14 +292,6 @@ def test_a_refusal_by_the_webhook_is_not_repeated_by_annotation(opened: Open) ->
     assert len(cluster.patches) == 1
 
 
-@pytest.mark.parametrize(("ended", "other"), [("first", "next"), ("next", "first")])
-def test_expire_mentions_a_related_permit_that_is_still_active(opened: Open, ended: str, other: str) -> None:
-    """The user would otherwise believe that the access has ended."""
-    opened(named(active(), "first"), named(active(), "next", extends="first"), named(active(), "unrelated"))
-    [line] = call("expire", ended).stderr.splitlines()
-    assert line.endswith(f"{PLACE}/{other} is still Active: end it with `copyhold permit expire {other} -n {PLACE}`")
-
-
 # list
 
 
@@ -284,6 +321,20 @@ def test_list_filters_combine(opened: Open, words: list[str], listed: list[str],
     cluster.forbidden, before = forbidden, json.dumps(cluster.objects)
     items = json.loads(call("list", *words, "-o", "json").stdout)["items"]
     assert ([each["metadata"]["name"] for each in items], json.dumps(cluster.objects)) == (listed, before)
+
+
+def test_a_request_that_cannot_be_approved_says_why_and_is_not_to_review(opened: Open) -> None:
+    """`--wait` continues, because the template may be corrected."""
+    waiting = named(requested(), "mine")
+    blocked = waiting | {"status": with_ready(waiting["status"], NOW, "False", "NotApprovable", "bob is no approver")}
+    opened(blocked, keys())
+    assert call("list").stderr == f"ResourcePermit {PLACE}/mine is not ready: NotApprovable: bob is no approver\n"
+    assert "  phase      Requested: bob is no approver\n" in call("show", "mine").stdout
+    assert call("list", "--to-review").stdout == ""
+    opened(template(), later=[waiting, blocked, waiting, went(waiting, DENIED)])
+    lines = call("request", "pod-reader", "--name", "mine", "--wait").stdout.splitlines()
+    assert lines[-3] == "not ready: NotApprovable: bob is no approver"
+    assert lines[-4] == lines[-2] == "waiting for reviewers: 0 of 1 approvals, by User bob"
 
 
 def test_to_review_fails_if_the_webhook_does_not_answer(opened: Open, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -1,0 +1,124 @@
+"""`copyhold permit expire --user`: ends every permit of one user, and reports what remains."""
+
+import asyncio
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+import click
+
+from apis.copyhold.permitstatus import Phase
+from apis.meta import Manifest
+from apis.problems import Gone, Problem
+from manager.cli.common import confirm, plain, say
+from manager.cli.permit import client, grants
+from manager.cli.permit.options import DONE, FAILED, USAGE, Session, program
+from manager.cli.permit.table import table
+from manager.cli.permit.transition import request_transition
+from manager.cli.permit.wait import watch_until
+from manager.permits.status import obstacle, phase_of, place_of, status_of
+from policy.permits.offboarding import in_ending_order, may_reach_anybody, other_grants, permits_of
+from policy.permits.schedule import ENDED, holds
+from policy.plan.failures import counted, some
+
+ROUNDS = 5
+"""How often new permits are listed and ended. A user who keeps requesting permits must not keep the command running."""
+
+REVOKE_SECONDS = 20.0
+"""How long the command waits until the targets of the ended permits are deleted."""
+
+SHOWN_GRANTS = 5
+"""The grants to other subjects that are shown for one permit."""
+
+
+async def expire_user(connection: Session, user: str, message: str | None, *, everywhere: bool, yes: bool) -> int:
+    """Return the exit code. The last list of the permits decides it, and not the responses to the requests."""
+    confirmed: dict[str, str] = {}  # by UID: why the permit was not ended
+    permits, declined = await client.list_permits(connection, everywhere=everywhere), False
+    for _ in range(ROUNDS):
+        new = [each for each in in_ending_order(permits_of(user, permits)) if each["metadata"]["uid"] not in confirmed]
+        if not new:
+            break
+        if confirmed:
+            click.echo("These permits have appeared in the meantime:")
+        for line in _listing(connection, user, new, everywhere=everywhere):
+            click.echo(plain(line))
+        if declined := not confirm(f"End {counted(len(new), 'permit')}?", yes=yes):
+            break
+        connection.paused()
+        for permit in new:
+            confirmed[permit["metadata"]["uid"]] = await _end(_inside(connection, permit), permit, message)
+        permits = await client.list_permits(connection, everywhere=everywhere)
+    if declined and not confirmed:
+        return USAGE
+    uids = {each["metadata"]["uid"] for each in permits_of(user, permits)} | confirmed.keys()
+    own = [each for each in permits if each["metadata"]["uid"] in uids]
+    unseen = "it was not confirmed" if declined else f"{user} keeps receiving permits: remove the requester's roles first"
+    problems = [
+        f"ResourcePermit {place_of(each)} was not ended: {confirmed.get(each['metadata']['uid'], unseen)}"
+        for each in in_ending_order(own)
+    ]
+    revoking = (each for each in own if phase_of(each) in ENDED and holds(status_of(each)))
+    problems += filter(None, await asyncio.gather(*(_unrevoked(_inside(connection, each), each) for each in revoking)))
+    where = "any namespace" if everywhere else f"namespace {connection.namespace} (add -A for all namespaces)"
+    if problems:
+        problems.append(f"{user} may still have access from {counted(len(problems), 'permit')}")
+    else:
+        click.echo(plain(f"{user} has no {'remaining ' if confirmed else ''}permit in {where}"))
+    for line in (*problems, *_limits(user, [each for each in in_ending_order(permits) if each["metadata"]["uid"] not in uids])):
+        say(f"copyhold: {line}")
+    return FAILED if problems else DONE
+
+
+def _listing(connection: Session, user: str, permits: Sequence[Manifest], *, everywhere: bool) -> Iterator[str]:
+    yield from table(permits, connection.now(), namespaces=everywhere)
+    for permit in permits:
+        if rows := other_grants(user, permit):
+            subjects = ", ".join(sorted({row["subject"] for row in rows}))
+            yield f"ResourcePermit {place_of(permit)} also grants access to {subjects}, which ends too:"
+            yield from (f"  {line}" for line in grants.lines(rows[:SHOWN_GRANTS]))
+            if rows[SHOWN_GRANTS:]:
+                yield f"  and {len(rows) - SHOWN_GRANTS} more, which `{_show(permit)}` lists"
+
+
+async def _end(connection: Session, permit: Manifest, message: str | None) -> str:
+    """End the permit that was shown. Returns the explanation for the case that a later list still has it."""
+    name, title = permit["metadata"]["name"], f"ResourcePermit {place_of(permit)}"
+    try:
+        live = await client.fetch(connection, name)
+        if live["metadata"]["uid"] != permit["metadata"]["uid"] or phase_of(live) in ENDED:
+            click.echo(f"{title}: has ended in the meantime")
+        else:
+            await request_transition(connection, name, Phase.EXPIRED, review={"message": message})
+            click.echo(f"{title}: Expired")
+    except Problem as problem:
+        click.echo(f"{title}: {'no longer exists' if isinstance(problem, Gone) else 'failed'}")
+        return str(problem)
+    return f"check it with `{_show(permit)}`"
+
+
+async def _unrevoked(connection: Session, permit: Manifest) -> str:
+    """Wait until the targets of an ended permit are deleted. Returns why they are not, or an empty string."""
+    versions = [permit]
+    try:
+        async with asyncio.timeout(REVOKE_SECONDS):
+            await watch_until(connection, permit, lambda seen: not holds(status_of(seen)), versions.append)
+    except Gone:  # the controller deletes a permit only after its targets
+        return ""
+    except (TimeoutError, Problem) as error:
+        why = obstacle(versions[-1]) or str(error) or f"the controller has not deleted them within {REVOKE_SECONDS:.0f} seconds"
+        return f"ResourcePermit {place_of(permit)} has ended, but still has targets: {why}: check it with `{_show(permit)}`"
+    return ""
+
+
+def _limits(user: str, others: Sequence[Manifest]) -> Iterator[str]:
+    yield f"access through a group is not found: remove {user} from their groups and from role bindings that no permit created"
+    if unclear := [place_of(each) for each in others if may_reach_anybody(each)]:
+        yield f"these permits of other users are for a group or for unknown subjects, and were not ended: {some(unclear, 10)}"
+
+
+def _inside(connection: Session, permit: Manifest) -> Session:
+    return replace(connection, namespace=permit["metadata"]["namespace"])
+
+
+def _show(permit: Manifest) -> str:
+    return f"{program()} show {permit['metadata']['name']} -n {permit['metadata']['namespace']}"

@@ -1,0 +1,36 @@
+"""Reads the permits of a namespace to warn of those that grant the same access as a permit that was requested or ended."""
+
+import asyncio
+
+from apis.copyhold.permitstatus import Phase
+from apis.meta import Manifest
+from apis.problems import Problem
+from manager.cli.permit import client
+from manager.cli.permit.options import Session
+from manager.cli.permit.wait import watch_until
+from manager.permits.status import obstacle, phase_of
+from policy.permits.overlap import overlap_warnings
+from policy.permits.schedule import GIVING
+
+RENDER_SECONDS = 3.0
+"""How long a request waits for the grants of the new permit, which are needed to compare it with other templates."""
+
+
+async def warnings_about(connection: Session, permit: Manifest, *, stored: bool = True) -> list[str]:
+    """The warnings, or why there may be some that are unknown. A permit that is not `stored` comes from a dry run."""
+    try:
+        others = await client.list_permits(connection, everywhere=False)
+    except Problem as problem:
+        return [f"could not check whether another permit grants the same access: {problem}"]
+    granting = (each for each in others if phase_of(each) in GIVING and each["metadata"]["name"] != permit["spec"].get("extends"))
+    if stored and not phase_of(permit) and any(granting):
+        permit = await _rendered(connection, permit)
+    return overlap_warnings(permit, others, connection.now())
+
+
+async def _rendered(connection: Session, permit: Manifest) -> Manifest:
+    try:
+        async with asyncio.timeout(RENDER_SECONDS):
+            return await watch_until(connection, permit, lambda seen: phase_of(seen) != Phase.CREATED or bool(obstacle(seen)))
+    except (TimeoutError, Problem):  # the request has succeeded, and its template and parameters can still be compared
+        return permit

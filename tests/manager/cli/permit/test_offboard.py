@@ -1,0 +1,138 @@
+"""`copyhold permit expire --user`."""
+
+from collections.abc import Callable
+from itertools import count
+from typing import Any
+
+import click
+import pytest
+
+from apis.copyhold.permitstatus import Phase
+from apis.meta import Manifest
+from apis.problems import Unavailable
+from manager.cli import common
+from manager.cli.permit import offboard
+from policy.permits.conditions import with_ready
+from policy.permits.transition import Transition
+from tests.manager.cli.permit.fake_cluster import GRANTS, NOW, PLACE, SYSTEM, FakeCluster, Open, active, call, requested, went
+from tests.manager.cli.permit.test_self_service import CAROL, named
+
+EXPIRE = ("expire", "--user", "alice")
+
+
+def granting(name: str, *subjects: str) -> Manifest:
+    """An Active permit that carol has requested for these subjects."""
+    made = named(active(), name, requester=CAROL)
+    made["status"]["request"]["resources"] = []
+    made["status"]["grants"] = [GRANTS[0] | {"subject": each} for each in subjects]
+    return made
+
+
+def remaining(cluster: FakeCluster) -> list[str]:
+    """The permits that are not Expired."""
+    return [each["metadata"]["name"] for each in cluster.objects if each["status"]["phase"] != Phase.EXPIRED]
+
+
+@pytest.fixture
+def answering(monkeypatch: pytest.MonkeyPatch) -> Callable[[Callable[[], bool]], None]:
+    """Let a function answer at the terminal."""
+    monkeypatch.setattr(common, "at_terminal", lambda: True)
+    return lambda answer: monkeypatch.setattr(click, "confirm", lambda *_, **__: answer())
+
+
+def test_the_permits_are_listed_and_ended_in_order(opened: Open) -> None:
+    """The output names the other grantees, and the permits that may reach the user through a group."""
+    shared, group = granting("shared", "User/alice", "User/dave"), granting("team", "Group/dev")
+    cluster = opened(named(active(), "first"), named(requested(), "next", extends="first"), shared, group)
+    result = call(*EXPIRE, "--yes", "-m", "left")
+    assert (result.exit_code, remaining(cluster)) == (0, ["team"])
+    assert result.stdout.splitlines()[4:] == [
+        f"ResourcePermit {PLACE}/shared also grants access to User/dave, which ends too:",
+        f"  User/dave may get, list pods in {PLACE} (by RoleBinding {PLACE}/incident)",
+        *(f"ResourcePermit {PLACE}/{name}: Expired" for name in ("next", "first", "shared")),
+        f"alice has no remaining permit in namespace {PLACE} (add -A for all namespaces)",
+    ]
+    assert "access through a group is not found" in result.stderr
+    assert result.stderr.endswith(f"were not ended: {PLACE}/team\n")
+    assert {each["status"]["review"]["message"] for each in cluster.patches} == {"left"}
+
+
+@pytest.mark.parametrize(("words", "left"), [([], ["far"]), (["-A"], [])])
+def test_other_namespaces_need_the_flag(opened: Open, words: list[str], left: list[str]) -> None:
+    """Each permit is ended in its own namespace."""
+    far = named(active(), "far")
+    far["metadata"]["namespace"] = "other"
+    cluster = opened(active(), far)
+    assert (call(*EXPIRE, "--yes", *words).exit_code, remaining(cluster)) == (0, left)
+
+
+@pytest.mark.parametrize(
+    "words",
+    [EXPIRE, ["expire"], [*EXPIRE, "incident-1042", "--yes"], ["expire", "incident-1042", "-A"], ["expire", "--user", ""]],
+)
+def test_nothing_is_ended_without_a_terminal_or_with_wrong_usage(opened: Open, words: list[str]) -> None:
+    """A piped answer does not count."""
+    cluster = opened(active())
+    assert (call(*words, stdin="y\n").exit_code, cluster.patches) == (2, [])
+
+
+def test_a_failure_does_not_stop_the_rest(opened: Open, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The command fails, and names the permit and the cause."""
+    cluster, patch = opened(named(active(), "a"), named(active(), "b")), FakeCluster.merge_patch
+
+    async def failing(self: FakeCluster, resource: Any, namespace: str, name: str, *rest: Any, **options: Any) -> Manifest:
+        if name == "a":
+            raise Unavailable("failed calling webhook")
+        return await patch(self, resource, namespace, name, *rest, **options)
+
+    monkeypatch.setattr(FakeCluster, "merge_patch", failing)
+    result = call(*EXPIRE, "--yes")
+    assert (result.exit_code, remaining(cluster), "has no" in result.stdout) == (1, ["a"], False)
+    assert f"ResourcePermit {PLACE}/a was not ended: failed calling webhook" in result.stderr
+
+
+@pytest.mark.parametrize(("second", "code", "left"), [(True, 0, []), (False, 1, ["late"])])
+def test_a_permit_that_appears_during_the_question_is_shown_too(opened: Open, answering, second, code, left) -> None:
+    """It needs its own confirmation."""
+    cluster = opened(active())
+
+    def answer() -> bool:
+        if cluster.patches:
+            return second
+        cluster.objects.append(named(requested(), "late"))
+        return True
+
+    answering(answer)
+    result = call(*EXPIRE)
+    assert (result.exit_code, remaining(cluster)) == (code, left)
+    assert "appeared in the meantime" in result.stdout
+    assert ("late was not ended: it was not confirmed" in result.stderr) != second
+
+
+def test_another_permit_with_a_confirmed_name_is_not_ended(opened: Open, answering) -> None:
+    """It has replaced the permit that was shown."""
+    cluster, other = opened(named(active(), "a"), named(active(), "b")), granting("a", "User/carol")
+    other["metadata"]["uid"] = "another"
+    answering(lambda: not cluster.objects.__setitem__(slice(None), [other]))
+    assert (call(*EXPIRE).exit_code, remaining(cluster)) == (0, ["a"])
+
+
+def test_a_user_who_keeps_requesting_is_reported(opened: Open, answering) -> None:
+    """The command ends."""
+    cluster, numbers = opened(active()), count()
+    answering(lambda: not cluster.objects.append(named(requested(), f"new-{next(numbers)}")))
+    result = call(*EXPIRE)
+    assert (result.exit_code, len(remaining(cluster))) == (1, 1)
+    assert "alice keeps receiving permits" in result.stderr
+
+
+@pytest.mark.parametrize("revoked", [True, False])
+def test_success_needs_the_targets_to_be_deleted(opened: Open, monkeypatch: pytest.MonkeyPatch, *, revoked: bool) -> None:
+    """Also those of a permit that had ended before."""
+    ended = went(active(), Transition(Phase.EXPIRED, SYSTEM, "ExpiredBySystem"))
+    stuck = with_ready(ended["status"], NOW, "False", "RevocationIncomplete", "a finalizer") | {"processedItems": [{}]}
+    opened(ended | {"status": stuck}, later=[ended] if revoked else [])
+    monkeypatch.setattr(offboard, "REVOKE_SECONDS", 20 if revoked else 0)
+    result = call(*EXPIRE)
+    assert result.exit_code == (not revoked)
+    assert ("still has targets: RevocationIncomplete: a finalizer" in result.stderr) != revoked

@@ -1,0 +1,59 @@
+"""The commands name another permit that grants the same access."""
+
+from typing import Any
+
+import pytest
+from click.testing import CliRunner
+
+from apis.meta import Manifest
+from apis.problems import Forbidden
+from manager.cli.permit import options, overlap
+from manager.cli.permit.main import permit as plugin
+from tests.manager.cli.permit.fake_cluster import NOW, PLACE, FakeCluster, Open, active, call, permit, requested, template
+from tests.manager.cli.permit.test_self_service import named
+
+OTHER = {"kind": "GlobalResourcePermitTemplate", "name": "other"}
+
+
+@pytest.mark.parametrize(("ended", "other"), [("first", "next"), ("next", "first")])
+@pytest.mark.parametrize("spec", [{}, {"extends": "first"}, {"template": OTHER}], ids=["equal", "follow-up", "other template"])
+def test_expire_names_a_permit_that_still_grants_the_access(opened: Open, ended: str, other: str, spec: Manifest) -> None:
+    """The command in the warning ends it."""
+    opened(named(active(), "first"), named(active(), "next", **spec))
+    result = call("expire", ended)
+    assert (result.exit_code, result.stdout) == (0, f"ResourcePermit {PLACE}/{ended}: Expired\n")
+    assert result.stderr.startswith(f"Warning: ResourcePermit {PLACE}/{other} is Active until")
+    assert call(*result.stderr.split("`")[1].split()[2:]).output == f"ResourcePermit {PLACE}/{other}: Expired\n"
+
+
+def test_expire_says_that_it_could_not_check(opened: Open) -> None:
+    """The permit is ended nevertheless."""
+    opened(active(), refused={"ResourcePermit": Forbidden("cannot list")})
+    result = call("expire", "incident-1042")
+    assert result.exit_code == 0
+    assert "could not check whether another permit grants the same access: cannot list" in result.stderr
+
+
+@pytest.mark.parametrize("words", [[], ["-o", "json"]])
+def test_a_request_is_compared_by_its_grants_once_it_is_rendered(opened: Open, words: list[str]) -> None:
+    """The Active permit has another template."""
+    opened(template(), named(active(), "old", template=OTHER), later=[named(requested(), "new")])
+    result = call("request", "pod-reader", "--name", "new", *words)
+    assert (result.exit_code, "Warning" in result.stdout) == (0, False)
+    assert "grants some of the same permissions to User/alice" in result.stderr
+
+
+def test_a_warning_that_the_server_has_sent_is_not_repeated(opened: Open, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The controller does not render the request in time. The kubectl plugin names itself in the command."""
+
+    async def create(*_: Any, **__: Any) -> Manifest:
+        for warning in overlap.overlap_warnings(permit("new"), [active()], NOW):
+            options.warn_once(warning)
+        return permit("new")
+
+    opened(template(), active())
+    monkeypatch.setattr(FakeCluster, "create", create)
+    monkeypatch.setattr(overlap, "RENDER_SECONDS", 0)
+    result = CliRunner().invoke(plugin, ["request", "pod-reader"], prog_name="kubectl permit")
+    [line] = result.stderr.splitlines()
+    assert line.endswith(f"grants the same access: end it with `kubectl permit expire incident-1042 -n {PLACE}`")
