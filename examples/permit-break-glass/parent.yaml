@@ -3,6 +3,7 @@ kind: GlobalResourcePermitTemplate
 metadata:
   name: break-glass
 spec:
+  description: Emergency access for the group break-glass. It needs no reviewer, and the reason must name an incident.
   impersonation:
     name: permit-runner
     namespace: payments-runners

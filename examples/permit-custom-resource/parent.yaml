@@ -3,6 +3,7 @@ kind: GlobalResourcePermitTemplate
 metadata:
   name: database-operator
 spec:
+  description: Access to the databases of one team.
   impersonation:
     name: permit-runner
     namespace: library-runners

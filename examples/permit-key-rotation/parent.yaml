@@ -3,6 +3,7 @@ kind: GlobalResourcePermitTemplate
 metadata:
   name: rotate
 spec:
+  description: Generate a new key. The key stays when the permit ends.
   impersonation:
     name: permit-runner
     namespace: mint-runners

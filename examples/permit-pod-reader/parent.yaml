@@ -3,6 +3,7 @@ kind: GlobalResourcePermitTemplate
 metadata:
   name: pod-reader
 spec:
+  description: Read Pods and their logs during an incident.
   impersonation:
     name: permit-runner
     namespace: shop-runners

@@ -3,6 +3,7 @@ kind: GlobalResourcePermitTemplate
 metadata:
   name: secret-reader
 spec:
+  description: Read named Secrets, after two members of the group security have approved.
   impersonation:
     name: permit-runner
     namespace: ledger-runners

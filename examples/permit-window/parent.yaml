@@ -3,6 +3,7 @@ kind: GlobalResourcePermitTemplate
 metadata:
   name: maintenance
 spec:
+  description: Scale Deployments during a maintenance window.
   impersonation:
     name: permit-runner
     namespace: warehouse-runners
