@@ -12,7 +12,7 @@ from typing import Any, TypeVar
 
 import orjson
 
-from apis.meta import Manifest
+from apis.meta import Manifest, text_at
 from apis.problems import Problem, Unavailable
 from manager.kube.client import ApiCluster, Operations
 from manager.kube.interfaces import Actor, Applied, Event, Listing, Resource
@@ -335,7 +335,7 @@ class Faulty:
     async def create(self, resource: Resource, namespace: str, manifest: Manifest) -> Manifest:
         """Counted."""
         send = lambda: self.inner.create(resource, namespace, manifest)  # noqa: E731
-        return await self._pass(send, "create", resource, namespace, manifest["metadata"]["name"], body=manifest)
+        return await self._pass(send, "create", resource, namespace, text_at(manifest, "metadata", "name"), body=manifest)
 
     async def check_create(self, resource: Resource, manifest: Manifest, *, actor: Actor | None, sensitive: bool = False) -> None:
         """Counted."""

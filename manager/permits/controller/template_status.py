@@ -108,9 +108,8 @@ def template_status(
     ready = "True" if problem is None else "False"
     before = next((each for each in (template.get("status") or {}).get("conditions") or () if each["type"] == "Ready"), None)
     generation = template["metadata"].get("generation", 0)
-    reason = (
-        Reason.SUCCEEDED if problem is None else Reason.IMPERSONATION_FAILED if isinstance(problem, Blocked) else Reason.FAILED
-    )
+    failure = Reason.IMPERSONATION_FAILED if isinstance(problem, Blocked) else Reason.FAILED
+    reason = Reason.SUCCEEDED if problem is None else failure
     caveats = [] if template["kind"] == GLOBAL else [LOCAL_CAVEAT]
     message = "; ".join(["reconciled", *warnings(template), *caveats]) if problem is None else str(problem)
     told = condition(before, "Ready", ready, reason, message, generation=generation, now=now)
