@@ -36,8 +36,8 @@ class Call:
 
     @property
     def writes(self) -> bool:
-        """True for anything but a read."""
-        return self.verb not in READS
+        """True for anything but a read or an access review, which stores nothing."""
+        return self.verb not in READS and self.resource.group != "authorization.k8s.io"
 
     @property
     def creates(self) -> bool:
