@@ -188,7 +188,7 @@ async def replica(
         else:
             asked = dict(template_handlers(cluster, settings.families, settings.accounts, settings.admission_missing_template))
             if settings.native:
-                asked |= handlers(cluster, renderer, permits.keyring.sign, clock, policies=standing)
+                asked |= handlers(cluster, renderer, permits.keyring.sign, clock, policies=standing, cache=controller.cache)
             installed = await startup.step("checking the permissions", lambda: installed_condition(cluster, settings.namespace))
             serving = partial(
                 serve,

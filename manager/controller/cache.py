@@ -117,6 +117,10 @@ class Cache:
         """The permits that name a permit template."""
         return self._referring(("template", kind, name))
 
+    def permits_in(self, namespace: str) -> Iterator[Parent]:
+        """The permits of a namespace."""
+        return self._referring(("permits", namespace))
+
     def dependants(self, parent: Parent) -> Iterator[Parent]:
         """The parents that name this one in `dependsOn`."""
         return self._referring(("dependsOn", parent.ref.key))
@@ -198,6 +202,7 @@ def _references(parent: Parent, intent: Intent | None) -> Iterator[Hashable]:
         yield template.key
     if parent.kind.gated:
         yield "template", *(text_at(parent.object, "spec", "template", field) for field in ("kind", "name"))
+        yield "permits", parent.namespace
 
 
 def is_ready(parent: Parent) -> bool:

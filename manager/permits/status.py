@@ -58,8 +58,9 @@ class Approved(NamedTuple):
 def count_approvals(permit: Manifest) -> Approved:
     """The approvals of the present snapshot."""
     status = status_of(permit)
-    given = (status.get("review") or {}).get("approvals") or ()
-    return Approved(sum(each.get("digest") == digest_of(permit) for each in given), required_approvals(rules_of(status)))
+    review = status.get("review") or {}
+    given = sum(each.get("digest") == digest_of(permit) for each in review.get("approvals") or ())
+    return Approved(given, review.get("required") or required_approvals(rules_of(status)))
 
 
 def approval_objection(permit: Manifest, wanted: str | None) -> str:

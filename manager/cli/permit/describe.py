@@ -15,6 +15,7 @@ from manager.yaml_writer import compact_yaml
 from policy.kube.conditions import ready_of
 from policy.permits.grants import amounts_to_all
 from policy.permits.schedule import time_limit
+from policy.permits.terms import AUTOMATIC_START_DELAY
 
 
 class StyledLine(NamedTuple):
@@ -23,9 +24,6 @@ class StyledLine(NamedTuple):
     text: str
     style: str = ""
 
-
-AUTOMATIC_START_DELAY = "24h"
-"""The default of `approvals.maxStartDelay` for an automatic approval."""
 
 STYLES: Mapping[str, str] = {
     Phase.REQUESTED: "yellow",

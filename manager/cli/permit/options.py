@@ -58,6 +58,7 @@ class Access:
     user: str | None
     groups: tuple[str, ...]
     namespace: str
+    quiet: bool = False  # drops the warnings of the API server
 
     @asynccontextmanager
     async def connect(self) -> AsyncIterator[Session]:
@@ -65,8 +66,9 @@ class Access:
         from manager.kube.clock import ServerTime
 
         now = ServerTime(lambda: datetime.now(UTC), time.monotonic)
+        warn = (lambda _: None) if self.quiet else warn_once
         server = connect(
-            self.kubeconfig, self.context, user=self.user, groups=self.groups, heard=now.heard, allow_as=True, warn=warn_once
+            self.kubeconfig, self.context, user=self.user, groups=self.groups, heard=now.heard, allow_as=True, warn=warn
         )
         async with server as cluster:
             yield Session(cluster, self.namespace or cluster.client.endpoint.namespace or HOME, now)

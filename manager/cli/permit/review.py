@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import click
 
 from manager.cli.common import confirm, in_loop, plain, say, yes_option
@@ -146,7 +148,9 @@ def expire(
     from manager.cli.permit.offboard import expire_user
 
     async def work(user: str) -> int:
-        async with access.connect() as connection:
+        async with replace(
+            access, quiet=True
+        ).connect() as connection:  # the webhook would warn of the permits that are ended next
             return await expire_user(connection, user, message, everywhere=everywhere, yes=yes)
 
     return in_loop(work(leaver))

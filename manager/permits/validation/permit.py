@@ -14,6 +14,7 @@ from apis.copyhold.duration import extended_seconds
 from apis.copyhold.resourcepermit import KIND, ResourcePermitSpec
 from apis.meta import Manifest
 from apis.problems import Invalid
+from apis.reasons import Reason
 from manager.permits.validation.params import validate
 from manager.permits.validation.template import EVERYWHERE, GLOBAL
 from policy.kube.conditions import ready_of
@@ -50,12 +51,13 @@ def check_offered(template: Manifest, namespace: str) -> None:
     """Raise Refused unless the template is Ready in its present generation, and may be named in the namespace."""
     metadata, status = template["metadata"], template.get("status") or {}
     name, everywhere = metadata["name"], template["kind"] == GLOBAL
-    what = f"template {name} namespace selection" if everywhere else f"template {name}"
+    ready = ready_of(status)
+    selecting = everywhere and ready.get("reason") != Reason.IMPERSONATION_FAILED
+    what = f"template {name} namespace selection" if selecting else f"template {name}"
     if metadata.get("deletionTimestamp"):
         raise Refused(409, f"template {name} is being deleted: name another in spec.template")
     if status.get("observedGeneration") != metadata.get("generation"):
         raise Refused(409, f"{what} is not ready: the template has just been written, try again in a moment")
-    ready = ready_of(status)
     if ready.get("status") != "True":
         raise Refused(409, f"{what} is not ready: {ready.get('message') or 'it has no Ready condition'}")
     selected = status.get("namespaces") or ()

@@ -11,6 +11,7 @@ from manager.admission.policies import AdmissionPolicy
 from manager.admission.server import Handler
 from manager.admission.specs import review_parent
 from manager.admission.webhooks import PARENTS, PERMITS, TEMPLATES, path_of
+from manager.controller.cache import Cache
 from manager.kube.interfaces import Cluster, ClusterReader
 from manager.permits.validation.template import TemplateOf
 from manager.permits.webhook.lookups import Lookups
@@ -29,10 +30,16 @@ def template_reader(reader: ClusterReader) -> TemplateOf:
 
 
 def handlers(
-    cluster: Cluster, renderer: Renderer, sign: Sign, now: Callable[[], datetime], *, policies: Sequence[AdmissionPolicy] = ()
+    cluster: Cluster,
+    renderer: Renderer,
+    sign: Sign,
+    now: Callable[[], datetime],
+    *,
+    policies: Sequence[AdmissionPolicy] = (),
+    cache: Cache | None = None,
 ) -> Mapping[str, Handler]:
     """All paths. `now` is the API server's time; `policies` are those that it cannot evaluate itself, if it cannot."""
-    admission = PermitAdmission(template_reader(cluster), renderer.check, sign, now, Lookups(cluster))
+    admission = PermitAdmission(template_reader(cluster), renderer.check, sign, now, Lookups(cluster, cache))
     asked: dict[str, Handler] = {
         PERMITS: admission.review,
         TEMPLATES: admission.template,

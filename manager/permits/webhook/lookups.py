@@ -1,9 +1,10 @@
-"""What the permit webhook reads from the API server, with the controller's permissions and without a cache."""
+"""What the permit webhook reads from the API server, with the controller's permissions. No decision uses a cache."""
 
 from dataclasses import dataclass
 
 from apis.copyhold import resourcepermit, resourcepermittemplate
 from apis.meta import GROUP, Manifest
+from manager.controller.cache import Cache
 from manager.kube.interfaces import Cluster
 from manager.permits.requester import access_review, by_another_authorizer, is_permitted
 from manager.permits.validation.template import KINDS
@@ -17,11 +18,19 @@ class Lookups:
     """Each method raises the problems of the cluster."""
 
     cluster: Cluster
+    cache: Cache | None = None
 
     async def permit(self, namespace: str, name: str) -> Manifest | None:
         """The permit of that name."""
         kind = resourcepermit.KIND
         return await self.cluster.get(await self.cluster.resource(kind.api_version, kind.kind), namespace, name)
+
+    async def permits(self, namespace: str) -> list[Manifest]:
+        """The permits of a namespace, for warnings. A list would include every retained permit, so a cache is preferred."""
+        if self.cache is not None:
+            return [parent.object for parent in self.cache.permits_in(namespace)]
+        kind = resourcepermit.KIND
+        return (await self.cluster.list(await self.cluster.resource(kind.api_version, kind.kind), namespace)).items
 
     async def templates(self, namespace: str) -> list[Manifest]:
         """The templates of a namespace, and all global templates."""

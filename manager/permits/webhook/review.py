@@ -1,15 +1,16 @@
 """Handles the AdmissionReviews for permits and permit templates. Any of these requests can be denied. Otherwise:
 
-- CREATE of a permit: `spec.requester` is set to the user that the API server authenticated, and is signed. That user must
-  not owe the permission to a permit (`policy.permits.requester`). A dry run with
-  the annotation `copyhold.dev/list-templates` returns the templates that the user can request instead.
+- CREATE of a permit: `spec.requester` is set to the user that the API server authenticated, and is signed. A permit
+  must not be what allows the user to request (`policy.permits.requester`). A dry run with the annotation
+  `copyhold.dev/list-templates` returns the templates that the user can request instead.
 - UPDATE of a permit's annotation `copyhold.dev/transition`: the request is authorized and signed (`policy.permits.annotation`).
 - UPDATE of a permit's status: the status becomes the result of `policy.permits.lifecycle.apply_request`. Only the fields that
   `policy.permits.status_patch` reads are taken from the submitted status.
 - CREATE or UPDATE of a template: the response may carry warnings.
 
-A dry run signs nothing. The server must deny a request whose handler raises. The controller's own status writes (with the
-permit's UID in the extra `copyhold.dev/parent`) bypass the webhook, and are allowed if they do arrive.
+A new and an ended permit get a warning for each other permit that grants the same access. A dry run signs nothing.
+The server must deny a request whose handler raises. The controller's own status writes (with the permit's UID in the extra
+`copyhold.dev/parent`) bypass the webhook, and are allowed if they do arrive.
 """
 
 import asyncio
@@ -23,7 +24,7 @@ from typing import Any
 from apis.copyhold.permitstatus import Phase
 from apis.copyhold.resourcepermit import KIND, LIST_TEMPLATES, TRANSITION, TemplateReference
 from apis.meta import GROUP, PARENT_EXTRA, Manifest
-from apis.problems import Invalid, Unavailable
+from apis.problems import Invalid, Problem, Unavailable
 from manager.admission.specs import needs_check, unchecked
 from manager.permits.validation.offers import offers
 from manager.permits.validation.permit import check_creation, spec_of
@@ -35,11 +36,15 @@ from policy.permits.actors import actor_of
 from policy.permits.errors import Refused
 from policy.permits.extension import start_of
 from policy.permits.lifecycle import apply_request
+from policy.permits.overlap import overlap_warnings
 from policy.permits.trail import Sign, append, seal_text
 from policy.permits.transition import Change
 
 REASONS = {400: "BadRequest", 403: "Forbidden", 409: "Conflict", 422: "Invalid"}
 """The word of the API server for each code of a refusal."""
+
+OVERLAP_SECONDS = 2.0
+"""How long a request waits for the warnings about other permits."""
 
 _LONGEST = 4096  # characters of a message to the client
 
@@ -121,14 +126,16 @@ class PermitAdmission:
             seal: Manifest = {"time": format_time(self._now())} | {name: True for name, value in flags.items() if value}
             requester["seal"] = seal
             seal["key"], seal["signature"] = self._sign(seal_text(permit))
-        return _allowed(request, patch | {"/spec/requester": requester}, said=[restore.MESSAGE] if copy else [])
+        return _allowed(
+            request, patch | {"/spec/requester": requester}, said=[restore.MESSAGE] if copy else await self._overlaps(permit)
+        )
 
     async def _offers(self, request: Manifest) -> Manifest:
         """RBAC cannot grant a user who is bound in one namespace the global templates that select it."""
         if not request.get("dryRun"):
             raise Refused(422, f"metadata.annotations[{LIST_TEMPLATES}] is valid only in a dry run: remove it")
         spec_of(request["object"])
-        found = offers(await self._lookups.templates(request["namespace"]), request["namespace"])
+        found = await asyncio.to_thread(offers, await self._lookups.templates(request["namespace"]), request["namespace"])
         return _allowed(request, {"/spec/params": {"templates": found}})
 
     async def _annotate(self, request: Manifest) -> Manifest:
@@ -148,13 +155,29 @@ class PermitAdmission:
             raise Refused(422, f"metadata.annotations[{TRANSITION}]: {change.warning}: remove the annotation")
         value = annotation.signed(permit, patch, actor, now, None if request.get("dryRun") else self._sign)
         path = f"/metadata/annotations/{TRANSITION.replace('/', '~1')}"
-        return _allowed(request, {path: value}, said=[change.warning] if change.warning else [])
+        return _allowed(request, {path: value}, said=await self._warnings(permit, change))
 
     async def _apply(self, permit: Manifest, wanted: Any, actor: Manifest, now: datetime) -> Change:
         """Only an approval reads the template: ending a permit must not depend on it."""
         approves = isinstance(wanted, dict) and wanted.get("phase") == Phase.APPROVED
         present = await present_spec(self._template_of, permit) if approves else None
         return await asyncio.to_thread(apply_request, permit, wanted, actor, now, present)
+
+    async def _warnings(self, permit: Manifest, change: Change) -> list[str]:
+        if change.step is not None and change.step.type == Phase.EXPIRED:
+            return await self._overlaps(permit | {"status": change.status})
+        return [change.warning] if change.warning else []
+
+    async def _overlaps(self, permit: Manifest) -> list[str]:
+        """The warnings about permits that grant the same access. A failure must not keep a user from ending a permit."""
+        if self._given is None:
+            return []
+        try:
+            async with asyncio.timeout(OVERLAP_SECONDS):
+                others = await self._given.permits(permit["metadata"]["namespace"])
+                return await asyncio.to_thread(overlap_warnings, permit, others, self._now())
+        except (TimeoutError, Problem, LookupError, TypeError, ValueError):  # the last three: a damaged status
+            return ["could not check whether another permit grants the same access: run `copyhold permit list`"]
 
     async def _template(self, reference: TemplateReference, namespace: str) -> Manifest:
         """The template that a permit names: of its own namespace, or a global one."""
@@ -175,7 +198,7 @@ class PermitAdmission:
             sign = None if request.get("dryRun") else self._sign
             written = partial(append, status, permit["metadata"]["uid"], change.step, now, sign)
             status = await asyncio.to_thread(written)
-        return _allowed(request, {"/status": status}, said=[change.warning] if change.warning else [])
+        return _allowed(request, {"/status": status}, said=await self._warnings(permit, change))
 
 
 _TEMPLATES = {(kind.group, kind.plural, "") for kind in KINDS.values()}

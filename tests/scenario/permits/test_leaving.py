@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner, Result
 
+from apis.copyhold.resourcepermit import TRANSITION
 from manager.cli.commands import main
 from policy.kube.timestamps import format_time
 from tests.realserver.access import Access
@@ -44,6 +45,20 @@ def template(permits: Permits, word: str, **spec: object) -> Manifest:
 def has_access(permits: Permits, user: str) -> bool:
     """Whether the user may read ConfigMaps."""
     return permits.as_(user).get(ref("v1", "ConfigMap", "any", permits.home)).expect(403, 404).status == 404
+
+
+def test_users_of_kubectl_are_warned_of_an_equal_permit(permits: Permits) -> None:
+    """The API server returns the warning for a request, and for an end by status or by annotation."""
+    permits.stage.manager(permits=True)
+    erin, reader = permits.bound("erin", "copyhold-permit-requester"), template(permits, "reader")
+    first, second, third = (permits.asked(reader, "Active", by=erin, params={"user": erin}) for _ in range(3))
+    replies = [
+        permits.as_(erin).merge_patch(second, {"metadata": {"annotations": {TRANSITION: "Expired"}}}).expect(200),
+        permits.patch(third, phase="Expired").expect(200),
+        permits.ask(reader, by=erin, params={"user": erin}).expect(201),
+    ]
+    for reply in replies:
+        assert f"{first['metadata']['name']} is Active" in reply.headers["warning"]
 
 
 def test_a_permit_that_grants_the_same_access_is_named(permits: Permits, run: Run) -> None:
@@ -99,6 +114,7 @@ def test_every_permit_of_a_user_who_leaves_is_ended(permits: Permits, run: Run) 
     permits.asked(reader, "Active", by=frank, params={"user": erin})
     result = run(grace, "expire", "--user", erin, "-A", "--yes", "-m", "left the team")
     assert (result.exit_code, remaining()) == (0, {kept["metadata"]["name"]}), result.output
+    assert "end it with" not in result.stderr
     eventually(lambda: not has_access(permits, erin))
     assert has_access(permits, frank)
 
