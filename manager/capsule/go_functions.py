@@ -63,7 +63,7 @@ _FUNCTIONS = {
 }
 
 _REMEDIES = {
-    "fail": "remove it, and refuse such parameters with a rule in spec.paramSchema.x-kubernetes-validations",
+    "fail": "remove it, and refuse such parameters with x-kubernetes-validations in spec.paramSchema",
     "now": "use .request.timestamp",
 }
 

@@ -120,7 +120,9 @@ def _translation(found: re.Match[str], names: Names, literal: str) -> str:
         return f"{_NOT_GO}: write `{written}`{shown}"
     if names.params is None:
         return f"{_NOT_GO}, and `.{translator.unknown[0]}` does not exist here: the variables are {variables}; {literal}"
-    return f"{_NOT_GO}: write `{written}`{shown}, and add `{translator.unknown[0]}` to spec.paramSchema.properties; {literal}"
+    return (
+        f"{_NOT_GO}: write `{written}`{shown}, and add `{translator.unknown[0]}` to the properties in spec.paramSchema; {literal}"
+    )
 
 
 def _action_in(source: str, line: int) -> re.Match[str] | None:

@@ -16,13 +16,13 @@ from policy.permits.review import with_quorum
 from policy.permits.terms import check_limits, counting, objection, quorum
 
 
-def while_waiting(permit: Manifest, present: Manifest | None, now: datetime) -> Manifest:
-    """The status with a Ready condition that says what the `present` spec of the template means for the permit."""
+def while_waiting(permit: Manifest, present: Manifest | str, now: datetime) -> Manifest:
+    """The status with a Ready condition for `present`: the spec of the template, or why the template is no longer offered."""
     status, phase = permit["status"], Phase(permit["status"]["phase"])
     request, ready = status["request"], READY_BY_PHASE[phase]
     template, reason = request["template"]["name"], APPROVAL_INVALID if phase is Phase.APPROVED else NOT_APPROVABLE
-    if present is None:
-        problem = f"template {template} was deleted, so the permit would grant nothing: request a permit from another template"
+    if isinstance(present, str):
+        problem = present
     elif phase is Phase.APPROVED:
         if problem := objection(permit, present):
             problem = (

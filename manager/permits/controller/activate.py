@@ -58,9 +58,10 @@ async def examine(ctx: ReconcileContext, state: ParentState, permits: Permits, s
         resource = await ctx.cluster.resource(parent.kind.api_version, parent.kind.kind)
         if ended_early(status["request"], await ctx.cluster.get(resource, parent.namespace, extends), ctx.clock.now()):
             return StepOutcome(*manager_steps.expire(status, TransitionReason.EXTENDED_PERMIT_ENDED, now))
-    template = await _offered(ctx, parent, permits, status["request"]["template"])
-    if isinstance(template, str):
-        return StepOutcome(*manager_steps.fail(status, str(Reason.TEMPLATE_RESOLUTION_FAILED), template, now))
+    present = await offered_spec(ctx, parent, permits)
+    if isinstance(present, str):
+        message = f"{present}, and then run `copyhold permit retry`"
+        return StepOutcome(*manager_steps.fail(status, str(Reason.TEMPLATE_RESOLUTION_FAILED), message, now))
     requester = parent.object["spec"]["requester"]
     if not requester["seal"].get("external") and not await is_permitted(ctx.cluster, parent.object):
         message = f"{refusal(requester, parent.namespace)}, and then run `copyhold permit retry`"
@@ -73,23 +74,24 @@ async def examine(ctx: ReconcileContext, state: ParentState, permits: Permits, s
     except Blocked as problem:
         return StepOutcome(*manager_steps.fail(status, str(problem.reason), str(problem), now))
     found = await recheck_snapshot(ctx.cluster, ctx.scheduler.plan_context(parent), parent.object, clear, now)
-    return _judged(status, found, objection(parent.object, template["spec"]), now)
+    return _judged(status, found, objection(parent.object, present), now)
 
 
-async def _offered(ctx: ReconcileContext, parent: Parent, permits: Permits, used: Manifest) -> Manifest | str:
-    """The template, or why it is no longer offered in the permit's namespace. Reads both live, because a status may lag."""
+async def offered_spec(ctx: ReconcileContext, parent: Parent, permits: Permits) -> Manifest | str:
+    """The spec of the template, or why it is not offered in the permit's namespace. Reads both live, because a status may lag."""
+    used = parent.status["request"]["template"]
     name, everywhere = used["name"], used["kind"] == GLOBAL
     template = await permits.template_of(used["kind"], "" if everywhere else parent.namespace, name)
+    remedy = "so the permit grants nothing: request a permit from another template, or"
     if template is None or template["metadata"].get("deletionTimestamp"):
-        return f"template {name} was deleted, so the permit grants nothing: request a permit from another template"
+        return f"template {name} was deleted, {remedy} create this one again"
     if everywhere:
         namespace = await ctx.cluster.get(NAMESPACES, "", parent.namespace, metadata=True)
         if namespace is None or not selects(template)(namespace):
-            return (
-                f"template {name} is no longer available in namespace {parent.namespace}: "
-                "retry the permit after spec.namespaceSelectors of the template selects the namespace again"
-            )
-    return template
+            where = f"template {name} is no longer available in namespace {parent.namespace}"
+            return f"{where}, {remedy} let spec.namespaceSelectors of this one select the namespace again"
+    spec: Manifest = template["spec"]
+    return spec
 
 
 def _judged(status: Manifest, found: Prepared, outdated: str, now: datetime) -> StepOutcome:

@@ -7,6 +7,7 @@ A transition is written once, because a concurrent write causes a conflict. Noth
 Revoking needs no template, source or audit trail.
 """
 
+import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from datetime import datetime
@@ -17,7 +18,7 @@ from apis.meta import FINALIZER, Manifest
 from apis.problems import Stale, Unavailable
 from apis.reasons import Reason
 from manager.kube.interfaces import Resource
-from manager.permits.controller.activate import StepOutcome, activate, examine, keep
+from manager.permits.controller.activate import StepOutcome, activate, examine, keep, offered_spec
 from manager.permits.controller.context import Permits
 from manager.permits.controller.prepare import PrepareOutcome, prepare_permit, retry
 from manager.permits.controller.revoke import describe_remaining, revoke
@@ -219,9 +220,9 @@ class _Reconcile:
 
     async def _await(self, found: Due, now: datetime) -> bool:
         """Wait for the review or the start, and report whether the template still allows it."""
-        await self._write(
-            while_waiting(self.permit | {"status": self.status}, await present_spec(self.permits.template_of, self.permit), now)
-        )
+        present = await offered_spec(self.ctx, self.state.parent, self.permits)
+        # The conditions are a tenant's CEL, so other work goes on meanwhile.
+        await self._write(await asyncio.to_thread(while_waiting, self.permit | {"status": self.status}, present, now))
         self._look_at(found.at)
         return False
 

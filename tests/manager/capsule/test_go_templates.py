@@ -161,7 +161,7 @@ def test_no_value_becomes_a_list_or_adds_yaml() -> None:
         ('a: [{{ join ", " .params.roles }}]', Form.TEMPLATE, "replace the brackets and `join` with `toJson`"),
         ("{{ .maybe }}", Form.TARGET, "remove `nullable`"),
         ("{{ if .keys }}x{{ end }}", Form.TARGET, "list it under `required`"),
-        ('{{ fail "no" }}', Form.TARGET, "a rule in spec.paramSchema.x-kubernetes-validations"),
+        ('{{ fail "no" }}', Form.TARGET, "x-kubernetes-validations in spec.paramSchema"),
         ("{{ now }}", Form.TARGET, "use .request.timestamp"),
         ('{{ printf "%d" .count }}', Form.TARGET, "use `'%s-%s' | format(a, b)` in the output"),
         ("{{ $x := 1 }}{{ $x = 2 }}", Form.TARGET, "set the variable once with `:=`"),

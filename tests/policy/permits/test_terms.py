@@ -118,14 +118,14 @@ def test_a_reviewer_can_repeat_an_approval_that_suffices_after_the_quorum_was_lo
         (rules(), spec(approvers=named(ALICE)), False),
         (rules(), spec(conditions=["'oncall' in requester.groups"]), False),
         (rules(), spec(conditions=["not CEL ("]), False),
-        (rules(), None, False),
+        (rules(), "it was deleted", False),
         (rules(approvers=named(SUE)), spec(approvers=named(SUE, TOM)), True),
         (rules(approvers=named(SUE)), spec(approvers=[SRE]), True),
         (rules(), spec(conditions=[AT_NIGHT]), True),
         (rules(), spec("10m"), True),
     ],
 )
-def test_a_waiting_request_says_whether_it_can_be_approved(frozen: Manifest, present: Manifest | None, approvable: bool) -> None:
+def test_a_waiting_request_says_whether_it_can_be_approved(frozen: Manifest, present: Manifest | str, approvable: bool) -> None:
     """It can be approved again as soon as the edit is undone, even before the controller has seen that."""
     status = while_waiting(permit(requested(snapshot(frozen))), present, NOW)
     assert (status["phase"], ready_of(status)["reason"]) == ("Requested", "Succeeded" if approvable else "NotApprovable")

@@ -121,6 +121,22 @@ def test_a_replaced_approver_cannot_approve_and_the_request_says_so(team: Permit
     assert team.approve(permit)["status"]["phase"] == "Approved"
 
 
+@pytest.mark.e2e
+def test_a_waiting_request_says_that_its_template_is_no_longer_offered(team: Permits) -> None:
+    """Each remedy makes it approvable again."""
+    team.stage.manager(permits=True)
+    template = team.global_template()
+    permit = team.asked(template)
+    edit(team, template, namespaceSelectors=[{"matchLabels": {"no": "match"}}])
+    assert "select the namespace again" in reports(team, permit, "NotApprovable")
+    edit(team, template, namespaceSelectors=None)
+    reports(team, permit, "Succeeded")
+    team.stage.delete(template)
+    assert "create this one again" in reports(team, permit, "NotApprovable")
+    team.global_template()
+    team.reaches(team.approve(permit), "Active")
+
+
 def test_a_waiting_request_needs_the_present_quorum_and_maximum(team: Permits) -> None:
     """That also holds for an approval by annotation. The manifests stay as they were rendered."""
     team.stage.manager(permits=True)
