@@ -97,7 +97,7 @@ def perform(permit: Manifest, request: Manifest, verify: Verify, now: datetime, 
     try:
         change = apply_request(permit, request["status"], request["actor"], now, present)
     except Refused:
-        return None  # since admission, the deadline has passed or the permit was deleted: its next transition reports that
+        return None  # the deadline has passed since admission, or the permit or its template has changed: the status reports that
     return change if change.step is not None else None
 
 

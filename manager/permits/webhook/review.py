@@ -144,7 +144,7 @@ class PermitAdmission:
             return _allowed(request)
         actor, now = actor_of(request.get("userInfo") or {}), self._now()
         patch = None if value is None else annotation.parse(value, permit)
-        if annotation.pending(permit) is not None and (patch is None or patch["phase"] != Phase.EXPIRED):
+        if (patch is None or patch["phase"] != Phase.EXPIRED) and await self._is_pending(permit, now):
             raise Refused(409, f"metadata.annotations[{TRANSITION}] has a request that is still pending: try again in a moment")
         if patch is None:
             return _allowed(request)
@@ -156,6 +156,17 @@ class PermitAdmission:
         value = annotation.signed(permit, patch, actor, now, None if request.get("dryRun") else self._sign)
         path = f"/metadata/annotations/{TRANSITION.replace('/', '~1')}"
         return _allowed(request, {path: value}, said=await self._warnings(permit, change))
+
+    async def _is_pending(self, permit: Manifest, now: datetime) -> bool:
+        """Whether the controller will perform the request in the annotation. An edit of the template can prevent that."""
+        request = annotation.pending(permit)
+        if request is None:
+            return False
+        try:
+            await self._apply(permit, request.get("status"), request.get("actor") or {}, now)
+        except Refused:
+            return False
+        return True
 
     async def _apply(self, permit: Manifest, wanted: Any, actor: Manifest, now: datetime) -> Change:
         """Only an approval reads the template: ending a permit must not depend on it."""

@@ -86,7 +86,7 @@ async def test_following_the_hints_gives_a_template_that_renders(renderer: Rende
     [
         (PERMITS, "{{ owner }}", "did you mean `params.owner`?"),
         (PERMITS, "{{ found }}", "did you mean `context.found`?"),
-        (PERMITS, "{{ .team }}", "write `{{ params.team }}` in place of `{{ .team }}`, and add `team` to spec.paramSchema"),
+        (PERMITS, "{{ .team }}", "write `{{ params.team }}` in place of `{{ .team }}`, and add `team` to the properties"),
         (PERMITS, "{{ tenantName }}", "the variables are context, namespace, params, parent, request;"),
         (REPLICATIONS, "{{ .owner }}", "`.owner` does not exist here: the variables are context, namespace, parent, tenant;"),
         (REPLICATIONS, "{{ .params.owner }}", "`.params` does not exist here"),

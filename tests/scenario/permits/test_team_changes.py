@@ -106,7 +106,7 @@ def test_a_requester_may_have_the_permission_by_a_group_or_as_an_administrator(t
 
 
 def test_a_replaced_approver_cannot_approve_and_the_request_says_so(team: Permits) -> None:
-    """The new approver is told to ask for a new permit, and can approve that. The old one can after the edit is undone."""
+    """The message advises the new approver to ask for a new permit. The old one can approve after the edit is undone."""
     team.stage.manager(permits=True)
     carol, template = team.bound("carol", REVIEWER), team.template(approvals={"approvers": users(team.bob)})
     permit = team.asked(template)
@@ -151,6 +151,22 @@ def test_a_waiting_request_needs_the_present_quorum_and_maximum(team: Permits) -
     team.approve(permit)
     assert check(team.reaches(permit, "Active"), public_keys(team)) == []
     team.stage.read(target(team))
+
+
+@pytest.mark.e2e
+def test_an_approval_that_the_template_has_overtaken_blocks_no_other(team: Permits) -> None:
+    """The approver is removed after the webhook has signed the annotation, and before the controller performs it."""
+    manager = team.stage.manager(permits=True)
+    carol, dave = (team.bound(word, LOCAL_REVIEWER) for word in ("carol", "dave"))
+    template = team.template(approvals={"approvers": users(carol, dave)})
+    permit = team.asked(template)
+    manager.stop()
+    annotate(team, permit, carol, "Approved").expect(200)
+    assert "still pending" in annotate(team, permit, dave, "Approved").expect(409).message
+    edit(team, template, approvals={"approvers": users(dave)})
+    manager.start()
+    annotate(team, permit, dave, "Approved").expect(200)
+    assert team.reaches(permit, "Active")["status"]["review"]["reviewer"]["name"] == dave
 
 
 def test_a_booked_permit_returns_to_review_if_its_approver_was_removed(team: Permits) -> None:
