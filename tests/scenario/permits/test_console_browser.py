@@ -121,9 +121,9 @@ def test_a_permit_is_requested_reviewed_approved_and_expires(permits: Permits, c
 
 
 def test_an_open_review_keeps_the_comment_and_never_swaps_the_request(permits: Permits, console: Start, visit: Visit) -> None:
-    """Another approval updates the page, another duration needs a new review, and a denial stays readable without keepFor."""
+    """Another approval updates the page, another duration needs a new review, and a denial stays readable after the deletion."""
     permits.stage.manager(permits=True)
-    permit = permits.asked(permits.template(defaultDuration="1h", approvals={"required": 3}))
+    permit = permits.asked(permits.template(defaultDuration="1h", keepFor="0s", approvals={"required": 3}))
     page = visit(console(permits.bob))
     page.goto(path_of(permit))
     page.get_by_label("Comment").fill("half a sentence")
