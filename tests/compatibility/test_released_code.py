@@ -130,7 +130,7 @@ def test_an_upgrade_deletes_and_widens_nothing_until_an_edit(site: Site) -> None
         assert site.targets().items() <= before.items()
         if first:
             run_permit(site.kubeconfig, "deny", "later", "--message=no")
-            stage.gone(permit("later"))
+            stage.becomes(permit("later"), lambda live: "keepUntil" in live["status"])
             assert "copyhold permit expire" in message(stage.read(permit("denied")))
             run_permit(site.kubeconfig, "expire", "denied")
             stage.gone(permit("denied"))
