@@ -1,28 +1,18 @@
-"""One request for a page: its user, its links, its form and its rendering. Jinja2 escapes every value."""
+"""One request for a page: its user, its links, its form and its response."""
 
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from datetime import datetime
 from math import ceil
 from typing import Any, Generic, TypeVar
-from unicodedata import category
 
 from aiohttp import web
-from jinja2 import ChainableUndefined, Environment, PackageLoader
 from yarl import URL
 
 from apis.problems import Blocked, Forbidden, Gone, Invalid, Problem, Stale
 from apis.reasons import Reason
+from manager.cli.console.rendering import html
 from manager.cli.console.viewer import Viewer
-from manager.cli.permit.describe import approvers, automatic_and_start
-from manager.cli.permit.prompts import format_value
-from manager.permits.status import count_approvals, obstacle, phase_end, span, who
-from manager.yaml_writer import to_yaml
-from policy.kube.timestamps import format_time
-from policy.permits.risks import risks_of
-from policy.permits.schedule import time_limit
-from policy.plan.failures import counted
 
 T = TypeVar("T")
 
@@ -30,38 +20,6 @@ ROWS = 50
 NAMESPACE = "[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?"
 
 _STATUS = ((Forbidden, 403), (Gone, 404), (Invalid, 422), (Blocked, 409), (Stale, 409))
-_JOINERS = "\N{ZERO WIDTH JOINER}\N{ZERO WIDTH NON-JOINER}"  # Persian, Indic scripts and emoji need them
-
-
-def visible(text: str) -> str:
-    """Replace the characters that could hide or reorder what a reviewer reads."""
-
-    def replaced(found: re.Match[str]) -> str:
-        return "\N{REPLACEMENT CHARACTER}" if category(found[0]) in ("Cc", "Cf", "Cs") else found[0]
-
-    return re.sub(f"[^\t\n\r -~{_JOINERS}]", replaced, text)
-
-
-def _utc(time: datetime | str) -> str:
-    return (format_time(time) if isinstance(time, datetime) else str(time)).replace("T", " ").replace("Z", " UTC")
-
-
-def _explained(problem: Problem) -> str:
-    """The message, without what the API server puts before the words of Copyhold's webhook."""
-    return str(problem).split('copyhold.dev" denied the request: ', 1)[-1]
-
-
-_TEMPLATES = Environment(
-    loader=PackageLoader(__package__),
-    autoescape=True,
-    undefined=ChainableUndefined,
-    trim_blocks=True,
-    lstrip_blocks=True,
-    auto_reload=False,
-)
-_TEMPLATES.filters |= {each.__name__: each for each in (approvers, count_approvals, counted, format_value, phase_end, risks_of)}
-_TEMPLATES.filters |= {each.__name__: each for each in (automatic_and_start, obstacle)}
-_TEMPLATES.filters |= {"explained": _explained, "span": span, "time_limit": time_limit, "utc": _utc, "who": who, "yaml": to_yaml}
 
 
 def http_status(problem: Problem) -> int:
@@ -93,6 +51,16 @@ class Page:
     def viewer(self) -> Viewer:
         """The connection of the selected user."""
         return self.viewers[self.user]
+
+    @property
+    def cluster_name(self) -> str:
+        """The name of the cluster, or else the address of its API server."""
+        return self.viewer.cluster.client.endpoint.authority
+
+    @property
+    def is_shared(self) -> bool:
+        """Whether the user has signed in with OIDC. Such a user has no terminal, and can sign out."""
+        return False
 
     @property
     def namespace(self) -> str:
@@ -143,8 +111,7 @@ class Page:
         if not self.is_refresh:
             notices, self.viewer.notices = self.viewer.notices, []
         values |= {"page": self, "now": self.viewer.now(), "notices": notices, "problem": problem}
-        text = visible(_TEMPLATES.get_template(f"{template_name}.html").render(values))
-        return web.Response(text=text, content_type="text/html", status=200 if problem is None else http_status(problem))
+        return html(template_name, 200 if problem is None else http_status(problem), values)
 
     def redirect(self, notice: str, *parts: str) -> web.Response:
         """Continue on another page after a change, so that a reload does not repeat the change."""

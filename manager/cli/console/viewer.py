@@ -37,10 +37,11 @@ MAX_NAMESPACES = 50
 
 @dataclass(frozen=True, slots=True)
 class Found:
-    """The objects that the user may list. `gap` says what is missing."""
+    """The objects that the user may list. `gap` says what is missing, and `only` names the namespaces that were read then."""
 
     items: list[Manifest] = field(default_factory=list)
     gap: str = ""
+    only: tuple[str, ...] = ()
 
 
 class Viewer:
@@ -141,7 +142,7 @@ class Viewer:
         read = [name for name, each in zip(names, lists, strict=True) if each is not None]
         rest = f"so this page shows only {some(read, 8)}" if read else f"or in {some(names)}"
         gap = f"{denied} across the cluster, {rest}. Enter a namespace to read another one."
-        return Found([item for each in lists for item in each or ()], gap)
+        return Found([item for each in lists for item in each or ()], gap, tuple(read))
 
     async def _objects(self, resource: Resource, namespace: str) -> list[Manifest] | None:
         """The current objects, or None if the user may not list them."""

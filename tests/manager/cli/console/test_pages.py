@@ -12,8 +12,8 @@ from apis.problems import Forbidden, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
 from manager.cli.console import request_form, review, server
-from manager.cli.console.page import visible
 from manager.cli.console.preview import diff_lines
+from manager.cli.console.rendering import visible
 from manager.cli.console.viewer import Found
 from manager.kube.resources import CONFIG_MAPS
 from policy.inventory import StoredInventory, plan_write
