@@ -44,6 +44,18 @@ FILE = click.Path(readable=False, allow_dash=True)
 """The type of a path: a shell completes it, and the command itself reports a file that cannot be read."""
 
 
+def console_url(text: str) -> str:
+    """The address of a shared console, in the form in which a browser sends it as `Origin`."""
+    from manager.transport.proxy import PORTS, authority, is_loopback, parse_url
+
+    url = parse_url(text)
+    if url is None or not (url.scheme == "https" or (url.scheme == "http" and is_loopback(url.host))):
+        raise click.BadParameter("the console's cookie needs HTTPS: write the URL as https://HOST")
+    if url.path.strip("/") or url.query or any(each in text for each in "@#"):
+        raise click.BadParameter("the console needs a host name of its own: write the URL as https://HOST, without a path")
+    return f"{url.scheme}://{authority(url.host, url.port).removesuffix(f':{PORTS[url.scheme]}')}"
+
+
 def account(text: str) -> Identity:
     """A ServiceAccount as NAMESPACE/NAME."""
     from apis.intent import Identity

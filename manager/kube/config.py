@@ -17,8 +17,8 @@ from apis.reasons import Reason
 from manager.kube.auth.files import select
 from manager.kube.auth.plugin import EXEC_TIMEOUT
 from manager.kube.auth.renewal import PACE, RENEW_MARGIN, REREAD, ClusterTls, Kubeconfig, TokenFile
-from manager.kube.auth.resolve import read_authority, resolve
-from manager.transport.endpoint import As, Endpoint
+from manager.kube.auth.resolve import read_authority, resolve, resolve_server
+from manager.transport.endpoint import Anonymous, As, Credentials, Endpoint
 from manager.transport.proxy import Proxy, Url, from_environment, parse_proxy, parse_url
 from manager.transport.tls import client_context, trust
 
@@ -47,10 +47,22 @@ async def load(
     Raises Invalid, or Unavailable if an exec plugin or an OIDC issuer fails.
     """
     named = kubeconfig or os.environ.get("KUBECONFIG")
+    return _of_pod(named, context) or await from_kubeconfig(named or DEFAULT, context, allow_as=allow_as, warn=warn)
+
+
+def load_server(kubeconfig: str | None, context: str | None) -> Endpoint:
+    """The API server as in `load`, without any credentials. It presents no client certificate either. Raises Invalid."""
+    named = kubeconfig or os.environ.get("KUBECONFIG")
+    if pod := _of_pod(named, context):
+        return replace(pod, credentials=Anonymous())
+    return _endpoint(named or DEFAULT, resolve_server(named or DEFAULT, context), lambda _: Anonymous())
+
+
+def _of_pod(named: str | None, context: str | None) -> Endpoint | None:
     host = os.environ.get("KUBERNETES_SERVICE_HOST")
     if not named and context is None and host and (ACCOUNT / "token").exists():
         return in_cluster(host, int(os.environ.get("KUBERNETES_SERVICE_PORT") or 443))
-    return await from_kubeconfig(named or DEFAULT, context, allow_as=allow_as, warn=warn)
+    return None
 
 
 def context_namespace(kubeconfig: str | None, context: str | None) -> str:
@@ -86,20 +98,9 @@ async def from_kubeconfig(
 ) -> Endpoint:
     """The server of a context, or of the current context, in files that are separated as in KUBECONFIG. See `load`."""
     found = await resolve(paths, context)
-    url = cast(Url, parse_url(found["server"]))  # `resolve` has validated it
     for warning in found.get("warnings", ()):
         warn(warning)
-    tls = _tls(paths, found) if url.scheme == "https" else None
-    endpoint = Endpoint(
-        url.host,
-        url.port,
-        tls=tls.context() if tls else None,
-        tls_renewal=tls,
-        server_name=found["server_name"] or "",
-        prefix=url.path.rstrip("/"),
-        credentials=Kubeconfig(paths, context, tls, found),
-        namespace=found.get("namespace", ""),
-    ).through(_proxy(url, found, tls))
+    endpoint = _endpoint(paths, found, lambda tls: Kubeconfig(paths, context, tls, found))
     if (who := found.get("impersonate")) is None:
         return endpoint
     if not allow_as:
@@ -110,6 +111,21 @@ async def from_kubeconfig(
         )
     credentials = As(endpoint.credentials, who["user"], tuple(who["groups"]), who["uid"], tuple(who["extra"]))
     return replace(endpoint, credentials=credentials)
+
+
+def _endpoint(paths: str, found: dict[str, Any], credentials: Callable[[ClusterTls | None], Credentials]) -> Endpoint:
+    url = cast(Url, parse_url(found["server"]))  # `resolve` has validated it
+    tls = _tls(paths, found) if url.scheme == "https" else None
+    return Endpoint(
+        url.host,
+        url.port,
+        tls=tls.context() if tls else None,
+        tls_renewal=tls,
+        server_name=found["server_name"] or "",
+        prefix=url.path.rstrip("/"),
+        credentials=credentials(tls),
+        namespace=found.get("namespace", ""),
+    ).through(_proxy(url, found, tls))
 
 
 def _tls(paths: str, found: dict[str, Any]) -> ClusterTls:

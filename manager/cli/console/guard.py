@@ -28,6 +28,18 @@ async def add_headers(_request: web.Request, response: web.StreamResponse) -> No
     response.headers.update(HEADERS)
 
 
+def check_origin(request: web.Request, own: str) -> None:
+    """Refuse a request from another origin, and a write without one."""
+    origin = request.headers.get("Origin")
+    if origin != own and (origin is not None or request.method not in ("GET", "HEAD")):
+        raise web.HTTPForbidden(text="The Origin header is not that of the Copyhold console. Use the console's own pages.")
+
+
+def is_foreign(request: web.Request) -> bool:
+    """Whether another origin caused the request. SameSite does not keep the cookie from another port or subdomain."""
+    return request.headers.get("Sec-Fetch-Site", "none") not in ("none", "same-origin")
+
+
 class Guard:
     """Exchanges a one-time token for a session cookie. `announce` shows a new address to the user at the terminal."""
 
@@ -49,14 +61,12 @@ class Guard:
     @web.middleware
     async def check(self, request: web.Request, handler: Handler) -> web.StreamResponse:
         """Refuse a request with 403, unless it passes all checks."""
-        host, origin = request.headers.get("Host"), request.headers.get("Origin")
+        host = request.headers.get("Host")
         if host not in self._hosts:
             raise web.HTTPForbidden(text=f"The Host header is not that of the Copyhold console. Use {HOST}:{self._port}.")
-        if origin != f"http://{host}" and (origin is not None or request.method not in ("GET", "HEAD")):
-            raise web.HTTPForbidden(text="The Origin header is not that of the Copyhold console. Use the console's own pages.")
+        check_origin(request, f"http://{host}")
         known = _equal(request.cookies.get(COOKIE, ""), self._session)
-        # A page on another port is the same site, so SameSite does not keep the cookie from its requests.
-        foreign = request.headers.get("Sec-Fetch-Site", "none") not in ("none", "same-origin")
+        foreign = is_foreign(request)
         if request.method == "GET" and "token" in request.query:
             return self._redeem(request.query["token"], known=known, foreign=foreign)
         if foreign:

@@ -39,9 +39,19 @@ class Slice(Generic[T]):
 
 
 @dataclass(frozen=True, slots=True)
+class Site:
+    """What all pages of a console have in common. `root` starts and ends with a slash."""
+
+    root: str
+    cluster_name: str
+    shared: bool = False
+
+
+@dataclass(frozen=True, slots=True)
 class Page:
     """A request. In `copyhold up`, the query parameter `as` selects one of several users, so each tab can have its own."""
 
+    site: Site
     request: web.Request
     viewers: Mapping[str, Viewer]
     user: str
@@ -55,12 +65,12 @@ class Page:
     @property
     def cluster_name(self) -> str:
         """The name of the cluster, or else the address of its API server."""
-        return self.viewer.cluster.client.endpoint.authority
+        return self.site.cluster_name or self.viewer.cluster.client.endpoint.authority
 
     @property
     def is_shared(self) -> bool:
         """Whether the user has signed in with OIDC. Such a user has no terminal, and can sign out."""
-        return False
+        return self.site.shared
 
     @property
     def namespace(self) -> str:
@@ -73,7 +83,7 @@ class Page:
     @property
     def root(self) -> str:
         """The path with which all addresses start."""
-        return f"/{self.request.match_info['root']}/"
+        return self.site.root
 
     @property
     def is_refresh(self) -> bool:

@@ -2,21 +2,26 @@
 
 import asyncio
 import socket
-from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Mapping
 from contextlib import AsyncExitStack, asynccontextmanager
+from errno import EADDRNOTAVAIL
 from functools import partial
 from os import strerror
 from pathlib import Path
 from urllib.parse import parse_qs
 
 from aiohttp import web
+from aiohttp.typedefs import Handler, Middleware
 
 from apis.problems import Gone, Invalid, Problem
 from apis.reasons import Reason
 from manager.cli.console import permit_list, request_form, resources, review
 from manager.cli.console.guard import HOST, Guard, add_headers
-from manager.cli.console.page import Page, http_status
-from manager.cli.console.viewer import Viewer
+from manager.cli.console.page import Page, Site, http_status
+from manager.cli.console.sign_in import SignIn
+from manager.cli.console.viewer import IDLE_SECONDS, Viewer
+from manager.transport.listener import all_addresses
+from manager.transport.proxy import authority
 
 View = Callable[[Page], Awaitable[web.Response]]
 
@@ -46,40 +51,74 @@ ROUTES: tuple[tuple[str, str, View], ...] = (
 
 
 @asynccontextmanager
-async def serving(viewers: Mapping[str, Viewer], announce: Callable[[str], None], port: int = 0) -> AsyncIterator[Guard]:
-    """Serve the console within the block, and close the viewers after it. The default user has the name "". Raises Invalid."""
+async def serving(
+    viewers: Mapping[str, Viewer], announce: Callable[[str], None], port: int = 0, cluster_name: str = ""
+) -> AsyncIterator[Guard]:
+    """Serve the local console within the block, and close the viewers after it. The default user is "". Raises Invalid."""
     async with AsyncExitStack() as stack:
         for viewer in viewers.values():
             stack.push_async_callback(viewer.close)
-        try:
-            listener = stack.enter_context(socket.create_server((HOST, port)))
-        except OSError as error:
-            why = f"cannot serve the console on {HOST}:{port} ({strerror(error.errno or 0)})"
-            raise Invalid(Reason.INVALID, f"{why}: choose another --port, or leave it out for a free one") from error
+        listener = stack.enter_context(listen(HOST, port))
         guard = Guard(listener.getsockname()[1], announce)
-        app = web.Application(middlewares=[guard.check])
-        app.on_response_prepare.append(add_headers)
-        for name, content_type in STATIC.items():
-            body = Path(__file__).with_name("static").joinpath(name).read_bytes()
-            app.router.add_get(f"/{guard.root}/static/{name}", partial(_static, body, content_type))
-        app.add_routes(web.route(method, "/{root}" + path, partial(_respond, viewers, view)) for method, path, view in ROUTES)
-        runner = web.AppRunner(app, access_log=None, shutdown_timeout=1.0)  # an access log would contain the token
-        await runner.setup()
-        stack.push_async_callback(runner.cleanup)
-        await web.SockSite(runner, listener).start()
+        respond = partial(_respond, Site(f"/{guard.root}/", cluster_name))
+        await _start(stack, listener, f"/{guard.root}", guard.check, lambda view: partial(respond, view, viewers))
         yield guard
+
+
+@asynccontextmanager
+async def serving_shared(listener: socket.socket, sign_in: SignIn) -> AsyncIterator[None]:
+    """Serve the shared console within the block, and end all sessions after it."""
+    async with AsyncExitStack() as stack:
+        stack.push_async_callback(sign_in.sessions.close)
+        respond = partial(_respond, sign_in.site)
+        await _start(stack, listener, "", sign_in.check, lambda view: sign_in.required(partial(respond, view)), sign_in.routes)
+        yield
+
+
+def listen(address: str, port: int) -> socket.socket:
+    """A listening socket. `::` stands for all addresses, also on a host without IPv6. Raises Invalid."""
+    try:
+        if address == "::":
+            return all_addresses(port)
+        return socket.create_server((address, port), family=socket.AF_INET6 if ":" in address else socket.AF_INET)
+    except OSError as error:
+        why = f"cannot serve the console on {authority(address, port)} ({strerror(error.errno or 0)})"
+        remedy = "--address" if error.errno == EADDRNOTAVAIL else "--port, or leave it out for a free one"
+        raise Invalid(Reason.INVALID, f"{why}: choose another {remedy}") from error
+
+
+async def _start(
+    stack: AsyncExitStack,
+    listener: socket.socket,
+    prefix: str,
+    check: Middleware,
+    handler_of: Callable[[View], Handler],
+    routes: Iterable[web.RouteDef] = (),
+) -> None:
+    app = web.Application(middlewares=[check])
+    app.on_response_prepare.append(add_headers)
+    app.add_routes(routes)
+    for name, content_type in STATIC.items():
+        body = Path(__file__).with_name("static").joinpath(name).read_bytes()
+        app.router.add_get(f"{prefix}/static/{name}", partial(_static, body, content_type))
+    app.add_routes(web.route(method, prefix + path, handler_of(view)) for method, path, view in ROUTES)
+    runner = web.AppRunner(app, access_log=None, shutdown_timeout=1.0)  # an access log would contain the token or the code
+    await runner.setup()
+    stack.push_async_callback(runner.cleanup)
+    await web.SockSite(runner, listener).start()
 
 
 async def _static(body: bytes, content_type: str, _request: web.Request) -> web.Response:
     return web.Response(body=body, content_type=content_type, charset="utf-8")
 
 
-async def _respond(viewers: Mapping[str, Viewer], view: View, request: web.Request) -> web.Response:
+async def _respond(site: Site, view: View, viewers: Mapping[str, Viewer], request: web.Request) -> web.Response:
     user = request.query.get("as", "")
     if user not in viewers:
         raise web.HTTPForbidden(text="The console cannot act as this user. Remove the parameter `as` from the address.")
     fields = parse_qs((await request.read()).decode(errors="replace"))
-    page = Page(request, viewers, user, {name: [each.replace("\r\n", "\n") for each in fields[name]] for name in fields})
+    page = Page(site, request, viewers, user, {name: [each.replace("\r\n", "\n") for each in fields[name]] for name in fields})
+    page.viewer.rest_after(IDLE_SECONDS)
     if not page.is_refresh:
         page.viewer.forget_problems()
     waiting = request.method == "GET" and request.headers.get("Sec-Fetch-Mode") == "navigate"

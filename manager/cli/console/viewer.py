@@ -31,6 +31,12 @@ HEARTBEAT_SECONDS = 4.0
 WATCH_SECONDS = 300.0
 """How long a watch lasts. It is opened again only if a page still needs it."""
 
+IDLE_SECONDS = 70.0
+"""After this time without a request, no page is open. A browser may run the timers of a hidden tab only once a minute."""
+
+CONNECTIONS = 3
+"""For each user, besides the watches. A TLS connection has buffers of several hundred kB."""
+
 MAX_NAMESPACES = 50
 """Up to this number, each namespace is tried for a user who may list the namespaces, but not a kind in all of them."""
 
@@ -44,12 +50,27 @@ class Found:
     only: tuple[str, ...] = ()
 
 
+class _Kept(dict[str, Any]):
+    """A manifest that can be weakly referenced."""
+
+
+_KEPT: weakref.WeakValueDictionary[tuple[str, str], _Kept] = weakref.WeakValueDictionary()
+
+
+def _stored_once(read: Manifest) -> Manifest:
+    """An object that is equal to the one that a user has read. Users who have read the same content share its memory."""
+    key = read["metadata"]["uid"], read["metadata"]["resourceVersion"]
+    own = _Kept(read, metadata={name: value for name, value in read["metadata"].items() if name != "managedFields"})
+    kept = _KEPT.setdefault(key, own)
+    return kept if kept == own else own
+
+
 class Viewer:
     """The connection of one user. `namespaces` are read if the user may not read all."""
 
     def __init__(self, endpoint: Endpoint, namespaces: Iterable[str], keys_namespace: str) -> None:
         self.now = ServerTime(lambda: datetime.now(UTC), time.monotonic)
-        self.cluster = ApiCluster(Client(endpoint), heard=self.now.heard, timeout=15.0, patience=3.0)
+        self.cluster = ApiCluster(Client(endpoint, connections=CONNECTIONS), heard=self.now.heard, timeout=15.0, patience=3.0)
         self.keys_namespace = keys_namespace
         self.namespaces = list(dict.fromkeys(namespaces)) or [endpoint.namespace or HOME]
         self.home = self.namespaces[0]  # where the user last found templates
@@ -60,11 +81,26 @@ class Viewer:
         self._cache: dict[Hashable, tuple[str, asyncio.Future[Any]]] = {}
         self._watched: dict[tuple[Resource, str], tuple[dict[str, Manifest], asyncio.Task[None]]] = {}
         self._tasks: set[asyncio.Future[Any]] = set()
+        self._idle: asyncio.TimerHandle | None = None
+
+    def rest_after(self, seconds: float) -> None:
+        """Rest after this time, unless the method is called again before."""
+        if self._idle is not None:
+            self._idle.cancel()
+        self._idle = asyncio.get_running_loop().call_later(seconds, self.rest)
+
+    def rest(self) -> None:
+        """End all reads and watches, and drop their results. The next page starts them again."""
+        if self._idle is not None:
+            self._idle.cancel()
+        for task in self._tasks:
+            task.cancel()
+        self._cache.clear()
+        self.cluster.client.forget_idle()
 
     async def close(self) -> None:
         """End all requests and watches."""
-        for task in self._tasks:
-            task.cancel()
+        self.rest()
         await asyncio.gather(*self._tasks, return_exceptions=True)
         await self.cluster.client.close(1.0)
 
@@ -150,11 +186,11 @@ class Viewer:
 
         async def load() -> list[Manifest]:
             listing = await self.cluster.list(resource, namespace)
-            objects = {each["metadata"]["uid"]: each for each in listing.items}
-            task = self._start(self._watch(resource, namespace, listing, objects))
+            objects = {each["metadata"]["uid"]: _stored_once(each) for each in listing.items}
+            task = self._start(self._watch(resource, namespace, Listing([], listing.resource_version), objects))
             self._watched[key] = objects, task
             task.add_done_callback(lambda _: self._watched.pop(key))
-            return listing.items
+            return list(objects.values())
 
         if key in self._watched:
             return list(self._watched[key][0].values())
@@ -170,9 +206,9 @@ class Viewer:
             if isinstance(change, Event) and change.type == "DELETED":
                 objects.pop(change.object["metadata"]["uid"], None)
                 if resource.kind == PERMIT.kind and "status" in change.object:
-                    self.deleted.appendleft(change.object)
+                    self.deleted.appendleft(_stored_once(change.object))
             elif isinstance(change, Event):
-                objects[change.object["metadata"]["uid"]] = change.object
+                objects[change.object["metadata"]["uid"]] = _stored_once(change.object)
 
         def on_state(_state: WatchState, problem: Problem | None) -> None:
             if problem is not None:

@@ -39,6 +39,12 @@ async def resolve(paths: str, context: str | None) -> dict[str, Any]:
     raise Invalid(Reason.INVALID, f"kubeconfig {paths} has a value that cannot be used ({why}); check it with `kubectl version`")
 
 
+def resolve_server(paths: str, context: str | None) -> dict[str, Any]:
+    """The settings of a context, without its user. Runs no plugin. Raises Invalid."""
+    selection = select(paths, context)
+    return _cluster(selection.cluster) | {"context": selection.name, "namespace": selection.namespace, "certificate": None}
+
+
 def read_authority(paths: str, context: str | None, server: str) -> str:
     """The current CA of a context, or nothing if it has none. Runs no plugin. Raises Invalid."""
     cluster = select(paths, context).cluster

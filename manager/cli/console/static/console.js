@@ -3,10 +3,13 @@
 const REFRESH_MS = 1500;
 const BACKGROUND_MS = 20000;
 const TIMEOUT_MS = 45000;
-const DRAFT = location.pathname + location.search; // the key of a comment, which must survive a failed action
+const HERE = location.pathname + location.search;
 
 const find = (selector, root = document) => root.querySelector(selector);
 const live = find("#live");
+const signOut = find("form[action$='/sign-out']"); // only the shared console has it
+const DRAFT = `${live.dataset.user ?? ""} ${HERE}`; // the key of a comment, which must survive a failed action and a sign-in
+const NO_ANSWER = `The console does not answer. ${signOut ? "Check your connection." : "Check that its command still runs in the terminal."}`;
 
 let clockOffset = 0; // the API server's time minus this computer's
 let reviewed = null; // the revision of the permit that the page first offered for approval
@@ -70,10 +73,18 @@ async function refresh() {
     response = await fetch(location.href, { headers: { "Copyhold-Refresh": "1" }, signal: AbortSignal.timeout(TIMEOUT_MS) });
     text = await response.text();
   } catch {
-    return "The console does not answer. Check that its command still runs in the terminal.";
+    return NO_ANSWER;
   }
   if (!response.headers.get("Content-Type")?.startsWith("text/html")) return text;
   const page = new DOMParser().parseFromString(text, "text/html");
+  const fresh = find("#live", page);
+  if (signOut && (response.status === 401 || (fresh && fresh.dataset.user !== live.dataset.user))) {
+    // The session has ended, or another user has signed in.
+    if (find("#request") && !fresh) return "Your session has ended. To keep this form, sign in again in another tab.";
+    if (!submitting) location.replace(HERE);
+    return "";
+  }
+  if (!fresh) return NO_ANSWER; // the error page of a proxy
   if (response.status === 503 && !find("#loading, #error")) return find("#error p", page).textContent;
   if (!submitting && !find("#request")) show(page); // a request form is never replaced
   return "";
@@ -144,6 +155,7 @@ function setSubmitting(value) {
 
 document.addEventListener("submit", (event) => {
   if (submitting) return event.preventDefault(); // a double click must not request two permits
+  if (event.target === signOut) sessionStorage.clear();
   setSubmitting(true);
   setTimeout(setSubmitting, TIMEOUT_MS, false); // no event reports that the user has stopped the navigation
 });

@@ -1,0 +1,113 @@
+"""The sessions of the shared console. Each has its own token, connections and cache, and exists only in memory."""
+
+import asyncio
+import secrets
+from collections.abc import AsyncIterator, Callable, Sequence
+from contextlib import asynccontextmanager
+from dataclasses import dataclass, field, replace
+from ssl import CERT_REQUIRED
+
+from apis.problems import Forbidden, Invalid
+from apis.reasons import Reason
+from manager.cli.console.oidc import Token
+from manager.cli.console.viewer import IDLE_SECONDS, Viewer
+from manager.transport.endpoint import Endpoint
+from policy.permits.actors import actor_of
+from policy.sign_in import displaced
+
+
+@dataclass(slots=True)
+class _Forwarded:
+    """A user's token as the credentials of requests."""
+
+    token: Token
+    ended: bool = False
+
+    def header(self) -> str | None:
+        return f"Authorization: Bearer {self.token.text}\r\n"
+
+    async def renew(self, refused: str | None) -> bool:  # noqa: ARG002 - the protocol's signature
+        """The API server has refused the token, and there is no refresh token."""
+        self.ended = True
+        return False
+
+
+@dataclass(slots=True)
+class UserSession:
+    """A signed-in browser. `key` is the value of its cookie."""
+
+    viewer: Viewer
+    credentials: _Forwarded
+    key: str = field(default_factory=secrets.token_urlsafe, repr=False)
+    requests: int = 0  # those in progress
+
+    @property
+    def user(self) -> str:
+        """The name that the API server gives the user."""
+        return str(self.viewer.actor["name"])
+
+    def end(self) -> None:
+        """Accept no further request."""
+        self.credentials.ended = True
+
+
+class Sessions:
+    """Up to `limit` sessions at the API server `endpoint`. Raises Invalid if tokens would not be safe on the way there."""
+
+    def __init__(
+        self, endpoint: Endpoint, namespaces: Sequence[str], keys_namespace: str, limit: int, now: Callable[[], float]
+    ) -> None:
+        if endpoint.tls is None or endpoint.tls.verify_mode != CERT_REQUIRED:
+            why = f"the shared console sends its users' tokens only to a verified API server, and {endpoint.authority} is none"
+            raise Invalid(Reason.INVALID, f"{why}; in the kubeconfig, use https:// and remove `insecure-skip-tls-verify`")
+        self.endpoint = endpoint
+        self._namespaces, self._keys_namespace, self._limit, self._now = namespaces, keys_namespace, limit, now
+        self._sessions: dict[str, UserSession] = {}  # the least recently used one first
+
+    async def open(self, token: Token) -> UserSession:
+        """A new session, if the API server accepts the token. Raises Forbidden, Unavailable."""
+        credentials = _Forwarded(token)
+        viewer = Viewer(replace(self.endpoint, credentials=credentials), self._namespaces, self._keys_namespace)
+        try:
+            viewer.actor = actor_of(await viewer.cluster.user_info())
+        except BaseException:
+            await viewer.close()
+            if credentials.ended:
+                remedy = "it must trust the issuer and the token's audience; its log has the cause. See also --oidc-token"
+                raise Forbidden(f"the API server does not accept the token of the provider: {remedy}") from None
+            raise
+        viewer.rest_after(IDLE_SECONDS)
+        session, live = UserSession(viewer, credentials), list(filter(self.is_live, self._sessions.values()))
+        for index in displaced([each.user for each in live], session.user, self._limit):
+            live[index].end()
+        self._sessions[session.key] = session
+        return session
+
+    def is_live(self, session: UserSession) -> bool:
+        """Whether a session has neither ended nor expired."""
+        return not session.credentials.ended and self._now() < session.credentials.token.expires
+
+    @asynccontextmanager
+    async def using(self, key: str) -> AsyncIterator[UserSession | None]:
+        """The live session of a cookie. It is not closed within the block, so its end cannot interrupt an approval."""
+        session = self._sessions.get(key)
+        if session is None or not self.is_live(session):
+            yield None
+            return
+        self._sessions[key] = self._sessions.pop(key)
+        session.requests += 1
+        try:
+            yield session
+        finally:
+            session.requests -= 1
+
+    async def sweep(self) -> None:
+        """Close and forget the sessions that have ended."""
+        await self._close([each for each in self._sessions.values() if not each.requests and not self.is_live(each)])
+
+    async def close(self) -> None:
+        """Close all sessions."""
+        await self._close(list(self._sessions.values()))
+
+    async def _close(self, sessions: Sequence[UserSession]) -> None:
+        await asyncio.gather(*[self._sessions.pop(each.key).viewer.close() for each in sessions])
