@@ -19,7 +19,7 @@ from manager.cli.console import permit_list, request_form, resources, review
 from manager.cli.console.guard import HOST, Guard, add_headers
 from manager.cli.console.page import Page, Site, http_status
 from manager.cli.console.sign_in import SignIn
-from manager.cli.console.viewer import IDLE_SECONDS, Viewer
+from manager.cli.console.viewer import Viewer
 from manager.transport.listener import all_addresses
 from manager.transport.proxy import authority
 
@@ -116,9 +116,14 @@ async def _respond(site: Site, view: View, viewers: Mapping[str, Viewer], reques
     user = request.query.get("as", "")
     if user not in viewers:
         raise web.HTTPForbidden(text="The console cannot act as this user. Remove the parameter `as` from the address.")
-    fields = parse_qs((await request.read()).decode(errors="replace"))
-    page = Page(site, request, viewers, user, {name: [each.replace("\r\n", "\n") for each in fields[name]] for name in fields})
-    page.viewer.rest_after(IDLE_SECONDS)
+    with viewers[user].in_use():
+        fields = parse_qs((await request.read()).decode(errors="replace"))
+        form = {name: [each.replace("\r\n", "\n") for each in fields[name]] for name in fields}
+        return await _show(view, Page(site, request, viewers, user, form))
+
+
+async def _show(view: View, page: Page) -> web.Response:
+    request = page.request
     if not page.is_refresh:
         page.viewer.forget_problems()
     waiting = request.method == "GET" and request.headers.get("Sec-Fetch-Mode") == "navigate"

@@ -2,15 +2,14 @@
 
 import asyncio
 import secrets
-from collections.abc import AsyncIterator, Callable, Sequence
-from contextlib import asynccontextmanager
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from ssl import CERT_REQUIRED
 
 from apis.problems import Forbidden, Invalid
 from apis.reasons import Reason
 from manager.cli.console.oidc import Token
-from manager.cli.console.viewer import IDLE_SECONDS, Viewer
+from manager.cli.console.viewer import Viewer
 from manager.transport.endpoint import Endpoint
 from policy.permits.actors import actor_of
 from policy.sign_in import displaced
@@ -39,7 +38,6 @@ class UserSession:
     viewer: Viewer
     credentials: _Forwarded
     key: str = field(default_factory=secrets.token_urlsafe, repr=False)
-    requests: int = 0  # those in progress
 
     @property
     def user(self) -> str:
@@ -69,14 +67,14 @@ class Sessions:
         credentials = _Forwarded(token)
         viewer = Viewer(replace(self.endpoint, credentials=credentials), self._namespaces, self._keys_namespace)
         try:
-            viewer.actor = actor_of(await viewer.cluster.user_info())
+            with viewer.in_use():
+                viewer.actor = actor_of(await viewer.cluster.user_info())
         except BaseException:
             await viewer.close()
             if credentials.ended:
                 remedy = "it must trust the issuer and the token's audience; its log has the cause. See also --oidc-token"
                 raise Forbidden(f"the API server does not accept the token of the provider: {remedy}") from None
             raise
-        viewer.rest_after(IDLE_SECONDS)
         session, live = UserSession(viewer, credentials), list(filter(self.is_live, self._sessions.values()))
         for index in displaced([each.user for each in live], session.user, self._limit):
             live[index].end()
@@ -87,23 +85,16 @@ class Sessions:
         """Whether a session has neither ended nor expired."""
         return not session.credentials.ended and self._now() < session.credentials.token.expires
 
-    @asynccontextmanager
-    async def using(self, key: str) -> AsyncIterator[UserSession | None]:
-        """The live session of a cookie. It is not closed within the block, so its end cannot interrupt an approval."""
-        session = self._sessions.get(key)
-        if session is None or not self.is_live(session):
-            yield None
-            return
+    def find(self, key: str) -> UserSession | None:
+        """The live session of a cookie. It then counts as the most recently used one."""
+        if key not in self._sessions or not self.is_live(self._sessions[key]):
+            return None
         self._sessions[key] = self._sessions.pop(key)
-        session.requests += 1
-        try:
-            yield session
-        finally:
-            session.requests -= 1
+        return self._sessions[key]
 
     async def sweep(self) -> None:
-        """Close and forget the sessions that have ended."""
-        await self._close([each for each in self._sessions.values() if not each.requests and not self.is_live(each)])
+        """Close and forget the sessions that have ended. A request in progress, such as an approval, is not interrupted."""
+        await self._close([each for each in self._sessions.values() if not each.viewer.requests and not self.is_live(each)])
 
     async def close(self) -> None:
         """Close all sessions."""

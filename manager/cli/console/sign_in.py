@@ -18,7 +18,7 @@ from manager.cli.console.guard import check_origin, is_foreign
 from manager.cli.console.oidc import Attempt, OidcClient, Provider
 from manager.cli.console.page import Site
 from manager.cli.console.rendering import html
-from manager.cli.console.sessions import Sessions
+from manager.cli.console.sessions import Sessions, UserSession
 from manager.cli.console.viewer import Viewer
 from policy.sign_in import local_path
 
@@ -68,19 +68,22 @@ class SignIn:
         """A handler that responds as the user of the request's session, or asks for a sign-in."""
 
         async def handle(request: web.Request) -> web.Response:
-            async with self.sessions.using(request.cookies.get(SESSION_COOKIE, "")) as session:
-                if session is not None:
-                    response = await respond({"": session.viewer}, request)
-                    if self.sessions.is_live(session) or response.status < 400:
-                        return response
+            if session := self._session(request):
+                response = await respond({"": session.viewer}, request)
+                if self.sessions.is_live(session) or response.status < 400:
+                    return response
             # The content security policy keeps a form, also one with GET, from a redirect to the provider.
             inside = request.headers.get("Sec-Fetch-Site") == "same-origin" or "Copyhold-Refresh" in request.headers
             if session is None and request.method != "POST" and not inside:
                 return await self._redirect(request, request.raw_path)
-            lost = " Your last action was not carried out. Repeat it after you sign in." if request.method == "POST" else ""
-            return self._page(401, "Your session has ended", f"Sign in to continue.{lost}", request.raw_path)
+            action = "Your last action was not carried out." if session is None else "Your last action may have failed."
+            text = f"{action} Sign in, and try again." if request.method == "POST" else "Sign in to continue."
+            return self._page(401, "Your session has ended", text, request.raw_path)
 
         return handle
+
+    def _session(self, request: web.Request) -> UserSession | None:
+        return self.sessions.find(request.cookies.get(SESSION_COOKIE, ""))
 
     async def _health(self, _request: web.Request) -> web.Response:
         """Independent of the provider and the API server, because a restart would end all sessions and repair neither."""
@@ -88,8 +91,7 @@ class SignIn:
 
     async def _start(self, request: web.Request) -> web.Response:
         target = request.query.get("next", "")
-        async with self.sessions.using(request.cookies.get(SESSION_COOKIE, "")) as session:
-            return _see_other(local_path(target)) if session else await self._redirect(request, target)
+        return _see_other(local_path(target)) if self._session(request) else await self._redirect(request, target)
 
     async def _redirect(self, request: web.Request, target: str) -> web.Response:
         """Send the browser to the provider. Its tabs share one cookie, so several of them can sign in at once."""
@@ -112,20 +114,18 @@ class SignIn:
             if browser != _digest(request.cookies.get(BROWSER_COOKIE, "")) or self._now() > deadline:
                 raise Forbidden("the sign-in took too long, was started in another browser, or the browser blocks cookies")
             token = await self.provider.redeem(request.query, Attempt(*attempt))
-            async with self.sessions.using(request.cookies.get(SESSION_COOKIE, "")) as previous:
-                if previous is not None:
-                    previous.end()
             session = await self.sessions.open(token)
         except Problem as problem:
             return self._failed(problem, target)
+        if previous := self._session(request):
+            previous.end()
         log.info("signed in", user=session.user)
         return _with_cookie(_see_other(target), SESSION_COOKIE, session.key, ceil(token.expires - self._now()))
 
     async def _sign_out(self, request: web.Request) -> web.Response:
-        async with self.sessions.using(request.cookies.get(SESSION_COOKIE, "")) as session:
-            if session is not None:
-                session.end()
-                log.info("signed out", user=session.user)
+        if session := self._session(request):
+            session.end()
+            log.info("signed out", user=session.user)
         text = "You may still be signed in at your identity provider. On a shared device, sign out there too."
         return _with_cookie(self._page(200, "You have signed out", text, "/"), SESSION_COOKIE, "", 0)
 

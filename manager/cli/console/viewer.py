@@ -4,8 +4,8 @@ import asyncio
 import time
 import weakref
 from collections import deque
-from collections.abc import Awaitable, Callable, Hashable, Iterable
-from contextlib import suppress
+from collections.abc import Awaitable, Callable, Hashable, Iterable, Iterator
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from typing import Any, TypeVar, cast
@@ -78,19 +78,26 @@ class Viewer:
         self.notices: list[tuple[str, str]] = []  # the tone and the text of what the next page shows once
         self.forms: dict[str, Manifest] = {}  # by path: the template of each request form that was shown
         self.deleted: deque[Manifest] = deque(maxlen=100)  # the last versions of deleted permits, the newest first
+        self.requests = 0  # those of browsers that are in progress
         self._cache: dict[Hashable, tuple[str, asyncio.Future[Any]]] = {}
         self._watched: dict[tuple[Resource, str], tuple[dict[str, Manifest], asyncio.Task[None]]] = {}
         self._tasks: set[asyncio.Future[Any]] = set()
         self._idle: asyncio.TimerHandle | None = None
 
-    def rest_after(self, seconds: float) -> None:
-        """Rest after this time, unless the method is called again before."""
+    @contextmanager
+    def in_use(self) -> Iterator[None]:
+        """Enclose a browser's request. Some time after the last one, all reads and watches end until the next page."""
         if self._idle is not None:
             self._idle.cancel()
-        self._idle = asyncio.get_running_loop().call_later(seconds, self.rest)
+        self.requests += 1
+        try:
+            yield
+        finally:
+            self.requests -= 1
+            if not self.requests:
+                self._idle = asyncio.get_running_loop().call_later(IDLE_SECONDS, self._rest)
 
-    def rest(self) -> None:
-        """End all reads and watches, and drop their results. The next page starts them again."""
+    def _rest(self) -> None:
         if self._idle is not None:
             self._idle.cancel()
         for task in self._tasks:
@@ -100,7 +107,7 @@ class Viewer:
 
     async def close(self) -> None:
         """End all requests and watches."""
-        self.rest()
+        self._rest()
         await asyncio.gather(*self._tasks, return_exceptions=True)
         await self.cluster.client.close(1.0)
 
@@ -194,6 +201,8 @@ class Viewer:
 
         if key in self._watched:
             return list(self._watched[key][0].values())
+        if (resource, "") in self._watched:
+            return [each for each in self._watched[resource, ""][0].values() if each["metadata"].get("namespace") == namespace]
         try:
             return await self.cached(key, load, seconds=HEARTBEAT_SECONDS)
         except Forbidden:

@@ -1,0 +1,63 @@
+"""The rules of the shared console."""
+
+import pytest
+
+from policy.sign_in import displaced, local_path
+
+
+@pytest.mark.parametrize(
+    "target",
+    [
+        "/",
+        "/?list=mine&namespace=shop",
+        "/permits/shop/alice.1-x?uid=0b1c",
+        f"/permits/{'n' * 63}/{'p' * 253}?uid={'0' * 36}",
+        "/request/shop/GlobalResourcePermitTemplate/edit",
+        "/resources?q=a+b%2F%C3%A9",
+    ],
+)
+def test_a_sign_in_returns_to_a_page(target: str) -> None:
+    """With its query."""
+    assert local_path(target) == target
+
+
+@pytest.mark.parametrize(
+    "target",
+    [
+        "",
+        "permits",
+        "https://evil.example/permits",
+        "//evil.example",
+        "/\\evil.example",
+        "/\t/evil.example",
+        "/permits/..//evil.example",
+        "/permits/%2E%2e/oidc/sign-in",
+        "/permits\r\nSet-Cookie: a=b",
+        "/permits/\n",
+        "/permits/é",
+        "javascript:alert(1)",
+        "/oidc/callback?code=x",
+        "/sign-out",
+        "/permits/" + "x" * 600,
+    ],
+)
+def test_any_other_target_is_the_start_page(target: str) -> None:
+    """A browser drops tabs and resolves dots before it reads the address."""
+    assert local_path(target) == "/"
+
+
+@pytest.mark.parametrize(
+    ("users", "limit", "ended"),
+    [
+        ("", 1, []),
+        ("bc", 3, []),
+        ("bc", 2, [0]),
+        ("bac", 3, [1]),
+        ("baaaa", 9, []),
+        ("baaaaa", 9, [1]),
+        ("baaaaa", 6, [1]),
+    ],
+)
+def test_a_new_session_displaces_its_users_own_first(users: str, limit: int, ended: list[int]) -> None:
+    """The user `a` signs in. One user therefore cannot end the sessions of all others."""
+    assert displaced(users, "a", limit) == ended
