@@ -47,6 +47,7 @@ nav:
       - guides/rollouts.md
       - guides/use-permits.md
       - guides/console.md
+      - guides/shared-console.md
       - guides/notifications.md
       - guides/gitops.md
       - guides/monitoring.md
