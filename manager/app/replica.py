@@ -344,7 +344,9 @@ def _permits(cluster: Cluster, settings: Settings, clock: ServerTime, recorder: 
 
     observer = PermitObserver(transition, stands, metrics.approved, metrics.removed)
     keyring, receivers = Keyring(cluster, settings.namespace, clock), settings.notification_secrets
-    notifier = Notifier(cluster, settings.namespace, receivers, keyring, metrics.notifications, clock, settings.cluster_name)
+    notifier = Notifier(
+        cluster, settings.namespace, receivers, keyring, metrics.notifications, clock, settings.cluster_name, settings.console_url
+    )
     return Permits(keyring, settings.namespace, template_reader(cluster), observer, notifier=notifier if receivers else None)
 
 

@@ -53,6 +53,7 @@ class Settings:
     account_grace: float = ACCOUNT_GRACE
     notification_secrets: tuple[str, ...] = ()
     cluster_name: str = field(default="", kw_only=True)
+    console_url: str = field(default="", kw_only=True)
     terms: Terms = field(default_factory=Terms)
     tenants: TenantSource = TenantSource.COPYHOLD
 

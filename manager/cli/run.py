@@ -55,6 +55,15 @@ def _secret_names(context: click.Context, param: click.Parameter, names: tuple[s
     return names
 
 
+def _console_url(context: click.Context, param: click.Parameter, text: str) -> str:
+    """The URL becomes a part of the markup of chat messages, so it may have only the characters of a host and a port."""
+    secure, loopback = r"https://([a-z0-9.-]+|\[[0-9a-f:]+\])", r"http://(localhost|127(\.\d+){3}|\[::1\])"
+    found = re.fullmatch(rf"({secure}|{loopback})(:(?P<port>[1-9]\d{{0,4}}))?/?", text, re.ASCII | re.IGNORECASE)
+    if text and not (found and int(found["port"] or 443) < 1 << 16):
+        raise click.BadParameter("give the console's --external-url: https://HOST[:PORT], without a path", context, param)
+    return text.removesuffix("/")
+
+
 def _seconds(context: click.Context, param: click.Parameter, text: str) -> float:
     """A Go duration as in other controllers' flags, or seconds as in Copyhold's other flags."""
     from apis.copyhold.duration import seconds
@@ -162,6 +171,13 @@ def _address() -> str:
     default="",
     metavar="NAME",
     help="The name of this cluster in notifications. Default: the UID of the namespace kube-system.",
+)
+@click.option(
+    "--console-url",
+    default="",
+    callback=_console_url,
+    metavar="URL",
+    help="The --external-url of the shared console. Notifications then link to the permit.",
 )
 @click.option("--single-replica", is_flag=True, help="Do not use Leases. No other Copyhold controller may run on the cluster.")
 @_lease_option("lease-duration", "35s", "How long the other replicas wait before they take over from a failed replica.")

@@ -8,7 +8,7 @@ from apis.copyhold.permitstatus import ActorType, Phase
 from apis.copyhold.resourcepermit import TemplateKind
 from apis.meta import Manifest
 from policy.permits.chat_grants import grant_lines, risk_labels
-from policy.permits.chat_text import Bold, Line, Quote, listed
+from policy.permits.chat_text import Bold, Line, Link, Quote, listed
 from policy.permits.notification import REMINDERS, Event, Notification
 from policy.permits.reasons import TransitionReason
 from policy.permits.roles import RoleKey
@@ -60,6 +60,12 @@ def chat_lines(message: Notification) -> list[Line]:
         *_details(message),
         *_next_step(message),
     ]
+
+
+def chat_link(message: Notification) -> Link | None:
+    """The link to the permit's page in the console, if the notification has one."""
+    url = message.data.get("url")
+    return Link("Review and approve" if message.event in _REVIEWS else "Open the permit", url) if url else None
 
 
 def _headline(message: Notification) -> Line:

@@ -26,7 +26,18 @@ class Quote:
         return shorten(self.text.strip() or '""', self.limit, lambda char: escapes.get(char, char))
 
 
+@dataclass(frozen=True, slots=True)
+class Link:
+    """A link with Copyhold's own text. The URL has no character that is markup, and is never shortened."""
+
+    text: str
+    url: str
+
+
 Line = tuple[str | Bold | Quote, ...]
+
+LINES_BEFORE_LINK = 2
+"""The link follows the headline and the request, because a phone collapses the rest of a long message."""
 
 HTML = {"&": "&amp;", "<": "&lt;", ">": "&gt;"}
 BREAK = "\u200b"

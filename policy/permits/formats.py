@@ -6,8 +6,8 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 from apis.meta import Manifest
-from policy.permits.chat import chat_lines, is_unreviewed
-from policy.permits.chat_text import Line
+from policy.permits.chat import chat_lines, chat_link, is_unreviewed
+from policy.permits.chat_text import Line, Link
 from policy.permits.google_chat import google_chat_message
 from policy.permits.notification import Notification
 from policy.permits.slack import slack_message
@@ -29,7 +29,7 @@ class Format(StrEnum):
 class Chat:
     """A chat service. `mention` is the regular expression of one mention, and `examples` explains it."""
 
-    message: Callable[[Sequence[Line], Sequence[str]], Manifest]
+    message: Callable[[Sequence[Line], Sequence[str], Link | None], Manifest]
     mention: str
     examples: str
 
@@ -54,5 +54,5 @@ def body_of(message: Notification, form: Format, mentions: Sequence[str]) -> byt
     if form is Format.JSON:
         event = {"type": TYPE_PREFIX + message.event, "timestamp": message.timestamp, "data": message.data}
         return json.dumps(event, separators=(",", ":")).encode()
-    chat = CHATS[form].message(chat_lines(message), mentions if is_unreviewed(message) else ())
+    chat = CHATS[form].message(chat_lines(message), mentions if is_unreviewed(message) else (), chat_link(message))
     return json.dumps(chat, separators=(",", ":"), ensure_ascii=False).encode()

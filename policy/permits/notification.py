@@ -44,3 +44,7 @@ class Notification:
     def in_cluster(self, name: str) -> "Notification":
         """The same notification with the name of the cluster."""
         return replace(self, data={"cluster": name} | self.data)
+
+    def with_link(self, url: str) -> "Notification":
+        """The same notification with the URL of the permit's page. It is None after the end, which may delete the permit."""
+        return replace(self, data=self.data | {"url": None if self.event in (Event.DENIED, Event.EXPIRED) else url})

@@ -7,7 +7,7 @@ import re
 from collections.abc import Sequence
 
 from apis.meta import Manifest
-from policy.permits.chat_text import BREAK, HTML, Line, Quote, marked_up
+from policy.permits.chat_text import BREAK, HTML, LINES_BEFORE_LINK, Line, Link, Quote, marked_up
 
 MAX_SECTION = 3000
 
@@ -15,10 +15,13 @@ _ESCAPES = HTML | {"`": "'"}
 _BROADCAST = re.compile(r"@(?=here|channel|everyone|all\b)", re.IGNORECASE)
 
 
-def slack_message(lines: Sequence[Line], mentions: Sequence[str]) -> Manifest:
+def slack_message(lines: Sequence[Line], mentions: Sequence[str], link: Link | None = None) -> Manifest:
     """The request body. `verbatim` stops Slack from linking URLs and names; other chat servers read only `text`."""
+    texts = [marked_up(line, "*{}*".format, _code) for line in lines]
+    if link:  # not a button, because Slack expects an app to acknowledge each click on one
+        texts.insert(LINES_BEFORE_LINK, f"*<{link.url}|{link.text}>*")
     sections = [" ".join(mentions)] if mentions else []
-    for text in (marked_up(line, "*{}*".format, _code) for line in lines):
+    for text in texts:
         fits = sections and len(sections[-1]) + len(text) < MAX_SECTION
         sections.append(f"{sections.pop()}\n{text}" if fits else text)
     return {

@@ -6,7 +6,7 @@ The text of users is in TextRuns, which have no Markdown. They do have `{{DATE()
 from collections.abc import Sequence
 
 from apis.meta import Manifest
-from policy.permits.chat_text import BREAK, Bold, Line, Quote, title_of
+from policy.permits.chat_text import BREAK, LINES_BEFORE_LINK, Bold, Line, Link, Quote, title_of
 
 TAG = "tag:"
 """Starts the mention of a tag, `tag:NAME:ID`. Any other mention is the ID or the principal name of a user."""
@@ -14,11 +14,14 @@ TAG = "tag:"
 _ESCAPES = {char: char + BREAK for char in "{<"}
 
 
-def teams_message(lines: Sequence[Line], mentions: Sequence[str]) -> Manifest:
+def teams_message(lines: Sequence[Line], mentions: Sequence[str], link: Link | None = None) -> Manifest:
     """The request body."""
     entities = [_entity(mention) for mention in mentions]
     greeting = [{"type": "TextBlock", "text": " ".join(each["text"] for each in entities), "wrap": True}] if entities else []
     blocks = [{"type": "RichTextBlock", "spacing": "small", "inlines": [_run(part) for part in line]} for line in lines]
+    if link:
+        button = {"type": "Action.OpenUrl", "title": link.text, "url": link.url}
+        blocks.insert(LINES_BEFORE_LINK, {"type": "ActionSet", "actions": [button]})
     card = {
         "type": "AdaptiveCard",
         "$schema": "http://adaptivecards.io/schemas/adaptive-card.json",

@@ -21,7 +21,7 @@ from tests.support.receiver import receiver_secret
 TEXT = (DOCS / "guides/notifications.md").read_text()
 PERMIT = Life().active().permit
 TRANSITION = PERMIT["status"]["transitions"][-1]
-MESSAGE = Notification.of(summarize(PERMIT, TRANSITION)).in_cluster("prod")
+MESSAGE = Notification.of(summarize(PERMIT, TRANSITION)).in_cluster("prod").with_link("https://permits.example.com/permits/a/b")
 
 
 def block(language: str, index: int = 0) -> str:

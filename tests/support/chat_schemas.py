@@ -24,8 +24,29 @@ class _Widget(_Closed):
     text_paragraph: _Paragraph
 
 
+class _OpenLink(_Closed):
+    url: Filled
+
+
+class _OnClick(_Closed):
+    open_link: _OpenLink
+
+
+class _Button(_Closed):
+    text: Filled
+    on_click: _OnClick
+
+
+class _ButtonList(_Closed):
+    buttons: list[_Button]
+
+
+class _ButtonWidget(_Closed):
+    button_list: _ButtonList
+
+
 class _Section(_Closed):
-    widgets: Annotated[list[_Widget], Field(min_length=1, max_length=100)]
+    widgets: Annotated[list[_Widget | _ButtonWidget], Field(min_length=1, max_length=100)]
 
 
 class _Card(_Closed):
@@ -64,6 +85,17 @@ class _TextBlock(_Closed):
     wrap: bool = False
 
 
+class _OpenUrl(_Closed):
+    type: Literal["Action.OpenUrl"]
+    title: Filled
+    url: Filled
+
+
+class _ActionSet(_Closed):
+    type: Literal["ActionSet"]
+    actions: list[_OpenUrl]
+
+
 class _Mentioned(_Closed):
     id: Filled
     name: Filled
@@ -86,7 +118,7 @@ class _AdaptiveCard(_Closed):
     schema_url: Annotated[str, Field(alias="$schema")]
     version: Literal["1.2"]
     fallback_text: str = ""
-    body: list[_RichTextBlock | _TextBlock]
+    body: list[_RichTextBlock | _TextBlock | _ActionSet]
     msteams: _Teams  # an extension of Teams, which the schema of Adaptive Cards does not have
 
 

@@ -51,10 +51,12 @@ class Notifier:
         metrics: NotificationMetrics,
         now: Callable[[], datetime],
         cluster_name: str = "",
+        console_url: str = "",
     ) -> None:
         self.permits = KnownPermits(keyring)
         self.senders = {
-            name: Sender(Outbox(cluster, namespace, name), self.permits, metrics, now, cluster_name) for name in receivers
+            name: Sender(Outbox(cluster, namespace, name), self.permits, metrics, now, cluster_name, console_url)
+            for name in receivers
         }
         self._cluster = cluster
         self._namespace = namespace

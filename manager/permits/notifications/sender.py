@@ -6,6 +6,7 @@ import time
 from collections import Counter
 from collections.abc import Callable
 from datetime import datetime
+from urllib.parse import quote
 
 import structlog
 
@@ -34,7 +35,13 @@ class Sender:
     """The delivery to one receiver."""
 
     def __init__(
-        self, outbox: Outbox, permits: KnownPermits, metrics: NotificationMetrics, now: Callable[[], datetime], cluster_name: str
+        self,
+        outbox: Outbox,
+        permits: KnownPermits,
+        metrics: NotificationMetrics,
+        now: Callable[[], datetime],
+        cluster_name: str,
+        console_url: str = "",
     ) -> None:
         self.outbox = outbox
         self.wake = asyncio.Event()
@@ -43,6 +50,7 @@ class Sender:
         self._metrics = metrics
         self._now = now
         self._cluster_name = cluster_name
+        self._console_url = console_url
         self._name = outbox.receiver
         self._failures = 0  # in a row
         self._failures_by_permit: Counter[str] = Counter()
@@ -143,6 +151,13 @@ class Sender:
             self._cluster_name = namespace["metadata"]["uid"] if namespace else "unknown"
         return self._cluster_name
 
+    def _linked(self, message: Notification) -> Notification:
+        """The message with a link to its permit, if there is a console."""
+        if not self._console_url:
+            return message
+        namespace, name, uid = (quote(message.data["permit"][key], safe="") for key in ("namespace", "name", "uid"))
+        return message.with_link(f"{self._console_url}/permits/{namespace}/{name}?uid={uid}")
+
     async def _send(self, receiver: Receiver, entry: Entry) -> None:
         if entry.uid not in self._delivered:
             try:
@@ -151,7 +166,7 @@ class Sender:
                     await self.outbox.remove(entry)
                     self._metrics.count(self._name, DeliveryResult.SKIPPED)
                     return
-                message = message.in_cluster(await self._cluster())
+                message = self._linked(message.in_cluster(await self._cluster()))
                 # Ranking the grants of a large permit would block the event loop.
                 body, headers = await asyncio.to_thread(receiver.request, message, int(time.time()))
             except (KeyError, ValueError):

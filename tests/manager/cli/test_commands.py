@@ -221,6 +221,31 @@ def test_run_takes_the_names_of_notification_secrets(started: list[Any]) -> None
     assert (refused.exit_code, "t0ken" in refused.output) == (2, False)
 
 
+@pytest.mark.parametrize("url", ["https://permits.example.com", "https://[::1]:8443/", "http://localhost:8080"])
+def test_run_takes_the_url_of_the_console(started: list[Any], url: str) -> None:
+    """A trailing slash is removed."""
+    assert call("run", "--console-url", url).exit_code == 0
+    assert started[1].console_url == url.removesuffix("/")
+
+
+@pytest.mark.parametrize(
+    "url",
+    [
+        "permits.example.com",
+        "http://permits.example.com",
+        "https://example.com/permits",
+        "https://example.com?a",
+        "https://user@example.com",
+        "https://example.com:70000",
+        "https://example.com|text>",
+    ],
+)
+def test_run_refuses_a_console_url_that_is_not_an_origin(started: list[Any], url: str) -> None:
+    """The URL becomes a part of the markup of chat messages."""
+    refused = call("run", "--console-url", url)
+    assert (refused.exit_code, "--console-url" in refused.stderr, started) == (2, True, [])
+
+
 def test_run_passes_every_option_on(started: list[Any]) -> None:
     """Each by its name."""
     words = (

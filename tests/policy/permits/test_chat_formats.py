@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Sequence
+from dataclasses import replace
 
 import pytest
 from pydantic import BaseModel
@@ -11,10 +12,10 @@ from policy.permits.chat import chat_lines
 from policy.permits.chat_text import Line
 from policy.permits.formats import CHATS, Format, body_of
 from policy.permits.google_chat import google_chat_message
-from policy.permits.notification import Notification
+from policy.permits.notification import Event, Notification
 from policy.permits.slack import slack_message
 from policy.permits.teams import teams_message
-from tests.manager.permits.lifecycle import Life
+from tests.manager.permits.lifecycle import BOB, Life
 from tests.policy.permits.test_chat import LIVES, notification
 from tests.support.chat_schemas import GoogleChatMessage, SlackMessage, TeamsMessage
 
@@ -30,6 +31,15 @@ SERVICES: dict[Format, tuple[type[BaseModel], int, Sequence[str]]] = {
     Format.TEAMS: (TeamsMessage, 28_000, ["bob@example.com", "tag:on-call:TWpGak9E=="]),
 }
 """The schema, the limit in bytes, and mentions."""
+
+URL = f"https://{'h' * 253}:8443/permits/{'n' * 63}/{'n' * 253}?uid={'0' * 36}"
+"""The longest link."""
+
+LINKS = {
+    Format.SLACK: f"*<{URL}|TEXT>*",
+    Format.GOOGLE_CHAT: f'{{"text":"TEXT","onClick":{{"openLink":{{"url":"{URL}"}}}}}}',
+    Format.TEAMS: f'{{"type":"Action.OpenUrl","title":"TEXT","url":"{URL}"}}',
+}
 
 
 def largest(value: str) -> Notification:
@@ -73,14 +83,38 @@ def test_each_chat_format_has_a_schema() -> None:
 
 @pytest.mark.parametrize("form", SERVICES)
 def test_every_message_meets_the_schema_and_the_size_limit(form: Format) -> None:
-    """Also with as many mentions as a Secret may have."""
+    """Also with as many mentions as a Secret may have, and with a link."""
     schema, limit, mentions = SERVICES[form]
     lives = [live(Life()) for live, _ in LIVES.values()]
     messages = [notification(life, index) for life in lives for index in range(1, len(life.status["transitions"]))]
     for message in [*(each for each in messages if each.event not in ("active", "retrying")), *map(largest, TEXTS)]:
-        body = body_of(message, form, [*mentions] * (10 // len(mentions)))
-        schema.model_validate_json(body)
-        assert len(body) <= limit
+        for each in (message, message.with_link(URL)):
+            body = body_of(each, form, [*mentions] * (10 // len(mentions)))
+            schema.model_validate_json(body)
+            assert len(body) <= limit
+
+
+@pytest.mark.parametrize("form", SERVICES)
+@pytest.mark.parametrize("event", [Event.REQUESTED, Event.REMINDER])
+def test_a_request_has_one_complete_link_before_the_reason_and_the_command(form: Format, event: Event) -> None:
+    """No text of a user adds a link or shortens it. Slack's body has the message twice."""
+    link = LINKS[form].replace("TEXT", "Review and approve")
+    for text in [*TEXTS, link]:
+        body = body_of(replace(largest(text), event=event).with_link(URL), form, ()).decode()
+        assert body.count(link) == len(re.findall(r'<https|"url":', body)) == (2 if form is Format.SLACK else 1)
+        assert body.index(link) < body.index("Reason: ") < body.index("copyhold permit approve")
+
+
+@pytest.mark.parametrize("form", SERVICES)
+def test_other_messages_link_to_the_permit_until_it_has_ended(form: Format) -> None:
+    """Copyhold may delete an ended permit at once."""
+    assert LINKS[form].replace("TEXT", "Open the permit").encode() in body_of(
+        notification(Life().auto()).with_link(URL), form, ()
+    )
+    for phase in ("Denied", "Expired"):
+        ended = notification(Life().requested().ask(phase, BOB))
+        assert ended.with_link(URL).data["url"] is None
+        assert body_of(ended.with_link(URL), form, ()) == body_of(ended, form, ())
 
 
 @pytest.mark.parametrize("text", TEXTS, ids=lambda text: f"{text[:3]!a}{len(text)}")

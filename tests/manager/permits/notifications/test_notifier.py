@@ -42,11 +42,13 @@ class Setup:
     receiver: Receiver
     clock: Clock
 
-    def restart(self, cluster_name: str = "") -> None:
+    def restart(self, cluster_name: str = "", console_url: str = "") -> None:
         """Continue with a notifier that has no memory."""
         self.metrics = Metrics()
         metrics = self.metrics.notifications
-        self.notifier = Notifier(self.cluster, self.namespace, ["hook"], self.keyring, metrics, self.clock, cluster_name)
+        self.notifier = Notifier(
+            self.cluster, self.namespace, ["hook"], self.keyring, metrics, self.clock, cluster_name, console_url
+        )
 
     def configure(self, **fields: str) -> None:
         """Write the receiver's Secret."""
@@ -178,6 +180,18 @@ async def test_a_message_names_the_cluster(setup: Setup, name: str) -> None:
     await setup.deliver()
     uid = setup.api.get(ref("v1", "Namespace", "kube-system")).expect(200).body["metadata"]["uid"]
     assert [request.json["data"]["cluster"] for request in setup.receiver.accepted] == [name or uid]
+
+
+@pytest.mark.parametrize("console", ["https://permits.example.com", ""])
+async def test_a_message_links_to_the_permit_if_there_is_a_console(setup: Setup, console: str) -> None:
+    """The link is added when the message is sent, so a waiting message gets the current URL."""
+    life = setup.life().created()
+    await setup.store(life)
+    setup.restart(console_url=console)
+    await setup.deliver()
+    (request,) = setup.receiver.accepted
+    page = "/permits/{namespace}/{name}?uid={uid}".format_map(life.permit["metadata"])
+    assert request.json["data"].get("url", "absent") == (console + page if console else "absent")
 
 
 @pytest.mark.parametrize("form", CHATS)
