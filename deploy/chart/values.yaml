@@ -114,12 +114,71 @@ permits:
 
 # Sends notifications about permits to webhooks. See docs/guides/notifications.md.
 notifications:
-  # The name of this cluster in the messages. If it is empty, they show the UID of the namespace kube-system.
+  # The name of this cluster in the messages and the console. If it is empty, the messages show the UID of the namespace kube-system.
   clusterName: ""
   # The names of Secrets in the release's namespace, one for each receiver, with the keys url, format and key.
   secrets: []
   # The ports of the receivers or their proxy. The NetworkPolicy allows them if there is a receiver.
   ports: [443]
+
+# A shared web console with single sign-on. Notifications then link to the permit. See docs/guides/shared-console.md.
+# The console has no permissions: it sends each request to the API server with the OIDC token of the user.
+# Its Pod also uses the values `image`, `podSecurityContext`, `nodeSelector` and `tolerations`.
+console:
+  enabled: false
+  # Required. The URL that users open, without a path. For example: https://permits.example.com
+  externalUrl: ""
+  oidc:
+    # Required. The URL of the issuer. The API server must trust it.
+    issuer: ""
+    # Required. Register the client with the redirect URI EXTERNAL_URL/oidc/callback.
+    clientId: ""
+    # An existing Secret in the release's namespace with the client secret. Leave the name empty for a public client.
+    clientSecretRef:
+      name: ""
+      key: client-secret
+    # An existing ConfigMap with the CA of the issuer in the key ca.crt. Defaults to the system's CAs.
+    caConfigMap: ""
+    # The scopes to request in addition to openid. Defaults to email and profile.
+    scopes: []
+    # The token that the API server gets: id or access.
+    token: id
+  apiServer:
+    # Another URL of the API server, such as that of an OIDC proxy. Defaults to https://kubernetes.default.svc.
+    url: ""
+    # An existing ConfigMap with its CA in the key ca.crt. Defaults to kube-root-ca.crt, or with `url` to the system's CAs.
+    caConfigMap: ""
+  # The namespaces to read for a user who may not read all.
+  namespaces: []
+  # The number of sessions. They are in memory, so there is one replica, and a restart signs all users out.
+  maxSessions: 200
+  # The console serves plain HTTP. The Ingress or the Gateway must terminate TLS and keep the Host header.
+  # Enable at most one of them. Both take their host from `externalUrl`.
+  ingress:
+    enabled: false
+    className: ""
+    annotations: {}
+    # The Secret with the certificate. If it is empty, the Ingress has no `tls`, and your ingress controller must provide one.
+    tlsSecretName: ""
+  httpRoute:
+    enabled: false
+    # For example: [{name: public, namespace: gateways, sectionName: https}]
+    parentRefs: []
+    annotations: {}
+  # The console gets its own NetworkPolicy if the top-level value `networkPolicy.enabled` is true.
+  networkPolicy:
+    # The peers that may connect to the console. Defaults to all.
+    # For example: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: ingress}}}]
+    from: []
+    # The console may connect to DNS, `networkPolicy.apiServerPorts`, and the ports of `oidc.issuer` and `apiServer.url`.
+    # Add the port of a proxy here. For a server in the cluster, add the port of its Pods.
+    extraPorts: []
+  # Additional environment variables. If you set HTTPS_PROXY, add the host of the API server to NO_PROXY.
+  extraEnv: []
+  # Replaces the default: requests of 100m CPU and 256Mi of memory, and a memory limit of 1Gi.
+  resources: {}
+  podLabels: {}
+  podAnnotations: {}
 
 admission:
   # The port on which the Pods serve the admission webhooks. On a private GKE cluster, use 10250.

@@ -19,7 +19,7 @@ from manager.render.helm.pull.job import PullLimits
 from manager.render.wire import WorkerLimits
 from policy.memory import MIB, Budget, Share, divide
 from tests.compatibility.recordings import each_release
-from tests.deploy.values import EVERYTHING, LEAST, SETS
+from tests.deploy.values import CONSOLE, EVERYTHING, LEAST, SETS
 from tests.helm.assets import HELM, MODULE
 from tests.support.helm import CHART, Helm, Manifest, is_hook, named
 from tests.support.programs import pinned
@@ -473,7 +473,7 @@ def test_prometheus_finds_the_service_of_the_metrics(helm: Helm) -> None:
 @sets
 def test_the_ports_of_pod_services_and_policy_belong_together(helm: Helm, values: Manifest) -> None:
     """What listens is what is reached."""
-    rendered = helm.rendered(values)
+    rendered = [each for each in helm.rendered(values) if each["metadata"]["name"] != "copyhold-console"]
     pod = named(rendered, "Deployment", "copyhold")["spec"]["template"]
     ports = {port["name"]: port["containerPort"] for port in pod["spec"]["containers"][0]["ports"]}
     assert f"--admission-listen=:{ports['admission']}" in args(rendered)
@@ -513,7 +513,15 @@ def test_the_crds_have_selectable_fields_where_the_server_has_them(helm: Helm, v
 
 
 @each_release("values.yaml")
-@pytest.mark.parametrize("added", [{}, {"notifications": {"secrets": ["slack"]}, "grafanaDashboard": {"enabled": True}}])
+@pytest.mark.parametrize(
+    "added",
+    [
+        {},
+        {"notifications": {"secrets": ["slack"]}, "grafanaDashboard": {"enabled": True}},
+        {"console": CONSOLE},
+        {"console": CONSOLE | {"oidc": CONSOLE["oidc"] | {"clientSecretRef": {"name": "oidc"}}, "ingress": {"enabled": True}}},
+    ],
+)
 def test_an_upgrade_that_reuses_the_released_values_gets_the_new_defaults(
     helm: Helm, tmp_path: Path, recording: Path, added: Manifest
 ) -> None:

@@ -18,6 +18,38 @@ LEAST: Manifest = {
 }
 """Everything that can be left out."""
 
+CONSOLE: Manifest = {
+    "enabled": True,
+    "externalUrl": "https://permits.example.com",
+    "oidc": {"issuer": "https://login.example.com/realms/staff", "clientId": "copyhold"},
+}
+"""The values below `console` that have no default."""
+
+FULL_CONSOLE: Manifest = CONSOLE | {
+    "externalUrl": "https://permits.example.com:8443/",
+    "oidc": {
+        "issuer": "https://login.example.com:5556/dex",
+        "clientId": "copyhold",
+        "clientSecretRef": {"name": "oidc", "key": "secret"},
+        "caConfigMap": "issuer-ca",
+        "scopes": ["email", "groups"],
+        "token": "access",
+    },
+    "apiServer": {"url": "https://oidc-proxy.example.com:7443", "caConfigMap": "proxy-ca"},
+    "namespaces": ["shop", "payments"],
+    "maxSessions": 50,
+    "ingress": {"enabled": True, "className": "nginx", "annotations": {"note": "x"}, "tlsSecretName": "permits-tls"},
+    "networkPolicy": {
+        "from": [{"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "ingress"}}}],
+        "extraPorts": [3128],
+    },
+    "extraEnv": [{"name": "HTTPS_PROXY", "value": "http://proxy.example.com:3128"}],
+    "resources": {"requests": {"cpu": "10m", "memory": "128Mi"}, "limits": {"memory": "512Mi"}},
+    "podLabels": {"team": "platform", "app.kubernetes.io/name": "copyhold"},
+    "podAnnotations": {"note": "x"},
+}
+"""Every value below `console`, except those of the HTTPRoute."""
+
 EVERYTHING: Manifest = {
     "image": {"repository": "registry.example/copyhold", "digest": f"sha256:{'a' * 64}", "pullSecrets": [{"name": "registry"}]},
     "replicas": 3,
@@ -42,6 +74,7 @@ EVERYTHING: Manifest = {
     "maxTemplateSteps": 5_000_000_000,
     "leaderElection": {"leaseDuration": "1m", "renewDeadline": "50s", "retryPeriod": "10s"},
     "notifications": {"secrets": ["slack", "archive"], "ports": [443, 8443], "clusterName": "prod"},
+    "console": FULL_CONSOLE,
     "log": {"level": "debug"},
     "extraArgs": ["--workers=8"],
     "extraEnv": [{"name": "TZ", "value": "UTC"}],

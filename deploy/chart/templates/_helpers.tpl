@@ -144,6 +144,9 @@ The arguments of the controller, as a JSON list.
 {{- with (.Values.notifications).clusterName -}}
 {{- $args = append $args (printf "--cluster-name=%s" .) -}}
 {{- end -}}
+{{- with include "copyhold.console.url" . -}}
+{{- $args = append $args (printf "--console-url=%s" .) -}}
+{{- end -}}
 {{- range (.Values.notifications).secrets -}}
 {{- $args = append $args (printf "--notification-secret=%s" .) -}}
 {{- end -}}

@@ -1,0 +1,186 @@
+"""The shared console in the Helm chart: its objects, their separation from the controller, and the checks of its values."""
+
+import json
+
+import pytest
+import yaml
+
+from tests.deploy.test_chart import args, key
+from tests.deploy.values import CONSOLE, EVERYTHING, FULL_CONSOLE
+from tests.support.helm import CHART, Helm, Manifest, is_hook, named
+
+NAME = "copyhold-console"
+ROUTE = {"enabled": True, "parentRefs": [{"name": "public", "namespace": "gateways"}], "annotations": {"note": "x"}}
+
+
+def pod_of(rendered: list[Manifest], name: str = NAME) -> Manifest:
+    """The Pod template of a Deployment."""
+    found: Manifest = named(rendered, "Deployment", name)["spec"]["template"]
+    return found
+
+
+def mounted(rendered: list[Manifest]) -> dict[str, tuple[str, str, str]]:
+    """The kind, the name and the key behind each file of the console's container."""
+    pod = pod_of(rendered)["spec"]
+    folders = {mount["name"]: mount["mountPath"] for mount in pod["containers"][0]["volumeMounts"] if "subPath" not in mount}
+    return {
+        f"{folders[volume['name']]}/{item['path']}": (kind, source.get("name") or source["secretName"], item["key"])
+        for volume in pod["volumes"]
+        for kind, source in volume.items()
+        if kind in ("configMap", "secret")
+        for item in source["items"]
+    }
+
+
+def flags(rendered: list[Manifest]) -> dict[str, list[str]]:
+    """The values of each flag of the console."""
+    found: dict[str, list[str]] = {}
+    for word in pod_of(rendered)["spec"]["containers"][0]["args"][1:]:
+        flag, _, value = word.partition("=")
+        found.setdefault(flag, []).append(value)
+    return found
+
+
+def test_the_console_adds_its_objects_and_one_flag_of_the_controller(helm: Helm) -> None:
+    """None is a role or a binding, and `helm uninstall` deletes each of them."""
+    before, after = helm.rendered(), helm.rendered({"console": CONSOLE})
+    assert helm.rendered({"console": FULL_CONSOLE | {"enabled": False}}) == before
+    added = [each for each in after if each["metadata"]["name"] == NAME]
+    assert sorted(each["kind"] for each in added) == ["ConfigMap", "Deployment", "NetworkPolicy", "Service", "ServiceAccount"]
+    assert not any(is_hook(each) or "helm.sh/resource-policy" in json.dumps(each) for each in added)
+    args(after).remove("--console-url=https://permits.example.com")
+    assert {key(each): each for each in after if each not in added} == {key(each): each for each in before}
+
+
+def test_the_console_has_no_credentials_for_the_cluster(helm: Helm) -> None:
+    """Its ServiceAccount is its own, and its Pod has no token."""
+    rendered = helm.rendered(EVERYTHING)
+    pod = pod_of(rendered)["spec"]
+    assert (pod["serviceAccountName"], pod["automountServiceAccountToken"]) == (NAME, False)
+    assert named(rendered, "ServiceAccount", NAME)["automountServiceAccountToken"] is False
+    assert NAME not in json.dumps([each for each in rendered if each["kind"].endswith("Binding")])
+    assert "users" not in yaml.safe_load(named(rendered, "ConfigMap", NAME)["data"]["kubeconfig"])
+
+
+def test_no_selector_matches_both_the_console_and_the_controller(helm: Helm) -> None:
+    """The controller's NetworkPolicy selects by `app.kubernetes.io/name` alone, and `podLabels` cannot change that label."""
+    rendered = helm.rendered(EVERYTHING | {"affinity": {}})
+    console, controller = pod_of(rendered), pod_of(rendered, "copyhold")
+    (apart,) = controller["spec"]["affinity"]["podAntiAffinity"]["preferredDuringSchedulingIgnoredDuringExecution"]
+    selectors = [("copyhold", apart["podAffinityTerm"]["labelSelector"])]
+    for field in ("selector", "podSelector"):
+        selectors += [(each["metadata"]["name"], each["spec"][field]) for each in rendered if field in each.get("spec", {})]
+    assert len(selectors) == 10
+    for owner, selector in selectors:
+        wanted = selector.get("matchLabels", selector).items()
+        assert (wanted <= console["metadata"]["labels"].items()) == (owner == NAME), owner
+        assert owner != NAME or not wanted <= controller["metadata"]["labels"].items()
+
+
+def test_the_values_become_flags_and_files(helm: Helm) -> None:
+    """No file has a `subPath`, so the kubelet updates a rotated client secret."""
+    rendered = helm.rendered(EVERYTHING)
+    given, files = flags(rendered), mounted(rendered)
+    assert {flag: [files.get(value, value) for value in values] for flag, values in given.items()} == {
+        "--address": ["::"],
+        "--port": ["8080"],
+        "--external-url": ["https://permits.example.com:8443"],
+        "--oidc-issuer": ["https://login.example.com:5556/dex"],
+        "--oidc-client-id": ["copyhold"],
+        "--oidc-client-secret-file": [("secret", "oidc", "secret")],
+        "--oidc-ca-file": [("configMap", "issuer-ca", "ca.crt")],
+        "--oidc-scope": ["email", "groups"],
+        "--oidc-token": ["access"],
+        "--max-sessions": ["50"],
+        "--cluster-name": ["prod"],
+        "--namespace": ["shop", "payments"],
+        "--keys-namespace": ["copyhold-system"],
+        "--kubeconfig": [("configMap", NAME, "kubeconfig")],
+    }
+    assert "--console-url=https://permits.example.com:8443" in args(rendered)
+
+
+@pytest.mark.parametrize(
+    ("given", "server", "authority"),
+    [
+        ({}, "https://kubernetes.default.svc", ("configMap", "kube-root-ca.crt", "ca.crt")),
+        ({"url": "https://proxy.example.com", "caConfigMap": "ca"}, "https://proxy.example.com", ("configMap", "ca", "ca.crt")),
+        ({"url": "https://proxy.example.com"}, "https://proxy.example.com", None),
+    ],
+)
+def test_the_kubeconfig_names_the_api_server_and_its_ca(
+    helm: Helm, given: Manifest, server: str, authority: tuple[str, str, str] | None
+) -> None:
+    """Another server restarts the Pod. Without a CA, the system's CAs apply to it."""
+    rendered = helm.rendered({"console": CONSOLE | {"apiServer": given}})
+    cluster = yaml.safe_load(named(rendered, "ConfigMap", NAME)["data"]["kubeconfig"])["clusters"][0]["cluster"]
+    path = cluster.get("certificate-authority")
+    assert (cluster["server"], path and mounted(rendered)[path]) == (server, authority)
+    assert (pod_of(rendered)["metadata"] == pod_of(helm.rendered({"console": CONSOLE}))["metadata"]) == (not given)
+
+
+@pytest.mark.parametrize(
+    ("console", "peers", "ports"),
+    [(CONSOLE, None, [443, 6443]), (FULL_CONSOLE, FULL_CONSOLE["networkPolicy"]["from"], [443, 6443, 5556, 7443, 3128])],
+)
+def test_the_network_policy_allows_the_ports_of_the_urls(
+    helm: Helm, console: Manifest, peers: list[Manifest] | None, ports: list[int]
+) -> None:
+    """It allows DNS too, and ingress only to the port of the Service and the probes."""
+    rendered = helm.rendered({"console": console})
+    policy, (container,) = named(rendered, "NetworkPolicy", NAME)["spec"], pod_of(rendered)["spec"]["containers"]
+    (ingress,), (port,) = policy["ingress"], container["ports"]
+    assert (ingress.get("from"), ingress["ports"]) == (peers, [{"protocol": "TCP", "port": port["containerPort"]}])
+    assert [[each["port"] for each in rule["ports"]] for rule in policy["egress"]] == [[53, 53], ports]
+    assert flags(rendered)["--port"] == [str(port["containerPort"])]
+    assert named(rendered, "Service", NAME)["spec"]["ports"][0]["targetPort"] == port["name"]
+    for probe in ("livenessProbe", "readinessProbe"):
+        assert container[probe]["httpGet"] == {"path": "/healthz", "port": port["name"]}
+
+
+def test_the_network_policy_can_be_disabled(helm: Helm) -> None:
+    """One value disables the policies of the controller and the console."""
+    rendered = helm.rendered({"console": CONSOLE, "networkPolicy": {"enabled": False}})
+    assert "NetworkPolicy" not in {each["kind"] for each in rendered}
+
+
+def test_the_ingress_and_the_route_have_the_host_of_the_external_url(helm: Helm) -> None:
+    """The host has no port, and the backend is the console's Service."""
+    host, rendered = "permits.example.com", helm.rendered(EVERYTHING)
+    (port,) = named(rendered, "Service", NAME)["spec"]["ports"]
+    ingress = named(rendered, "Ingress", NAME)
+    backend = {"service": {"name": NAME, "port": {"number": port["port"]}}}
+    assert ingress["spec"] == {
+        "ingressClassName": "nginx",
+        "tls": [{"hosts": [host], "secretName": "permits-tls"}],
+        "rules": [{"host": host, "http": {"paths": [{"path": "/", "pathType": "Prefix", "backend": backend}]}}],
+    }
+    route = named(helm.rendered({"console": FULL_CONSOLE | {"ingress": {}, "httpRoute": ROUTE}}), "HTTPRoute", NAME)
+    rules = [{"backendRefs": [{"name": NAME, "port": port["port"]}]}]
+    assert route["spec"] == {"parentRefs": ROUTE["parentRefs"], "hostnames": [host], "rules": rules}
+    assert ingress["metadata"]["annotations"] == route["metadata"]["annotations"] == {"note": "x"}
+
+
+@pytest.mark.parametrize(
+    ("changed", "message"),
+    [
+        ({"externalUrl": ""}, "console.externalUrl: set it to"),
+        ({"externalUrl": "http://permits.example.com"}, "console.externalUrl: set it to"),
+        ({"externalUrl": "https://example.com/permits"}, "without a path"),
+        ({"externalUrl": "https://example.com:70000"}, "console.externalUrl: set it to"),
+        ({"externalUrl": "https://192.0.2.1", "ingress": {"enabled": True}}, "console.externalUrl: an Ingress"),
+        ({"oidc": {"clientId": "copyhold"}}, "console.oidc.issuer: set it to"),
+        ({"oidc": {"clientId": "copyhold", "issuer": "login.example.com"}}, "console.oidc.issuer: set it to"),
+        ({"oidc": {"issuer": "https://login.example.com"}}, "console.oidc.clientId: set it to"),
+        ({"oidc": CONSOLE["oidc"] | {"clientSecret": "in clear text"}}, "clientSecret"),
+        ({"oidc": CONSOLE["oidc"] | {"token": "refresh"}}, "token"),
+        ({"apiServer": {"url": "http://proxy.example.com"}}, "console.apiServer.url: set it to"),
+        ({"httpRoute": {"enabled": True}}, "console.httpRoute.parentRefs: name"),
+        ({"httpRoute": ROUTE, "ingress": {"enabled": True}}, "disable one"),
+    ],
+)
+def test_a_missing_or_invalid_value_is_refused_by_name(helm: Helm, changed: Manifest, message: str) -> None:
+    """Otherwise the Pods of the console, or those of the controller, would fail at their start."""
+    done = helm.run("template", "copyhold", str(CHART), *helm.given({"console": CONSOLE | changed}))
+    assert done.returncode != 0
+    assert message in done.stderr
