@@ -60,10 +60,18 @@ class Blocked(Problem):
 
 
 class Forbidden(Blocked):
-    """RBAC denied the request or the impersonation (401, 403)."""
+    """RBAC denied the request or the impersonation (403), or the credentials were refused (401, `unauthenticated`)."""
 
-    def __init__(self, message: str, *, reason: Reason = Reason.FORBIDDEN, namespace_terminating: bool = False) -> None:
+    def __init__(
+        self,
+        message: str,
+        *,
+        reason: Reason = Reason.FORBIDDEN,
+        namespace_terminating: bool = False,
+        unauthenticated: bool = False,
+    ) -> None:
         super().__init__(reason, message)
+        self.unauthenticated = unauthenticated
         self.namespace_terminating = namespace_terminating
 
 

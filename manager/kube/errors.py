@@ -302,7 +302,9 @@ def _forbidden(answer: _Answer) -> Problem:
         return QuotaExceeded(
             answer.message, {name: (requested[name], used.get(name, ""), limits.get(name, "")) for name in requested}
         )
-    return Forbidden(answer.message, namespace_terminating=answer.has_cause("NamespaceTerminating"))
+    return Forbidden(
+        answer.message, namespace_terminating=answer.has_cause("NamespaceTerminating"), unauthenticated=answer.code == 401
+    )
 
 
 def _gone(answer: _Answer) -> Problem:

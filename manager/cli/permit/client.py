@@ -1,23 +1,41 @@
 """Reads and creates permits and requests transitions. Every request uses the user's credentials."""
 
+import asyncio
 import json
 from collections.abc import Mapping
+from dataclasses import dataclass
 from typing import Any
 
 from apis.copyhold import globalresourcepermittemplate, resourcepermit, resourcepermittemplate
 from apis.copyhold.permitstatus import Phase
 from apis.kind import Kind
 from apis.meta import Manifest
-from apis.problems import Blocked, Gone, Problem
+from apis.problems import Blocked, Forbidden, Gone, Problem, Unavailable
 from apis.reasons import Reason
 from manager.cli.common import MANAGER
 from manager.cli.permit.options import Session
 from manager.kube.interfaces import Resource
+from manager.kube.resources import NAMESPACES
 from manager.permits.status import awaits_review, digest_of, phase_of, place_of, status_of
 
 PERMIT = resourcepermit.KIND
 TEMPLATES: Mapping[bool, Kind] = {False: resourcepermittemplate.KIND, True: globalresourcepermittemplate.KIND}
 """The kinds of templates; the key says whether they are global."""
+
+MAX_NAMESPACES = 50
+"""Up to this number, each namespace is tried for a user who may list the namespaces, but not a kind in all of them."""
+
+
+@dataclass(frozen=True, slots=True)
+class Readable:
+    """The permits that the user may list. If those are not all, `only` names the namespaces that were read.
+
+    `exhaustive` says whether every other namespace was tried too.
+    """
+
+    permits: list[Manifest]
+    only: tuple[str, ...] = ()
+    exhaustive: bool = True
 
 
 async def resource(connection: Session, kind: Kind = PERMIT) -> Resource:
@@ -34,8 +52,39 @@ async def fetch(connection: Session, name: str) -> Manifest:
 
 
 async def list_permits(connection: Session, *, everywhere: bool) -> list[Manifest]:
-    """The permits of the namespace, or of all."""
-    return (await connection.cluster.list(await resource(connection), "" if everywhere else connection.namespace)).items
+    """The permits of the namespace, or of all. Raises Forbidden, and never returns a part of them."""
+    try:
+        return (await connection.cluster.list(await resource(connection), "" if everywhere else connection.namespace)).items
+    except Forbidden as problem:
+        if not everywhere or problem.unauthenticated:
+            raise
+        raise problem.reworded(f"{problem}: replace -A with -n NAMESPACE, or ask for a cluster-wide binding") from None
+
+
+async def readable_permits(connection: Session) -> Readable:
+    """The permits of all namespaces that the user may read, as far as they can be found. Raises Forbidden if there is none."""
+    kind = await resource(connection)
+    if (permits := await _list_if_allowed(connection, kind)) is not None:
+        return Readable(permits)
+    listed = await _list_if_allowed(connection, NAMESPACES) or []
+    exhaustive = 0 < len(listed) <= MAX_NAMESPACES
+    names = sorted(each["metadata"]["name"] for each in listed) if exhaustive else [connection.namespace]
+    lists = await asyncio.gather(*(_list_if_allowed(connection, kind, name) for name in names))
+    read = {name: each for name, each in zip(names, lists, strict=True) if each is not None}
+    if not read:
+        tried = "any namespace" if exhaustive else f"namespace {connection.namespace}"
+        remedy = "replace -A with -n NAMESPACE for a namespace where you have a role, or ask an administrator for one"
+        raise Forbidden(f"you may not list ResourcePermits across the cluster or in {tried}: {remedy}")
+    return Readable([permit for each in read.values() for permit in each], tuple(read), exhaustive)
+
+
+async def _list_if_allowed(connection: Session, kind: Resource, namespace: str = "") -> list[Manifest] | None:
+    try:
+        return (await connection.cluster.list(kind, namespace)).items
+    except Forbidden as problem:
+        if problem.unauthenticated:
+            raise
+        return None
 
 
 async def template(connection: Session, name: str, *, cluster_wide: bool) -> Manifest:
@@ -100,8 +149,22 @@ async def ask_by_annotation(connection: Session, name: str, status: Manifest) ->
 
 
 async def may_approve(connection: Session, permit: Manifest) -> bool:
-    """Whether the server would accept this user's approval now, according to a server-side dry run."""
-    return awaits_review(permit) and await refusal(connection, permit, Phase.APPROVED) is None
+    """Whether the server would accept this user's approval now, according to a server-side dry run.
+
+    Raises Unavailable if the dry run decided nothing.
+    """
+    if not awaits_review(permit):
+        return False
+    try:
+        why = await refusal(connection, permit, Phase.APPROVED)
+    except Unavailable as outage:
+        why = outage
+    match why:
+        case Unavailable() | Forbidden(unauthenticated=True) | Gone(what="kind") | Blocked(reason=Reason.KIND_UNKNOWN):
+            remedy = "try again, or replace --to-review with --phase Requested"
+            raise Unavailable(f"could not check whether you can approve a permit: {why}: {remedy}")
+        case _:
+            return why is None
 
 
 async def refusal(connection: Session, permit: Manifest, phase: Phase) -> Problem | None:

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from manager.cli.common import in_loop, put, say
+from manager.cli.common import in_loop, put, say, say_warning
 from manager.cli.permit.options import (
     DONE,
     Access,
@@ -46,6 +46,8 @@ def list_(
 
     A permit must match all filters. Below the table, standard error says why a permit is not ready.
 
+    Without a cluster-wide binding, -A with --mine or --to-review reads the namespaces that it can, and names them.
+
     \b
     Examples:
       copyhold permit list -n shop --mine
@@ -58,7 +60,11 @@ def list_(
 
     async def work() -> int:
         async with access.connect() as connection:
-            found = await client.list_permits(connection, everywhere=everywhere)
+            if everywhere and (mine or to_review):
+                found, scope = await _readable(connection)
+            else:
+                found = await client.list_permits(connection, everywhere=everywhere)
+                scope = "" if everywhere else f"namespace {connection.namespace}"
             found = [one for one in found if not phases or phase_of(one) in phases]
             if mine:
                 me = actor_of(await connection.cluster.user_info())
@@ -69,7 +75,7 @@ def list_(
                 print_document({"apiVersion": "v1", "kind": "List", "items": found}, output)
             elif not found:
                 nothing = "no matching permits" if phases or mine or to_review else "no permits"
-                say(nothing if everywhere else f"{nothing} in namespace {connection.namespace}")
+                say(f"{nothing} in {scope}" if scope else nothing)
             else:
                 for line in table(found, connection.now(), namespaces=everywhere):
                     click.echo(line)
@@ -78,6 +84,23 @@ def list_(
             return DONE
 
     return in_loop(work())
+
+
+async def _readable(connection: Session) -> tuple[list[Manifest], str]:
+    """The permits that the user may list. If those are not all, a warning and the second result name the namespaces."""
+    from manager.cli.permit import client
+
+    found = await client.readable_permits(connection)
+    if not found.only:
+        return found.permits, ""
+    scope = f"{'namespaces' if len(found.only) > 1 else 'namespace'} {', '.join(found.only)}"
+    rest = (
+        "You may not list them in any other namespace"
+        if found.exhaustive
+        else "No other namespace was tried: name one with -n NAMESPACE"
+    )
+    say_warning(f"you may not list ResourcePermits across the cluster, so this list covers only {scope}. {rest}")
+    return found.permits, scope
 
 
 @click.command(cls=Named)

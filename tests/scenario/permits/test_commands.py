@@ -75,6 +75,9 @@ def test_a_requester_finds_requests_extends_and_ends_access(permits: Permits, us
     requested(permits, first)
     assert (listed(erin, "--mine"), listed(frank, "--mine")) == ([first], [])
     assert (listed(reviewer, "--to-review"), listed(erin, "--to-review"), listed(frank, "--to-review")) == ([first], [], [])
+    assert (listed(reviewer, "-A", "--to-review"), listed(erin, "-A", "--mine")) == ([first], [first])
+    for refused in (reviewer("list", "-A"), reviewer("list", "-A", "--to-review", "-n", "default")):
+        assert (refused.exit_code, "-n NAMESPACE" in refused.stderr) == (1, True)
     done(reviewer("approve", first, "--yes", "--wait"))
 
     assert frank("extend", first, "--duration", "30m").exit_code == 1
