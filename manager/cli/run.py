@@ -12,6 +12,7 @@ import click
 from apis.problems import Invalid
 from manager.cli.common import (
     allowed_accounts_option,
+    console_url,
     context_option,
     default_account_option,
     failing_plainly,
@@ -53,15 +54,6 @@ def _secret_names(context: click.Context, param: click.Parameter, names: tuple[s
     if not all(len(name) <= 63 and re.fullmatch(r"[a-z0-9]+((-+|\.)[a-z0-9]+)*", name) for name in names):
         raise click.BadParameter("give the name of a Secret, without a namespace and with at most 63 characters", context, param)
     return names
-
-
-def _console_url(context: click.Context, param: click.Parameter, text: str) -> str:
-    """The URL becomes a part of the markup of chat messages, so it may have only the characters of a host and a port."""
-    secure, loopback = r"https://([a-z0-9.-]+|\[[0-9a-f:]+\])", r"http://(localhost|127(\.\d+){3}|\[::1\])"
-    found = re.fullmatch(rf"({secure}|{loopback})(:(?P<port>[1-9]\d{{0,4}}))?/?", text, re.ASCII | re.IGNORECASE)
-    if text and not (found and int(found["port"] or 443) < 1 << 16):
-        raise click.BadParameter("give the console's --external-url: https://HOST[:PORT], without a path", context, param)
-    return text.removesuffix("/")
 
 
 def _seconds(context: click.Context, param: click.Parameter, text: str) -> float:
@@ -175,7 +167,7 @@ def _address() -> str:
 @click.option(
     "--console-url",
     default="",
-    callback=_console_url,
+    type=lambda text: text and console_url(text),
     metavar="URL",
     help="The --external-url of the shared console. Notifications then link to the permit.",
 )
