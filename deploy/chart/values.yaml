@@ -150,7 +150,8 @@ console:
     caConfigMap: ""
   # The namespaces to read for a user who may not read all.
   namespaces: []
-  # The number of sessions. They are in memory, so there is one replica, and a restart signs all users out.
+  # Beyond this number, a sign-in ends the least recently used session.
+  # Sessions are in memory, so there is one replica, and a restart signs all users out.
   maxSessions: 200
   # The console serves plain HTTP. The Ingress or the Gateway must terminate TLS and keep the Host header.
   # Enable at most one of them. Both take their host from `externalUrl`.

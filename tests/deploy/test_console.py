@@ -1,13 +1,24 @@
 """The shared console in the Helm chart: its objects, their separation from the controller, and the checks of its values."""
 
 import json
+import socket
+import subprocess
+import sys
+from pathlib import Path
 
+import httpx
 import pytest
 import yaml
 
 from tests.deploy.test_chart import args, key
 from tests.deploy.values import CONSOLE, EVERYTHING, FULL_CONSOLE
+from tests.realserver.access import Access
+from tests.support.api import Api, eventually, ref
+from tests.support.embedded import beside
 from tests.support.helm import CHART, Helm, Manifest, is_hook, named
+from tests.support.process import ROOT, environment
+from tests.support.tether import tethered
+from tests.support.timeouts import scaled
 
 NAME = "copyhold-console"
 ROUTE = {"enabled": True, "parentRefs": [{"name": "public", "namespace": "gateways"}], "annotations": {"note": "x"}}
@@ -184,3 +195,46 @@ def test_a_missing_or_invalid_value_is_refused_by_name(helm: Helm, changed: Mani
     done = helm.run("template", "copyhold", str(CHART), *helm.given({"console": CONSOLE | changed}))
     assert done.returncode != 0
     assert message in done.stderr
+
+
+def test_the_arguments_and_files_of_the_pod_start_the_console(helm: Helm, server: Access, tmp_path: Path) -> None:
+    """It passes its probes while the issuer is down, and ends on SIGTERM. Only the address and the mount point differ."""
+    with socket.socket() as down:
+        down.bind(("127.0.0.1", 0))
+        oidc = FULL_CONSOLE["oidc"] | {"issuer": f"https://127.0.0.1:{down.getsockname()[1]}"}
+        console = FULL_CONSOLE | {"oidc": oidc, "apiServer": {"url": server.url, "caConfigMap": "ca"}}
+        rendered = json.loads(
+            json.dumps(helm.rendered(EVERYTHING | {"console": console})).replace("/etc/copyhold", str(tmp_path))
+        )
+        contents = named(rendered, "ConfigMap", NAME)["data"] | {"ca.crt": Path(server.ca).read_text(), "secret": "s3cret"}
+        for path, (_, _, source) in mounted(rendered).items():
+            Path(path).parent.mkdir()
+            Path(path).write_text(contents[source])
+        (container,) = pod_of(rendered)["spec"]["containers"]
+        command = tethered(sys.executable, "-m", "manager.cli", *container["args"], "--address=127.0.0.1", "--port=0")
+        with subprocess.Popen(command, cwd=ROOT, env=environment(), stderr=subprocess.PIPE, text=True) as process:
+            try:
+                assert process.stderr is not None
+                started, warned = (json.loads(process.stderr.readline()) for _ in range(2))
+                assert (started["redirect_uri"], warned["level"]) == ("https://permits.example.com:8443/oidc/callback", "warning")
+                probe = container["readinessProbe"]["httpGet"]["path"]
+                assert httpx.get(f"http://127.0.0.1:{started['port']}{probe}", trust_env=False).status_code == 200
+            finally:
+                process.terminate()
+            assert process.wait(scaled(30)) == 0
+
+
+@pytest.mark.soak
+def test_a_release_gets_the_console_by_an_upgrade_and_deletes_it(helm: Helm, server: Access, tmp_path: Path) -> None:
+    """The notes have the redirect URI."""
+    with beside(server) as own, Api(own.access.url, own.access.ca, own.access.token) as api:
+        helm = Helm(helm.program, tmp_path, own.access.kubeconfig(tmp_path / "administrator"))
+        release = ("copyhold", str(CHART), "--namespace", "tools")
+        assert "Console" not in helm.said("install", *release, "--create-namespace")
+        notes = helm.said("upgrade", *release, "--reuse-values", *helm.given({"console": FULL_CONSOLE}))
+        assert " https://permits.example.com:8443/oidc/callback\n" in notes
+        added = [each for each in helm.rendered({"console": FULL_CONSOLE}) if each["metadata"]["name"] == NAME]
+        objects = [ref(each["apiVersion"], each["kind"], NAME, "tools") for each in added]
+        assert [api.get(each).expect(200).body["kind"] for each in objects] == [each["kind"] for each in added]
+        helm.said("uninstall", "copyhold", "--namespace", "tools", "--no-hooks")
+        eventually(lambda: [api.get(each).expect(404) for each in objects])
