@@ -58,8 +58,8 @@ class Gateway:
         self.open_requests += 1
         try:
             url, body = self.access.url + request.raw_path, await request.read()
-            async with self.client.request(request.method, url, headers=headers, data=body) as answer:
-                response = web.StreamResponse(status=answer.status, headers={"Content-Type": answer.content_type})
+            async with self.client.request(request.method, url, headers=headers, data=body or None) as answer:
+                response = web.StreamResponse(status=answer.status, headers={"Content-Type": answer.headers["Content-Type"]})
                 with suppress(ConnectionError):  # the console has closed a watch
                     await response.prepare(request)
                     async for piece in answer.content.iter_any():

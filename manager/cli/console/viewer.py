@@ -12,7 +12,7 @@ from typing import Any, TypeVar, cast
 
 from apis.meta import Manifest
 from apis.problems import Blocked, Forbidden, Problem, Unavailable
-from manager.cli.permit.client import PERMIT
+from manager.cli.permit.client import MAX_NAMESPACES, PERMIT
 from manager.cli.permit.options import HOME, Session
 from manager.kube.client import ApiCluster
 from manager.kube.clock import ServerTime
@@ -36,9 +36,6 @@ IDLE_SECONDS = 70.0
 
 CONNECTIONS = 3
 """For each user, besides the watches. A TLS connection has buffers of several hundred kB."""
-
-MAX_NAMESPACES = 50
-"""Up to this number, each namespace is tried for a user who may list the namespaces, but not a kind in all of them."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -205,7 +202,9 @@ class Viewer:
             return [each for each in self._watched[resource, ""][0].values() if each["metadata"].get("namespace") == namespace]
         try:
             return await self.cached(key, load, seconds=HEARTBEAT_SECONDS)
-        except Forbidden:
+        except Forbidden as problem:
+            if problem.unauthenticated:
+                raise
             return None
 
     async def _watch(self, resource: Resource, namespace: str, start: Listing, objects: dict[str, Manifest]) -> None:
