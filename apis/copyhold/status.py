@@ -171,6 +171,15 @@ class PrunedCount(Ruled):
     """The number of targets that were removed."""
 
 
+class RenderFailure(Ruled):
+    """One cause of a failure to render."""
+
+    message: str
+    """The cause."""
+    units: tuple[str, ...] = ()
+    """The namespaces, or with scope `Tenant` the Tenants. Absent with scope `None`, and for the failures that are not listed."""
+
+
 class Status(Ruled):
     """The observed state of the object."""
 
@@ -203,6 +212,8 @@ class ResourceStatus(Status):
     """A digest of the groups with `deletion: Orphan`, once the inventory has that policy for all their targets."""
     heirs: tuple[str, ...] | None = None
     """The UIDs of the other resources that are expected to take over targets with the reason `HandoverPending`."""
+    render_failures: tuple[RenderFailure, ...] | None = None
+    """The namespaces or Tenants that failed to render, by cause. It lists up to 20 causes and 1000 names."""
     rollout: RolloutStatus | None = None
     """The progress of the latest rollout, if `spec.rollout` is set. With scope `Tenant`, it counts and lists Tenants."""
 

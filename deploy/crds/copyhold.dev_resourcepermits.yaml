@@ -431,6 +431,25 @@ spec:
                 type: array
                 items:
                   type: string
+              renderFailures:
+                description: The namespaces or Tenants that failed to render, by cause. It lists up to 20 causes and 1000
+                  names.
+                type: array
+                items:
+                  description: One cause of a failure to render.
+                  type: object
+                  required:
+                  - message
+                  properties:
+                    message:
+                      description: The cause.
+                      type: string
+                    units:
+                      description: The namespaces, or with scope `Tenant` the Tenants. Absent with scope `None`, and for the
+                        failures that are not listed.
+                      type: array
+                      items:
+                        type: string
               rollout:
                 description: The progress of the latest rollout, if `spec.rollout` is set. With scope `Tenant`, it counts
                   and lists Tenants.

@@ -15,7 +15,7 @@ from manager.reconcile.rendered import RenderedInstance
 from policy.kube.conditions import condition as told_so
 from policy.kube.conditions import cut, ready_of
 from policy.plan.confirmations import delays
-from policy.plan.failures import counted, located, some, summary, target_causes, unit_causes
+from policy.plan.failures import counted, located, render_failures, some, summary, target_causes, unit_causes
 from policy.plan.failures import line as line
 from policy.plan.health import is_awaited
 from policy.plan.progress import Phase, Progress
@@ -93,6 +93,7 @@ def report(status_input: StatusInput) -> Manifest:
     optional = {
         "expiredConfirmation": _expired_confirmation(status_input),
         "orphanGroups": status_input.orphan_groups,
+        "renderFailures": _render_failures(status_input),
         "heirs": sorted({uid for record in kept if record.change for uid in record.change.heirs}),
     }
     status |= {name: value for name, value in optional.items() if value}
@@ -103,9 +104,17 @@ def report(status_input: StatusInput) -> Manifest:
 
 def summary_field(parent: Parent, message: str) -> Manifest:
     """The field that `kubectl get` shows in place of the Ready message. Only the two tenant resource kinds have it."""
-    if parent.kind.family is not Family.NATIVE or parent.kind.gated:
-        return {}
-    return {"summary": summary(message, str(parent), parent.namespace + parent.name)}
+    return {"summary": summary(message, str(parent), parent.namespace + parent.name)} if _is_tenant_resource(parent) else {}
+
+
+def _is_tenant_resource(parent: Parent) -> bool:
+    return parent.kind.family is Family.NATIVE and not parent.kind.gated
+
+
+def _render_failures(status_input: StatusInput) -> list[Manifest]:
+    if status_input.cordoned:
+        return list(status_input.parent.status.get("renderFailures") or ())
+    return render_failures(_unit_failures(status_input), status_input.noun) if _is_tenant_resource(status_input.parent) else []
 
 
 def _expired_confirmation(status_input: StatusInput) -> str:
@@ -251,11 +260,14 @@ def _spec_digest(parent: Parent) -> str:
     return digest_of((parent.object.get("spec") or {}) | {"cordoned": None, "resyncPeriod": None})
 
 
-def _failures(status_input: StatusInput) -> list[str]:
+def _unit_failures(status_input: StatusInput) -> list[tuple[str, str, str]]:
     spec = status_input.parent.object.get("spec") or {}
     names = {f"spec.resources[{index}": group.get("name", "") for index, group in enumerate(spec.get("resources") or ())}
-    failures = [(each.unit, names.get(each.source.partition("]")[0], ""), _located(each)) for each in status_input.problems]
-    rendering = listing(unit_causes(failures, status_input.noun))
+    return [(each.unit, names.get(each.source.partition("]")[0], ""), _located(each)) for each in status_input.problems]
+
+
+def _failures(status_input: StatusInput) -> list[str]:
+    rendering = listing(unit_causes(_unit_failures(status_input), status_input.noun))
     reported = {str(each.problem)[:MESSAGE_LIMIT] for each in status_input.problems}
     failed = [
         record

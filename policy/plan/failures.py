@@ -4,6 +4,7 @@ import re
 from collections import Counter
 from collections.abc import Iterable, Sequence
 
+from apis.meta import Manifest
 from apis.record import Record
 from policy.kube.conditions import cut
 
@@ -30,6 +31,7 @@ _DETAILS = tuple(
 )
 """What a summary leaves out if it is too long, in this order."""
 
+_STORED_CAUSES, _STORED_UNITS, _STORED_MESSAGE = 20, 1000, 1024  # together under 100 KB of the status
 _COMMON = 10  # how many of the most frequent causes each message is compared with
 
 
@@ -71,17 +73,34 @@ def target_causes(records: Iterable[Record]) -> list[str]:
 
 def unit_causes(failures: Iterable[tuple[str, str, str]], noun: str) -> list[str]:
     """One text for each cause among (unit, name of the group, message). `noun` is `namespace` or `tenant`."""
+    texts = []
+    for group, message, units in _by_cause(failures, noun):
+        where = f" for {counted(len(units), noun)} ({some(units)})" if units else ""
+        texts.append(f"failed to render{f' group {group}' if group else ''}{where}: {message}")
+    return texts
+
+
+def render_failures(failures: Iterable[tuple[str, str, str]], noun: str) -> list[Manifest]:
+    """`status.renderFailures`, for the arguments of `unit_causes`."""
+    causes, room = _by_cause(failures, noun), _STORED_UNITS
+    entries: list[Manifest] = []
+    for _, message, units in causes[:_STORED_CAUSES]:
+        if room > 0:
+            entries.append({"message": cut(message, _STORED_MESSAGE)} | ({"units": units[:room]} if units else {}))
+        room -= len(units)
+    if room < 0 or len(entries) < len(causes):
+        entries.append({"message": f"more {noun}s or groups failed to render than the status can list"})
+    return entries
+
+
+def _by_cause(failures: Iterable[tuple[str, str, str]], noun: str) -> list[tuple[str, str, list[str]]]:
+    """The group, the message and the units of each cause."""
     ordered = sorted(failures)
     generals = _causes([(message, unit) for unit, _, message in ordered], noun)
     causes: dict[tuple[str, str], dict[str, str]] = {}
     for (unit, group, message), general in zip(ordered, generals, strict=True):
         causes.setdefault((group, general), {})[unit] = message
-    texts = []
-    for (group, general), found in causes.items():
-        units = [unit for unit in found if unit]
-        where = f" for {counted(len(units), noun)} ({some(units)})" if units else ""
-        texts.append(f"failed to render{f' group {group}' if group else ''}{where}: {_shared(general, found.values())}")
-    return texts
+    return [(group, _shared(general, found.values()), list(filter(None, found))) for (group, general), found in causes.items()]
 
 
 def _causes(messages: Sequence[tuple[str, str]], noun: str) -> list[str]:

@@ -35,9 +35,9 @@ class Row:
 
 
 def rows_of(records: Collection[Record], units: Mapping[str, Standing], *, units_are_namespaces: bool) -> list[Row]:
-    """The rows, the worst first. A namespace among the `units` has a row even if it has no target yet."""
+    """The rows, the worst first. A namespace or a failed Tenant among the `units` has a row even without a target."""
     votes = Counter(column for record in records for column in _candidates(record))
-    found: defaultdict[str, dict[Column, Cell]] = defaultdict(dict, {unit: {} for unit in units if units_are_namespaces})
+    found: defaultdict[str, dict[Column, Cell]] = defaultdict(dict, {unit: {} for unit in units if unit and units_are_namespaces})
     for record in sorted(records, key=lambda each: each.key):
         cells = found[record.ref.namespace or _cluster_row(record)]
         column = max((each for each in _candidates(record) if each not in cells), key=votes.__getitem__, default=None)
@@ -45,8 +45,11 @@ def rows_of(records: Collection[Record], units: Mapping[str, Standing], *, units
         cells[column or Column(record.ref.kind, f"/{record.ref.name}", record.ref.group)] = Cell(record, *assess(record))
     rows = []
     for namespace, cells in found.items():
-        own = {cell.record.unit for cell in cells.values()} or {namespace}
+        own = {cell.record.unit for cell in cells.values()} | ({namespace} if units_are_namespaces else set())
         rows.append(Row(namespace, cells, min((units[unit] for unit in own if unit in units), default=None)))
+    if not units_are_namespaces:
+        empty = units.keys() - {record.unit for record in records} - {""}
+        rows += [Row(f"{unit} (tenant)", {}, units[unit]) for unit in empty if units[unit].state is State.FAILED]
     return sorted(rows, key=_urgency)
 
 

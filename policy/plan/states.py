@@ -90,12 +90,20 @@ def parent_standing(parent: Parent) -> Standing:
 
 
 def unit_standings(status: Manifest) -> dict[str, Standing]:
-    """What a rollout or a template instance reports about whole units. Their records do not show a failure to render."""
+    """What the status reports about whole units. Their records do not show a failure to render.
+
+    The unit "" is that of scope None. With another scope, it stands for the units that the status does not list.
+    """
     progress = Progress.of(status)
     return {
         **dict.fromkeys(progress.pending, Standing(State.WAITING, "later wave")),
         **dict.fromkeys(progress.current, Standing(State.WAITING, "current wave")),
         **dict.fromkeys(progress.failures, Standing(State.FAILED, "rollout failed")),
+        **{
+            unit: Standing(State.FAILED, "render failed", each["message"])
+            for each in reversed(status.get("renderFailures") or ())
+            for unit in each.get("units") or ("",)
+        },
         **{
             unit: Standing(State.FAILED, each.get("reason") or Reason.FAILED, each.get("message") or "")
             for unit, each in (status.get("deployedNamespaces") or {}).items()

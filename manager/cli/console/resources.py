@@ -26,12 +26,13 @@ COLUMNS = 25
 
 
 class Targets(NamedTuple):
-    """The targets of a parent. `gap` says why some are missing."""
+    """The targets of a parent. `gap` says why some are missing. `unexplained` is set if the grid does not show a failure."""
 
     rows: list[Row]
     counts: Counter[State]
     causes: list[str]
     gap: str
+    unexplained: bool
 
 
 async def list_parents(page: Page) -> web.Response:
@@ -80,7 +81,11 @@ async def _read(viewer: Viewer, parent: Parent) -> Targets:
 
 def _arranged(parent: Parent, records: Collection[Record], gap: str) -> Targets:
     by_tenant = (parent.object.get("spec") or {}).get("scope") == ScopeKind.TENANT
-    rows = rows_of(records, unit_standings(parent.status), units_are_namespaces=not by_tenant)
+    units = unit_standings(parent.status)
+    rows = rows_of(records, units, units_are_namespaces=not by_tenant)
     cells = [cell for row in rows for cell in row.cells.values()]
     causes = target_causes(cell.record for cell in cells if cell.state is State.FAILED)
-    return Targets(rows, Counter(cell.state for cell in cells), causes, gap)
+    explained = causes or any(each.message for each in units.values())
+    unlisted = "" in units and len(units) > 1
+    unexplained = unlisted or (parent_standing(parent).state is State.FAILED and not explained)
+    return Targets(rows, Counter(cell.state for cell in cells), causes, gap, unexplained)

@@ -368,3 +368,24 @@ def test_a_hold_of_any_kind_has_its_own_reason() -> None:
     """No text is parsed to learn what holds a parent."""
     holds: list[Problem] = [MISTAKE, REFUSED, UNREADABLE, Unavailable("t")]
     assert [told(standing(hold=hold))["Ready"] for hold in holds] == [("False", str(hold.reason)) for hold in holds]
+
+
+def test_the_units_that_failed_to_render_are_listed_by_cause() -> None:
+    """The Ready message names only three. A cordoned parent renders nothing, so it keeps the list."""
+    problems = [UnitProblem(unit, MISTAKE) for unit in "edcba"] + [UnitProblem("f", UNREADABLE)]
+    status = report(standing(problems=problems))
+    assert status["renderFailures"] == [
+        {"message": str(MISTAKE), "units": list("abcde")},
+        {"message": str(UNREADABLE), "units": ["f"]},
+    ]
+    assert report(standing(before=status, cordoned=True))["renderFailures"] == status["renderFailures"]
+    assert "renderFailures" not in report(standing(before=status))
+
+
+@pytest.mark.parametrize(("count", "causes", "listed"), [(1001, 1, 1000), (30, 30, 20)])
+def test_the_list_of_render_failures_is_limited(count: int, causes: int, listed: int) -> None:
+    """A last entry without units stands for the rest."""
+    problems = [UnitProblem(f"n{number}", Forbidden(f"cause {number % causes}")) for number in range(count)]
+    *named, rest = report(standing(problems=problems))["renderFailures"]
+    assert sum(len(each["units"]) for each in named) == listed
+    assert list(rest) == ["message"]

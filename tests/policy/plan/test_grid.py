@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 from apis.copyhold.globaltenantresource import KIND
 from apis.kind import Parent
 from apis.reasons import Reason
-from apis.record import Record
+from apis.record import SHARED, Record
 from policy.plan.grid import columns_of, matching, rows_of
 from policy.plan.states import State, assess, parent_standing, unit_standings
 from tests.support.build import ref
@@ -64,7 +64,27 @@ def test_failed_units_come_first_even_without_targets() -> None:
     rows = rows_of([record("a", "x"), record("y", "x", reason=Reason.FOREIGN)], units, units_are_namespaces=True)
     assert [row.namespace for row in rows] == ["y", "z", "b", "a"]
     assert [row.namespace for row in matching(rows, "", State.FAILED)] == ["y", "z"]
-    assert rows_of([], units, units_are_namespaces=False) == []
+    assert [row.namespace for row in rows_of([], units, units_are_namespaces=False)] == ["z (tenant)"]
+
+
+@pytest.mark.parametrize(
+    ("unit", "failed", "by_namespace", "rows"),
+    [
+        ("a", ["a"], True, {"a": "no value"}),
+        ("a", ["new"], True, {"new": "no value", "a": None}),
+        (SHARED, ["a"], True, {"a": "no value"}),
+        ("solar", ["solar"], False, {"a": "no value"}),
+        ("solar", ["a"], False, {"a (tenant)": "no value", "a": None}),
+        ("", [], True, {"a": "no value"}),
+    ],
+    ids=["namespace", "no earlier target", "shared target", "tenant", "tenant without targets", "scope None"],
+)
+def test_a_unit_that_failed_to_render_has_a_failed_row(unit: str, failed: list[str], by_namespace: bool, rows: dict) -> None:
+    """Its earlier target in namespace `a` is still recorded as applied. The cause replaces what the rollout reports."""
+    status = {"renderFailures": [{"message": "no value", "units": failed}], "rollout": {"failures": failed}}
+    found = rows_of([replace(record("a", "x"), unit=unit)], unit_standings(status), units_are_namespaces=by_namespace)
+    assert [(row.namespace, row.standing and row.standing.message) for row in found] == list(rows.items())
+    assert found[0].standing.state is State.FAILED
 
 
 def test_a_target_that_is_not_ok_is_never_shown_as_applied() -> None:

@@ -1,5 +1,6 @@
 """The actions of the web console and what it withholds, over HTTP."""
 
+import re
 from collections.abc import Callable
 
 from tests.support.api import eventually, ref
@@ -82,3 +83,29 @@ def test_an_administrator_sees_current_values_but_no_secret(permits: Permits, co
             "/static/..%2Fguard.py": 404,
         }.items():
             assert admin.get(path).status_code == status, path
+
+
+def test_a_namespace_that_failed_to_render_is_failed_in_the_grid(permits: Permits, console: Start) -> None:
+    """One namespace has a target from before the failure, and one has none. Another namespace has a failed target."""
+    stage = permits.stage
+    stage.manager()
+    old, new, taken = (stage.namespace(name) for name in ("old", "new", "taken"))
+    stage.create(config_map("settings", namespace=taken))
+
+    def groups(value: str, *names: str) -> list[dict]:
+        return [group(config_map("settings", {"value": value}), namespaceNames={"include": list(names)})]
+
+    parent = stage.global_resource("baseline", *groups("1", old, taken), scope="AllNamespaces")
+    stage.ready(parent, "False")
+    broken = "{{ 1 if namespace.metadata.name == '" + taken + "' else namespace.metadata.labels.missing }}"
+    stage.edit(parent, resources=groups(broken, old, new, taken))
+    path = f"resources/globaltenantresources.copyhold.dev/{parent['metadata']['name']}"
+    with signed_in(console().address) as admin:
+
+        def failed() -> list[str]:
+            return re.findall(r'id="row-([^"]+)" class="outdated">.*?render failed.*?missing', admin.get(path).text, re.DOTALL)
+
+        eventually(lambda: failed() == [new, old])
+        stage.edit(parent, resources=groups("2", old, new, taken))
+        eventually(lambda: "renderFailures" not in stage.read(parent)["status"])
+        assert failed() == []
