@@ -1,13 +1,11 @@
 """The lines of a chat message about risks and grants. The risks come from all grants, so shortening hides none."""
 
-from collections.abc import Iterator, Mapping, Sequence
-from typing import Any
+from collections.abc import Iterator, Sequence
 
+from policy.permits.access import Grant, namespaces_of
 from policy.permits.chat_text import Bold, Line, Quote, listed
 from policy.permits.grants import ALL, ANYBODY
 from policy.permits.risks import Risk, risks_of, worst_first
-
-Grant = Mapping[str, Any]
 
 SHOWN_GRANTS = len(Risk)
 """Each risk needs at most one grant to show it."""
@@ -77,8 +75,8 @@ def _words(grant: Grant, field: str, everything: str) -> Line:
 
 
 def _where(grants: Sequence[Grant]) -> Line:
-    namespaces = sorted({grant.get("namespace") or "" for grant in grants})
-    return (" in ", *listed(namespaces)) if all(namespaces) else (" in the whole cluster",)
+    namespaces = namespaces_of(grants)
+    return (" in ", *listed(namespaces)) if namespaces else (" in the whole cluster",)
 
 
 def _labels(grants: Sequence[Grant]) -> Line:

@@ -1,0 +1,64 @@
+"""Groups the grants of a permit for a reviewer: who gets which roles, where, and with which rules."""
+
+from collections.abc import Iterable, Mapping
+from typing import Any, NamedTuple
+
+from apis.meta import Manifest, Ref
+from policy.kube.canonical import canonical
+from policy.permits.grants import LISTS, RBAC
+from policy.permits.risks import Risk, risks_of, worst_first
+from policy.permits.roles import BINDINGS, ROLES, Binding, Role, RoleKey
+
+Grant = Mapping[str, Any]
+
+
+class RuleSet(NamedTuple):
+    """The rules that a subject gets from one role or other object. Without namespaces, they apply in the whole cluster."""
+
+    source: str
+    namespaces: list[str]
+    rules: list[tuple[Grant, list[Risk]]]
+
+
+class Access(NamedTuple):
+    """What a permit grants. The most dangerous subjects, roles and rules come first, so a list can be shortened."""
+
+    subjects: dict[str, list[RuleSet]]
+    roles: list[tuple[RoleKey, bool]]  # with whether the permit itself defines the role
+    risks: list[Risk]
+
+
+def namespaces_of(rows: Iterable[Grant]) -> list[str]:
+    """The namespaces of grants or objects. Empty if one of them is cluster-wide."""
+    namespaces = sorted({row.get("namespace") or "" for row in rows})
+    return namespaces if all(namespaces) else []
+
+
+def access_of(status: Manifest) -> Access:
+    """The access that the status of a permit describes."""
+    targets = [target for group in (status.get("request") or {}).get("resources") or () for target in group["targets"]]
+    rbac = [target for target in targets if Ref.of(target).group == RBAC]
+    bindings = [Binding.of(target) for target in rbac if target["kind"] in BINDINGS]
+    bound = {str(binding): binding.role for binding in bindings if binding.role.name}
+    own = {Role.of(target).key for target in rbac if target["kind"] in ROLES}
+    grants = worst_first(status.get("grants") or ())
+    roles = [RoleKey(role["kind"], role.get("namespace") or "", role["name"]) for role in status.get("roles") or ()]
+    ranked = dict.fromkeys([*(bound[grant["via"]] for grant in grants if grant.get("via") in bound), *roles])
+    return Access(_by_subject(grants, bound), [(key, key in own) for key in ranked], risks_of(grants))
+
+
+def _by_subject(grants: Iterable[Grant], bound: Mapping[str, RoleKey]) -> dict[str, list[RuleSet]]:
+    """The same rules from the same role are listed once for all namespaces."""
+    places: dict[tuple[str, str, str], dict[bytes, Grant]] = {}
+    for grant in grants:
+        via = grant.get("via") or ""
+        rule = canonical([grant.get(name) for name in (*LISTS, "unresolved")])
+        places.setdefault((grant["subject"], str(bound.get(via, via)), grant.get("namespace") or ""), {})[rule] = grant
+    equal: dict[tuple[str, str, frozenset[bytes]], list[list[Grant]]] = {}
+    for (subject, source, _), rules in places.items():
+        equal.setdefault((subject, source, frozenset(rules)), []).append(list(rules.values()))
+    subjects: dict[str, list[RuleSet]] = {}
+    for (subject, source, _), copies in equal.items():
+        rated = [(grant, risks_of([grant])) for grant in copies[0]]
+        subjects.setdefault(subject, []).append(RuleSet(source, namespaces_of(each[0] for each in copies), rated))
+    return subjects
