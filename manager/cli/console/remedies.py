@@ -1,0 +1,22 @@
+"""Rewrites the remedies that are written for the command line. Many are stored in a status, where all clients read them."""
+
+import re
+
+_REMEDIES = {
+    ", or use --reason": "",
+    "approve it with --duration": "approve it for the duration",
+    "end it with `copyhold permit expire [^`]+`": "to end it, open it from the list of permits",
+    "run `copyhold permit retry`": "retry the permit",
+    "run `copyhold permit request`": "open Request access",
+    "check with `copyhold permit show [^`]+`": "reload this page",
+    " with `copyhold permit( expire)?`": "",
+}
+_SHARED = {"name the controller's namespace with --keys-namespace": "ask an administrator to check the console's settings"}
+"""The user of a shared console did not start it."""
+
+
+def for_browser(message: str, *, shared: bool) -> str:
+    """The message, with the console's pages and inputs in place of commands and flags."""
+    for pattern, text in (_REMEDIES | _SHARED if shared else _REMEDIES).items():
+        message = re.sub(pattern, text, message)
+    return message
