@@ -8,7 +8,7 @@ from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from apis.problems import Problem, Unavailable
 from manager.cli.console.page import Page
-from manager.cli.console.review import refusal
+from manager.cli.console.review import access, is_too_long, never_starts, refusal
 from manager.cli.permit import client
 from manager.permits.status import awaits_review, grants_access, is_requester, phase_of
 from policy.plan.failures import counted
@@ -37,11 +37,21 @@ async def show(page: Page) -> web.Response:
         gaps.append(f"Copyhold could not check whether you can approve {counted(len(unknown), 'permit')}: {unknown[0]}")
     newest = sorted(permits, key=lambda each: phase_of(each) not in (Phase.EXPIRED, Phase.DENIED))[::-1]  # ended ones last
     lists = {
-        "review": [each for each, refused in zip(undecided, refusals, strict=True) if refused is None],
+        "review": [each for each, why in zip(undecided, refusals, strict=True) if why is None or is_too_long(why)],
         "mine": [each for each in newest if is_requester(each, viewer.actor)],
         "active": list(filter(grants_access, newest)),
         "all": newest,
     }
     chosen = page.query("list") if page.query("list") in lists else "review"
-    namespaces = await viewer.all_namespaces()
-    return page.render("permits", lists=lists, chosen=chosen, part=page.slice(lists[chosen]), gaps=gaps, namespaces=namespaces)
+    part = page.slice(lists[chosen])
+    return page.render(
+        "permits",
+        lists=lists,
+        chosen=chosen,
+        part=part,
+        rows=[(each, await access(viewer, each), never_starts(each, permits, viewer.now())) for each in part.shown],
+        found=found,
+        unchecked=bool(unknown),
+        gaps=gaps,
+        namespaces=await viewer.all_namespaces(),
+    )

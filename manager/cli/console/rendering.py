@@ -7,17 +7,20 @@ from typing import Any
 from unicodedata import category
 
 from aiohttp import web
-from jinja2 import ChainableUndefined, Environment, PackageLoader
+from jinja2 import ChainableUndefined, Environment, PackageLoader, pass_context
+from jinja2.runtime import Context
+from markupsafe import Markup
 
 from apis.problems import Problem
+from manager.cli.console.remedies import for_browser
 from manager.cli.permit.describe import approvers, automatic_and_start
 from manager.cli.permit.prompts import format_value
 from manager.permits.status import count_approvals, obstacle, phase_end, span, who
 from manager.yaml_writer import to_yaml
 from policy.kube.timestamps import format_time
-from policy.permits.risks import risks_of
+from policy.permits.access import namespaces_of
 from policy.permits.schedule import time_limit
-from policy.plan.failures import counted
+from policy.plan.failures import counted, some
 
 _JOINERS = "\N{ZERO WIDTH JOINER}\N{ZERO WIDTH NON-JOINER}"  # Persian, Indic scripts and emoji need them
 
@@ -35,9 +38,20 @@ def _utc(time: datetime | str) -> str:
     return (format_time(time) if isinstance(time, datetime) else str(time)).replace("T", " ").replace("Z", " UTC")
 
 
-def _explained(problem: Problem) -> str:
-    """The message, without what the API server puts before the words of Copyhold's webhook."""
-    return str(problem).split('copyhold.dev" denied the request: ', 1)[-1]
+def breakable(text: str) -> Markup:
+    """The escaped text. A line may break before the @ and after the dots of an e-mail address, and after the colons of a name."""
+
+    def word(found: str) -> Markup:
+        return Markup("<wbr>").join(re.split(r"(?=@)|(?<=[.:])(?=\w)", found) if re.search("@|^system:", found) else [found])
+
+    return Markup(" ").join(map(word, str(text).split(" ")))
+
+
+@pass_context
+def _explained(context: Context, message: Problem | str) -> Markup:
+    """A message for the page. A problem loses what the API server puts before the words of Copyhold's webhook."""
+    text = str(message).split('copyhold.dev" denied the request: ', 1)[-1] if isinstance(message, Problem) else str(message)
+    return breakable(for_browser(text, shared=bool(context.get("page")) and context["page"].is_shared))
 
 
 _TEMPLATES = Environment(
@@ -48,8 +62,8 @@ _TEMPLATES = Environment(
     lstrip_blocks=True,
     auto_reload=False,
 )
-_TEMPLATES.filters |= {each.__name__: each for each in (approvers, count_approvals, counted, format_value, phase_end, risks_of)}
-_TEMPLATES.filters |= {each.__name__: each for each in (automatic_and_start, obstacle)}
+_TEMPLATES.filters |= {each.__name__: each for each in (approvers, count_approvals, counted, format_value, phase_end)}
+_TEMPLATES.filters |= {each.__name__: each for each in (automatic_and_start, breakable, namespaces_of, obstacle, some)}
 _TEMPLATES.filters |= {"explained": _explained, "span": span, "time_limit": time_limit, "utc": _utc, "who": who, "yaml": to_yaml}
 
 

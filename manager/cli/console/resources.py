@@ -37,18 +37,25 @@ class Targets(NamedTuple):
 
 async def list_parents(page: Page) -> web.Response:
     """The parents of all installed kinds, failures first. A namespace does not filter out the cluster-scoped ones."""
-    viewer, found, gaps = page.viewer, [], []
+    viewer, found, lists = page.viewer, [], []
     served = await viewer.cached("discovery", viewer.cluster.discovery.refresh)
     for kind in KINDS.values():
         if kind.family is Family.NATIVE or served.versions(kind.group, kind.kind):
             resource = await viewer.cluster.resource(kind.api_version, kind.kind)
             listed = await viewer.find(resource, page.namespace if kind.namespaced else "")
             found += [Parent(kind, each) for each in listed.items]
-            gaps.append(listed.gap)
+            lists.append(listed)
     words = page.query("q").lower().split()
     rows = [(each, parent_standing(each)) for each in found if all(word in str(each).lower() for word in words)]
     rows.sort(key=lambda row: (row[1].state, row[0].namespace, row[0].name))
-    return page.render("resources", part=page.slice(rows), gaps=gaps, namespaces=await viewer.all_namespaces())
+    return page.render(
+        "resources",
+        part=page.slice(rows),
+        gaps=[each.gap for each in lists],
+        only=sorted({name for each in lists for name in each.only}),
+        unreadable=all(each.gap and not each.only for each in lists),
+        namespaces=await viewer.all_namespaces(),
+    )
 
 
 async def show_parent(page: Page) -> web.Response:

@@ -7,7 +7,7 @@ from functools import partial
 from aiohttp import web
 
 from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
+from apis.meta import Manifest, text_at
 from apis.problems import Blocked, Gone, Invalid, Problem, Stale, Unavailable
 from apis.reasons import Reason
 from manager.cli.console.fields import duration_of
@@ -29,9 +29,10 @@ from manager.permits.status import (
     was_withdrawn,
 )
 from policy.kube.conditions import ready_of
+from policy.permits.access import Access, access_of
 from policy.permits.extension import ended_early
 from policy.permits.overlap import overlap_warnings
-from policy.permits.risks import worst_first
+from policy.permits.roles import subject
 from policy.permits.schedule import ENDED, UNDECIDED
 
 DRY_RUN_SECONDS = 300.0
@@ -67,6 +68,11 @@ async def refusal(viewer: Viewer, permit: Manifest, phase: Phase, *, uncached: b
         return Unavailable(f"the dry run failed, so check that Copyhold's controller is running ({problem})")
 
 
+def is_too_long(why: Problem | str | None) -> bool:
+    """Whether an approval is refused for the requested duration. The reviewer can still approve a shorter one."""
+    return "status.request.duration:" in str(why)
+
+
 async def _refusals(page: Page, permit: Manifest) -> dict[str, Problem | str | None]:
     """For each action of the permit's phase, why the user cannot take it."""
 
@@ -86,6 +92,7 @@ async def show(page: Page, problem: Problem | None = None) -> web.Response:
     status, refusals = status_of(permit), {} if deleted else await _refusals(page, permit)
     follow_ups = [each for each in neighbours.items if each["spec"].get("extends") == permit["metadata"]["name"]]
     others = [each for each in neighbours.items if each not in follow_ups]
+    requester = subject({"kind": "User", "name": text_at(permit, "spec", "requester", "name")}, "")
     return page.render(
         "permit",
         problem,
@@ -96,20 +103,40 @@ async def show(page: Page, problem: Problem | None = None) -> web.Response:
         deleted=deleted,
         allowed=[action for action, why in refusals.items() if why is None],
         refused=refusals,
+        too_long=is_too_long(refusals.get("approve")),
         follow_ups=follow_ups,
-        overlaps=[] if phase_of(permit) in ENDED else overlap_warnings(permit, others, viewer.now()),
-        never_starts=not neighbours.gap and _never_starts(permit, neighbours.items, viewer.now()),
-        grants=worst_first(status.get("grants") or ()),
+        replaced=page.query("uid") not in ("", permit["metadata"]["uid"]),
+        overlaps=[] if phase_of(permit) in ENDED else await _overlaps(viewer, permit, others),
+        overlaps_unknown=neighbours.gap and phase_of(permit) not in ENDED,
+        never_starts=not neighbours.gap and never_starts(permit, neighbours.items, viewer.now()),
+        access=await access(viewer, permit),
+        requester=requester,
         preview=await preview(viewer, permit),
         without_secret_values=without_secret_values,
         trail=await _trail(viewer, permit),
     )
 
 
-def _never_starts(permit: Manifest, neighbours: list[Manifest], now: datetime) -> bool:
+async def access(viewer: Viewer, permit: Manifest) -> Access:
+    """What the permit grants. Rating hundreds of rules is too slow for each refresh."""
+    load = partial(asyncio.to_thread, access_of, status_of(permit))
+    return await viewer.cached((permit["metadata"]["uid"], "access"), load, version=permit["metadata"]["resourceVersion"])
+
+
+async def _overlaps(viewer: Viewer, permit: Manifest, others: list[Manifest]) -> list[str]:
+    """Each rule is compared with each rule of every other permit, so the result is kept until one of the permits changes."""
+    version = " ".join(text_at(each, "metadata", "resourceVersion") for each in (permit, *others))
+    load = partial(asyncio.to_thread, overlap_warnings, permit, others, viewer.now())
+    return await viewer.cached((permit["metadata"]["uid"], "overlaps"), load, version=version)
+
+
+def never_starts(permit: Manifest, permits: list[Manifest], now: datetime) -> bool:
+    """Whether this is a follow-up to a permit that was ended early. `permits` must include all permits of its namespace."""
     request = status_of(permit).get("request") or {}
-    extended = next((each for each in neighbours if each["metadata"]["name"] == request.get("extends")), None)
-    return "extends" in request and phase_of(permit) in (*UNDECIDED, Phase.APPROVED) and ended_early(request, extended, now)
+    if "extends" not in request or phase_of(permit) not in (*UNDECIDED, Phase.APPROVED):
+        return False
+    place = f"{permit['metadata']['namespace']}/{request['extends']}"
+    return ended_early(request, next((each for each in permits if place_of(each) == place), None), now)
 
 
 async def _fetch(page: Page) -> tuple[Manifest, bool]:

@@ -46,7 +46,7 @@ def test_a_requester_extends_and_ends_a_permit(permits: Permits, console: Start)
             "2h",
             "INC-7",
         ]
-        assert f"copyhold permit expire {name} -n" in press(alice, shown, "end").text
+        assert f"ResourcePermit {permits.home}/{name} is Active" in press(alice, shown, "end").text
         permits.ended(permit)
         assert "unless its template sets keepFor" in alice.get(shown.url).text
         later = press(alice, alice.get(path_of(follow_up)), "extend", duration="1h").url
@@ -60,6 +60,7 @@ def test_a_requester_extends_and_ends_a_permit(permits: Permits, console: Start)
         assert "You may not list GlobalTenantResources." in alice.get("/resources").text
         press(alice, alice.get(path_of(follow_up)), "end")
         eventually(lambda: "ended early" in alice.get(later).text)
+        assert re.findall("Starts|Will not start", alice.get("/permits?list=mine").text) == ["Will not start"]
 
 
 def test_an_administrator_sees_current_values_but_no_secret(permits: Permits, console: Start) -> None:
@@ -109,3 +110,19 @@ def test_a_namespace_that_failed_to_render_is_failed_in_the_grid(permits: Permit
         stage.edit(parent, resources=groups("2", old, new, taken))
         eventually(lambda: "renderFailures" not in stage.read(parent)["status"])
         assert failed() == []
+
+
+def test_a_refusal_points_to_an_input_and_not_to_a_flag(permits: Permits, console: Start) -> None:
+    """A request lacks its reason. Another one is above a lowered maximum, and the reviewer approves it for less."""
+    permits.stage.manager(permits=True)
+    template = permits.template(defaultDuration="1h", approvals={"requireReason": True})
+    permit = permits.asked(template, reason="INC-7")
+    permits.stage.ready(permits.stage.edit(template, defaultDuration="5m", maxDuration="5m"))
+    with signed_in(console().address) as admin:
+        refused = admin.post(f"request/{permits.home}/{template['kind']}/{template['metadata']['name']}", data={"reason": ""})
+        assert "requires a reason: set it</p>" in refused.text
+        assert path_of(permit) in admin.get(f"permits?namespace={permits.home}").text
+        shown = admin.get(path_of(permit))
+        assert "approve it for the duration 5m" in shown.text
+        press(admin, shown, "approve", duration="5m")
+    assert permits.reaches(permit, "Active")["status"]["request"]["duration"] == "5m"

@@ -43,9 +43,9 @@ def visit(browser: Browser, console: Start) -> Iterator[Visit]:
     """Opens a console in a new profile. No page may raise an error, violate its policy or load from another origin."""
     faults: list[object] = []
 
-    def open_(served: Console, width: int = 1280) -> Page:
+    def open_(served: Console, width: int = 1280, height: int = 800, **options: object) -> Page:
         root = root_of(served.address)
-        page = browser.new_page(base_url=root, viewport={"width": width, "height": 800})
+        page = browser.new_page(base_url=root, viewport={"width": width, "height": height}, **options)
         page.set_default_timeout(WAIT_MS)
         page.on("pageerror", lambda error: faults.append(error))
         page.on("console", lambda said: "Content Security Policy" in said.text and faults.append(said.text))
@@ -94,11 +94,11 @@ def test_a_permit_is_requested_reviewed_approved_and_expires(permits: Permits, c
     expect(bob.locator(".excerpt")).to_have_text(MARKUP)
     check_layout(bob)
     bob.get_by_role("link", name=permit["metadata"]["name"]).click()
-    expect(bob.locator("h2")).to_contain_text(["Access", "Reason", "Preview", "Manifests", "Signatures verified"])
-    expect(bob.locator(".lead")).to_contain_text("for 30m. It includes ClusterRole cluster-admin.")
-    expect(bob.locator(".grants td")).to_contain_text([requester, "do anything", "all resources", permits.home])
-    expect(bob.locator(".risk")).to_have_text(["escalate", "grants access", "Secrets", "exec", "workloads"])
-    for place in ("#reason blockquote", "#reason pre", "#preview", "#manifests", "#trail"):
+    expect(bob.locator("h2")).to_contain_text(["Review", "Preview", "Manifests", "Signatures verified"])
+    expect(bob.locator("#access dd")).to_contain_text([requester, "ClusterRole cluster-admin", permits.home, "30m"])
+    expect(bob.locator(".grants div")).to_contain_text(["do anything", "all resources"])
+    expect(bob.locator("#risks .risk:visible")).to_have_text(["escalate", "grants access", "Secrets", "exec", "workloads"])
+    for place in ("#reason blockquote", "#parameters blockquote", "#preview", "#manifests", "#trail"):
         expect(bob.locator(place)).to_contain_text("<script>alert(2)</script>{{ 7 * 7 }}")
     check_layout(bob)
     bob.get_by_role("button", name="Approve").press("Enter")
@@ -120,6 +120,29 @@ def test_a_permit_is_requested_reviewed_approved_and_expires(permits: Permits, c
     eventually(lambda: permits.as_(requester).list("v1", "Pod", permits.home).expect(403))
 
 
+@pytest.mark.essential
+def test_the_facts_and_the_buttons_fit_the_first_screen_of_a_phone(permits: Permits, console: Start, visit: Visit) -> None:
+    """For `edit`, for `cluster-admin` with a long reason, and for many subjects and roles. The page needs no JavaScript."""
+    permits.stage.manager(permits=True)
+    requester = permits.requester("alexandra.featherstonehaugh@platform.engineering.example.com")
+    page = visit(console(permits.bob), 390, 660, java_script_enabled=False)
+    for roles, users, reason in (
+        (["edit"], [requester], "INC-1042: the checkout Pods crash after the last release"),
+        (["cluster-admin"], [requester], "The database is down. " * 180),
+        (["view", "edit", "admin"], [f"on.call.{number}@example.com" for number in range(3)], "INC-1042"),
+    ):
+        bindings = [role_binding(f"{role}-{user}", permits.home, role, user) for role in roles for user in users]
+        template = permits.template(roles[0], group(*bindings), defaultDuration="1h")
+        page.goto(path_of(permits.asked(template, by=requester, reason=reason)))
+        for name in ("cluster", "who", "roles", "where", "duration", "risks", "reason", "rules", "approve", "deny"):
+            expect(page.locator(f"#{name}")).to_be_in_viewport(ratio=1)
+        assert page.locator("#approve").bounding_box()["height"] >= 44
+        expect(page.locator(".grants").first).to_be_hidden()
+        page.locator("#rules > summary").click()
+        expect(page.locator("#rules h3")).to_have_text(users)
+        check_layout(page)
+
+
 def test_an_open_review_keeps_the_comment_and_never_swaps_the_request(permits: Permits, console: Start, visit: Visit) -> None:
     """Another approval updates the page, another duration needs a new review, and a denial stays readable after the deletion."""
     permits.stage.manager(permits=True)
@@ -136,7 +159,7 @@ def test_an_open_review_keeps_the_comment_and_never_swaps_the_request(permits: P
     expect(page.get_by_role("alert")).to_contain_text("has changed since you opened it")
     expect(page.get_by_role("button", name="Approve")).to_be_disabled()
     page.get_by_role("link", name="Review the new version").click()
-    expect(page.locator(".lead")).to_contain_text("no time limit")
+    expect(page.locator("#duration")).to_contain_text("No time limit")
     expect(page.get_by_role("button", name="Approve")).to_be_enabled()
     expect(page.locator("#decision")).to_contain_text("Approval no longer counts carol")
     expect(page.get_by_label("Comment")).to_have_value("half a sentence")

@@ -3,7 +3,7 @@
 import asyncio
 import re
 from dataclasses import replace
-from unittest.mock import AsyncMock
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
@@ -12,8 +12,9 @@ from apis.problems import Forbidden, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
 from manager.cli.console import request_form, review, server
+from manager.cli.console.page import Page
 from manager.cli.console.preview import diff_lines
-from manager.cli.console.rendering import visible
+from manager.cli.console.rendering import breakable, visible
 from manager.cli.console.viewer import Found
 from manager.kube.resources import CONFIG_MAPS
 from policy.inventory import StoredInventory, plan_write
@@ -23,6 +24,11 @@ from tests.support.build import ref
 from tests.support.console import MARKUP
 
 GRID = "/resources/globaltenantresources.copyhold.dev/wide"
+
+
+def versioned(permit: dict, version: str = "1") -> dict:
+    """The permit as the API server stores it."""
+    return permit | {"metadata": permit["metadata"] | {"resourceVersion": version}}
 
 
 def serve_objects(served, objects: dict) -> None:
@@ -168,14 +174,96 @@ async def test_a_waiting_request_shows_why_it_cannot_be_approved_and_an_equal_pe
     permit["metadata"]["resourceVersion"] = "1"
     permit["status"] = with_ready(permit["status"], NOW, "False", "NotApprovable", "bob is no approver")
     serve_objects(served, {"mine": permit})
-    served.viewer.find = AsyncMock(return_value=Found([permit, active("2999-01-01T00:00:00Z")]))
+    served.viewer.find = AsyncMock(return_value=Found([permit, versioned(active("2999-01-01T00:00:00Z"))]))
     served.viewer.all_namespaces = AsyncMock(return_value=[])
     monkeypatch.setattr(review.client, "refusal", AsyncMock(return_value=None))
     assert "Nothing to review" in (await served.client.get("/permits")).text
     assert "NotApprovable: bob is no approver" in (await served.client.get("/permits?list=all")).text
     text = (await served.client.get("/permits/shop/mine")).text
-    parts = ("bob is no approver", "copyhold permit expire incident-1042", "otherwise reviewed: false", "at most 2h")
+    parts = ("bob is no approver", "incident-1042 is Active", "otherwise reviewed: false", "at most 2h")
     assert [part for part in parts if part not in text] == []
+
+
+@pytest.fixture
+def waiting(served, monkeypatch) -> dict:
+    """A permit that the user can approve, at /permits/shop/x."""
+    permit = versioned(requested("x"))
+    serve_objects(served, {"x": permit})
+    served.viewer.all_namespaces = AsyncMock(return_value=[])
+    monkeypatch.setattr(review.client, "refusal", AsyncMock(return_value=None))
+    return permit
+
+
+@pytest.mark.parametrize(
+    ("path", "found", "title"),
+    [
+        ("/permits", Found(), "Nothing to review"),
+        ("/permits?namespace=shop", Found(), "Nothing to review in shop"),
+        ("/permits", Found(gap="denied", only=("shop",)), "Nothing to review in shop"),
+        ("/permits?list=active", Found(gap="denied", only=("a", "b")), "No active permits in a, b"),
+        ("/permits", Found(gap="denied"), "Enter a namespace to see its permits"),
+        ("/resources", Found(), "No resources"),
+        ("/resources", Found(gap="denied", only=("shop",)), "No resources that you may list in shop"),
+        ("/resources", Found(gap="denied"), "Enter a namespace to see its resources"),
+        ("/request", Found(), "No templates for you in default"),
+        ("/request", Found(gap="denied"), "Enter a namespace to see its templates"),
+    ],
+)
+@pytest.mark.usefixtures("waiting")
+async def test_an_empty_list_says_what_was_read(served, monkeypatch, path: str, found: Found, title: str) -> None:
+    """If that is nothing, the page has no count, and asks for a namespace."""
+    served.viewer.find = AsyncMock(return_value=found)
+    monkeypatch.setattr(request_form, "_catalog", AsyncMock(return_value=([], [found.gap] if found.gap else [])))
+    text = (await served.client.get(path)).text
+    assert re.findall("<h2>(.*)</h2>", text) == [title]
+    assert (text.count('type="search" name="namespace"'), "denied" in text) == (1, bool(found.gap))
+    assert not ("Enter" in title and 'class="count"' in text)
+
+
+async def test_a_failed_dry_run_is_not_reported_as_nothing_to_review(served, waiting) -> None:
+    """The count is unknown too."""
+    served.viewer.find = AsyncMock(return_value=Found([waiting]))
+    review.client.refusal.side_effect = Unavailable("no webhook")
+    text = (await served.client.get("/permits")).text
+    assert re.findall("<h2>(.*)</h2>", text) == ["Requests may be waiting for you"]
+    assert 'To review <span class="count">?' in text
+
+
+async def test_the_warnings_come_before_the_buttons(served, waiting) -> None:
+    """A link with the UID of an earlier permit gets one too."""
+    waiting["status"]["request"]["resources"][0]["policy"]["deletion"] = "Orphan"
+    served.viewer.find = AsyncMock(return_value=Found([versioned(active("2999-01-01T00:00:00Z"))]))
+    above, button, _ = (await served.client.get("/permits/shop/x?uid=earlier")).text.partition('id="approve"')
+    parts = ("not the permit of your link", "grants the same access", "deletion: Orphan", "writes the Secret")
+    assert button
+    assert [part for part in parts if part not in above] == []
+    assert parts[0] not in (await served.client.get("/permits/shop/x?uid=uid-x")).text
+
+
+@pytest.mark.usefixtures("waiting")
+async def test_overlaps_are_computed_again_only_after_a_change(served, monkeypatch) -> None:
+    """The change of another permit counts."""
+    monkeypatch.setattr(review, "overlap_warnings", compare := Mock(return_value=[]))
+    for version, calls in (("1", 1), ("1", 1), ("2", 2)):
+        served.viewer.find = AsyncMock(return_value=Found([versioned(active(), version)]))
+        await served.client.get("/permits/shop/x")
+        assert compare.call_count == calls
+
+
+@pytest.mark.parametrize("shared", [False, True])
+async def test_only_a_shared_console_offers_to_sign_out(served, monkeypatch, shared: bool) -> None:
+    """It shows no command for a rollout."""
+    monkeypatch.setattr(Page, "is_shared", shared)
+    metadata = {"name": "wide", "uid": "uid", "resourceVersion": "1", "annotations": {PAUSE_ROLLOUT: "true"}}
+    serve_objects(served, {"wide": {"metadata": metadata, "status": {"rollout": {"phase": "Complete"}}}})
+    text = (await served.client.get(GRID)).text
+    assert ('/sign-out"><button>Sign out' in text, "copyhold rollout" in text) == (shared, not shared)
+    assert 'aria-current="page">Resources' in text
+
+
+def test_an_address_may_break_at_its_dots_and_its_at_sign() -> None:
+    """Other words do not, and all of the text is escaped."""
+    assert breakable("v1.2 <a.b@c.d>") == "v1.2 &lt;a.<wbr>b<wbr>@c.<wbr>d&gt;"
 
 
 def test_characters_that_hide_or_reorder_text_are_replaced() -> None:
