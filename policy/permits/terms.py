@@ -18,6 +18,9 @@ from policy.permits.schedule import good_until, time_limit
 AUTOMATIC_START_DELAY = "24h"
 """The default of `approvals.maxStartDelay` for an automatic approval, which relies on the groups at the time of the request."""
 
+TOO_LONG = "status.request.duration: "
+"""Starts the refusal of an approval that a shorter duration would make valid. A client gets nothing but the message."""
+
 
 def check_approval(permit: Manifest, present: Manifest | None, reviewer: Manifest, now: datetime) -> None:
     """Raise Refused (403, 422) unless the reviewer may approve the snapshot of the permit at `now`."""
@@ -45,7 +48,7 @@ def check_limits(permit: Manifest, present: Manifest | None) -> None:
     if longest and not 0 < extended_seconds(limit or "0") <= extended_seconds(longest):
         raise Refused(
             422,
-            f"status.request.duration: template {request['template']['name']} now has the maxDuration {longest}, and the "
+            f"{TOO_LONG}template {request['template']['name']} now has the maxDuration {longest}, and the "
             f"request is {f'for {limit}' if limit else 'unlimited'}: approve it with --duration {longest}",
         )
     for terms in (request, present or {}):

@@ -31,6 +31,7 @@ class FakeProvider:
 
     now: Callable[[], float] = time.time
     issuer: str = ""
+    user: str = ""  # whom a browser is signed in as, without a form
     secret: str = SECRET
     secret_in: str = "header"  # or `form`
     key: ECKey = field(default_factory=new_key)
@@ -54,6 +55,8 @@ class FakeProvider:
         """Answer one request of the console."""
         if request.path in self.down:
             return web.Response(status=502)
+        if request.path == "/authorize":
+            raise web.HTTPSeeOther(self.authorize(str(request.url), self.user))
         if request.path == "/token":
             return self._token(request.headers.get("Authorization"), dict(await request.post()))
         if request.path == "/keys":

@@ -34,6 +34,7 @@ from policy.permits.extension import ended_early
 from policy.permits.overlap import overlap_warnings
 from policy.permits.roles import subject
 from policy.permits.schedule import ENDED, UNDECIDED
+from policy.permits.terms import TOO_LONG
 
 DRY_RUN_SECONDS = 300.0
 """How long a dry run counts for an unchanged permit. Each one is a write in the API server's audit log."""
@@ -70,7 +71,7 @@ async def refusal(viewer: Viewer, permit: Manifest, phase: Phase, *, uncached: b
 
 def is_too_long(why: Problem | str | None) -> bool:
     """Whether an approval is refused for the requested duration. The reviewer can still approve a shorter one."""
-    return "status.request.duration:" in str(why)
+    return TOO_LONG in str(why)
 
 
 async def _refusals(page: Page, permit: Manifest) -> dict[str, Problem | str | None]:

@@ -8,11 +8,14 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Browser, Page, expect, sync_playwright
 
+from tests.realserver.access import Access
 from tests.support.api import eventually, ref
 from tests.support.console import MARKUP, Console, path_of, root_of
+from tests.support.oidc import LIFETIME
 from tests.support.permits import Permits, role_binding
 from tests.support.programs import Unavailable
 from tests.support.required_programs import found
+from tests.support.shared_console import sharing
 from tests.support.stage import config_map, group
 from tests.support.timeouts import scaled
 
@@ -199,3 +202,34 @@ def test_a_failing_target_is_first_in_the_grid_until_it_is_fixed(permits: Permit
     served.process.terminate()
     served.process.wait()
     expect(page.get_by_role("alert")).to_contain_text("Disconnected")
+
+
+def test_an_open_page_follows_the_end_of_its_session(permits: Permits, browser: Browser, server: Access) -> None:
+    """A comment survives a new sign-in of its author, and no other user gets it. A proxy's error page stops no updates."""
+    permits.stage.manager(permits=True)
+    permit = permits.asked(permits.template(defaultDuration="1h"), reason="INC-4711")
+    with sharing(server, origin="http://127.0.0.1:{}".format) as shared, browser.new_context() as context:
+        context.set_default_timeout(WAIT_MS)
+        page, other, address = context.new_page(), context.new_page(), f"http://127.0.0.1:{shared.port}/{path_of(permit)}"
+        shared.provider.user = permits.bob
+        page.goto(address)
+        page.fill("#review [name=message]", "checked with the team")
+        page.route(address, lambda route: route.fulfill(status=503, content_type="text/html", body="<h1>No backend</h1>"))
+        expect(page.locator("#disconnected")).to_contain_text("The console does not answer. Check your connection.")
+        page.unroute(address)
+
+        shared.clock.ahead = LIFETIME + 1
+        expect(page.locator("h1")).to_have_text("Your session has ended")
+        page.click("#sign-in")
+        expect(page.locator("#review [name=message]")).to_have_value("checked with the team")
+
+        page.route(address, lambda route: route.abort())  # this tab must miss the time without a session
+        other.goto(address)
+        other.get_by_role("button", name="Sign out").click()
+        shared.provider.user = carol = permits.reviewer("carol")
+        other.click("#sign-in")
+        expect(other.locator("header")).to_contain_text(carol)
+        page.unroute(address)
+        page.bring_to_front()
+        expect(page.locator("header")).to_contain_text(carol)
+        expect(page.locator("#review [name=message]")).to_have_value("")

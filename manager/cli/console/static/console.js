@@ -8,7 +8,7 @@ const HERE = location.pathname + location.search;
 const find = (selector, root = document) => root.querySelector(selector);
 const live = find("#live");
 const signOut = find("form[action$='/sign-out']"); // only the shared console has it
-const DRAFT = `${live.dataset.user ?? ""} ${HERE}`; // the key of a comment, which must survive a failed action and a sign-in
+const DRAFT = `${live.dataset.user} ${HERE}`; // the key of a comment, which must survive a failed action and a sign-in
 const NO_ANSWER = `The console does not answer. ${signOut ? "Check your connection." : "Check that its command still runs in the terminal."}`;
 
 let clockOffset = 0; // the API server's time minus this computer's
