@@ -144,6 +144,7 @@ programs: $(READY)
 soak-programs: programs
 	@$(BIN)/python -m tests.helm4.assets >/dev/null || test -z "$$CI"
 	@$(BIN)/python -m tests.gotemplate.assets >/dev/null || test -z "$$CI"
+	@$(BIN)/python -m tests.oidcprovider.assets >/dev/null || test -z "$$CI"
 
 clean: ## Remove the virtual environments, caches and build output
 	rm -rf .venv .venv-* $(VENV) .mypy_cache .ruff_cache .pytest_cache .hypothesis .import_linter_cache build dist site

@@ -141,7 +141,7 @@ class RealServer:
 
     def _start_once(self) -> Access:
         deadline = monotonic() + DEADLINE
-        etcd, peer, secure, manager = _free_ports(4)
+        etcd, peer, secure, manager = free_ports(4)
         self._run_etcd(etcd, peer)
         access = self._run_apiserver(secure, etcd)
         self._until("kube-apiserver", deadline, access.ca.exists)
@@ -265,7 +265,8 @@ def _answer(http: httpx.Client, url: str) -> httpx.Response | None:
     return answer if answer.is_success else None
 
 
-def _free_ports(count: int) -> list[int]:
+def free_ports(count: int) -> list[int]:
+    """Ports of loopback that are not in use now."""
     with ExitStack() as stack:
         sockets = [stack.enter_context(socket.socket()) for _ in range(count)]
         for each in sockets:
