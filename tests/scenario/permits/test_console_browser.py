@@ -20,7 +20,7 @@ from tests.support.stage import config_map, group
 from tests.support.timeouts import scaled
 
 WAIT_MS = scaled(20) * 1000
-LOOPBACK_ONLY = ["--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
+LOOPBACK_ONLY = ["--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost"]
 
 Start = Callable[..., Console]
 Visit = Callable[..., Page]
