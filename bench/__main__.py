@@ -7,7 +7,7 @@ from functools import partial
 
 import uvloop
 
-from bench import console, scale
+from bench import console, scale, shared_console
 from bench.expressions import measure as measure_expressions
 from bench.gotemplates import measure as measure_gotemplates
 from bench.permits import measure as measure_permits
@@ -37,7 +37,12 @@ def main() -> int:
     parser.add_argument("--templates", action="store_true", help="only measure a Template in 300 namespaces")
     parser.add_argument("--gotemplate", action="store_true", help="only measure a Go template with 900,000 iterations")
     parser.add_argument("--console", action="store_true", help="only measure the console's page of 10,000 targets")
+    parser.add_argument("--shared-console", action="store_true", help="only measure a console with 50 signed-in users")
     arguments = parser.parse_args()
+    if arguments.shared_console:
+        with _runner() as runner:
+            runner.run(shared_console.measure(_say))
+        return 0
     if arguments.console:
         with RealServer(find()) as real, _runner() as runner:
             runner.run(console.measure(Stand(real.access), _say))
