@@ -160,11 +160,11 @@ class ApiCluster:
         raise Unavailable(f"list {resource.plural}: the continue token expired {RESTARTS} times before the last page")
 
     def pages(
-        self, resource: Resource, namespace: str, *, labels: str, fields: str, metadata: bool
+        self, resource: Resource, namespace: str, *, labels: str, fields: str, metadata: bool, size: int = 0
     ) -> AsyncGenerator[Listing, None]:
         """The pages of one list. Raises Expired if the list must start again."""
-        headers, size = (_METADATA_LIST, PAGE) if metadata else (_JSON, OBJECTS_PAGE)
-        return self._pages(resource, namespace, _selected(labels, fields), headers, size)
+        headers, usual = (_METADATA_LIST, PAGE) if metadata else (_JSON, OBJECTS_PAGE)
+        return self._pages(resource, namespace, _selected(labels, fields), headers, size or usual)
 
     async def _pages(
         self, resource: Resource, namespace: str, selected: dict[str, str], headers: str, size: int

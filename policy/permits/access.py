@@ -34,8 +34,9 @@ def namespaces_of(rows: Iterable[Grant]) -> list[str]:
     return namespaces if all(namespaces) else []
 
 
-def access_of(status: Manifest) -> Access:
+def access_of(permit: Manifest) -> Access:
     """The access that the status of a permit describes."""
+    status = permit.get("status") or {}
     targets = [target for group in (status.get("request") or {}).get("resources") or () for target in group["targets"]]
     rbac = [target for target in targets if Ref.of(target).group == RBAC]
     bindings = [Binding.of(target) for target in rbac if target["kind"] in BINDINGS]

@@ -7,10 +7,12 @@ from aiohttp import web
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from apis.problems import Problem, Unavailable
+from manager.cli.console.interning import derived
 from manager.cli.console.page import Page
-from manager.cli.console.review import access, is_too_long, never_starts, refusal
+from manager.cli.console.review import is_too_long, never_starts, refusal
 from manager.cli.permit import client
 from manager.permits.status import awaits_review, grants_access, is_requester, phase_of
+from policy.permits.access import access_of
 from policy.plan.failures import counted
 
 CHECK_SECONDS = 5.0
@@ -49,7 +51,7 @@ async def show(page: Page) -> web.Response:
         lists=lists,
         chosen=chosen,
         part=part,
-        rows=[(each, await access(viewer, each), never_starts(each, permits, viewer.now())) for each in part.shown],
+        rows=[(each, await derived(each, access_of), never_starts(each, permits, viewer.now())) for each in part.shown],
         found=found,
         unchecked=bool(unknown),
         gaps=gaps,

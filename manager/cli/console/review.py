@@ -11,6 +11,7 @@ from apis.meta import Manifest, text_at
 from apis.problems import Blocked, Gone, Invalid, Problem, Stale, Unavailable
 from apis.reasons import Reason
 from manager.cli.console.fields import duration_of
+from manager.cli.console.interning import derived
 from manager.cli.console.page import Page
 from manager.cli.console.preview import preview, without_secret_values
 from manager.cli.console.request_form import create
@@ -29,7 +30,7 @@ from manager.permits.status import (
     was_withdrawn,
 )
 from policy.kube.conditions import ready_of
-from policy.permits.access import Access, access_of
+from policy.permits.access import access_of
 from policy.permits.extension import ended_early
 from policy.permits.overlap import overlap_warnings
 from policy.permits.roles import subject
@@ -110,18 +111,12 @@ async def show(page: Page, problem: Problem | None = None) -> web.Response:
         overlaps=[] if phase_of(permit) in ENDED else await _overlaps(viewer, permit, others),
         overlaps_unknown=neighbours.gap and phase_of(permit) not in ENDED,
         never_starts=not neighbours.gap and never_starts(permit, neighbours.items, viewer.now()),
-        access=await access(viewer, permit),
+        access=await derived(permit, access_of),
         requester=requester,
         preview=await preview(viewer, permit),
         without_secret_values=without_secret_values,
         trail=await _trail(viewer, permit),
     )
-
-
-async def access(viewer: Viewer, permit: Manifest) -> Access:
-    """What the permit grants. Rating hundreds of rules is too slow for each refresh."""
-    load = partial(asyncio.to_thread, access_of, status_of(permit))
-    return await viewer.cached((permit["metadata"]["uid"], "access"), load, version=permit["metadata"]["resourceVersion"])
 
 
 async def _overlaps(viewer: Viewer, permit: Manifest, others: list[Manifest]) -> list[str]:

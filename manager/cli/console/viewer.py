@@ -12,9 +12,10 @@ from typing import Any, TypeVar, cast
 
 from apis.meta import Manifest
 from apis.problems import Blocked, Forbidden, Problem, Unavailable
+from manager.cli.console.interning import interned
 from manager.cli.permit.client import MAX_NAMESPACES, PERMIT
 from manager.cli.permit.options import HOME, Session
-from manager.kube.client import ApiCluster
+from manager.kube.client import PAGE, ApiCluster
 from manager.kube.clock import ServerTime
 from manager.kube.interfaces import Event, Listing, Resource
 from manager.kube.resources import NAMESPACES
@@ -34,6 +35,9 @@ WATCH_SECONDS = 300.0
 IDLE_SECONDS = 70.0
 """After this time without a request, no page is open. A browser may run the timers of a hidden tab only once a minute."""
 
+LIST_SIZE = 25
+"""The objects in one response. A permit can have tens of kB, and all users may list the permits at the same moment."""
+
 CONNECTIONS = 3
 """For each user, besides the watches. A TLS connection has buffers of several hundred kB."""
 
@@ -45,21 +49,6 @@ class Found:
     items: list[Manifest] = field(default_factory=list)
     gap: str = ""
     only: tuple[str, ...] = ()
-
-
-class _Kept(dict[str, Any]):
-    """A manifest that can be weakly referenced."""
-
-
-_KEPT: weakref.WeakValueDictionary[tuple[str, str], _Kept] = weakref.WeakValueDictionary()
-
-
-def _stored_once(read: Manifest) -> Manifest:
-    """An object that is equal to the one that a user has read. Users who have read the same content share its memory."""
-    key = read["metadata"]["uid"], read["metadata"]["resourceVersion"]
-    own = _Kept(read, metadata={name: value for name, value in read["metadata"].items() if name != "managedFields"})
-    kept = _KEPT.setdefault(key, own)
-    return kept if kept == own else own
 
 
 class Viewer:
@@ -99,7 +88,8 @@ class Viewer:
             self._idle.cancel()
         for task in self._tasks:
             task.cancel()
-        self._cache.clear()
+        # The other results, such as those of dry runs, expire by themselves.
+        self._cache = {key: entry for key, entry in self._cache.items() if entry[1].done() and key not in self._watched}
         self.cluster.client.forget_idle()
 
     async def close(self) -> None:
@@ -189,8 +179,10 @@ class Viewer:
         key = resource, namespace
 
         async def load() -> list[Manifest]:
-            listing = await self.cluster.list(resource, namespace)
-            objects = {each["metadata"]["uid"]: _stored_once(each) for each in listing.items}
+            objects: dict[str, Manifest] = {}
+            size = PAGE if resource == NAMESPACES else LIST_SIZE
+            async for listing in self.cluster.pages(resource, namespace, labels="", fields="", metadata=False, size=size):
+                objects |= {each["metadata"]["uid"]: interned(each) for each in listing.items}
             task = self._start(self._watch(resource, namespace, Listing([], listing.resource_version), objects))
             self._watched[key] = objects, task
             task.add_done_callback(lambda _: self._watched.pop(key))
@@ -214,9 +206,9 @@ class Viewer:
             if isinstance(change, Event) and change.type == "DELETED":
                 objects.pop(change.object["metadata"]["uid"], None)
                 if resource.kind == PERMIT.kind and "status" in change.object:
-                    self.deleted.appendleft(_stored_once(change.object))
+                    self.deleted.appendleft(interned(change.object))
             elif isinstance(change, Event):
-                objects[change.object["metadata"]["uid"]] = _stored_once(change.object)
+                objects[change.object["metadata"]["uid"]] = interned(change.object)
 
         def on_state(_state: WatchState, problem: Problem | None) -> None:
             if problem is not None:

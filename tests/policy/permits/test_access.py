@@ -36,7 +36,7 @@ def status(*bound: str) -> Manifest:
 )
 def test_equal_rules_of_a_subject_are_listed_once(bound: list[str], groups: list[str], namespaces: list[str]) -> None:
     """The most dangerous subject and role come first. No namespace means the whole cluster."""
-    access = access_of(status(*bound))
+    access = access_of({"status": status(*bound)})
     found = [(subject, each) for subject, rule_sets in access.subjects.items() for each in rule_sets]
     assert [f"{who}: {each.source.split()[1]} in {' '.join(each.namespaces)}" for who, each in found] == groups
     assert all(len(each.rules) == 2 for _, each in found)
@@ -50,11 +50,15 @@ def test_the_roles_are_ordered_by_risk_and_say_where_they_come_from() -> None:
     given["request"]["resources"][0]["targets"].append(
         {"apiVersion": f"{RBAC}/v1", "kind": "ClusterRole", "metadata": {"name": "view"}}
     )
-    assert [(key.name, own) for key, own in access_of(given).roles] == [("edit", False), ("view", True), ("absent", False)]
+    assert [(key.name, own) for key, own in access_of({"status": given}).roles] == [
+        ("edit", False),
+        ("view", True),
+        ("absent", False),
+    ]
 
 
 def test_a_grant_without_a_binding_names_its_object() -> None:
     """Unknown subjects come first."""
     given = status("al edit a")
     given["grants"].append(unresolved(ANYBODY, "why", namespace="a", via="Application a/x"))
-    assert [each[0].source for each in access_of(given).subjects.values()] == ["Application a/x", "ClusterRole edit"]
+    assert [each[0].source for each in access_of({"status": given}).subjects.values()] == ["Application a/x", "ClusterRole edit"]

@@ -139,10 +139,10 @@ async def test_a_slow_server_gives_a_placeholder_and_a_failing_one_503(served, m
 
 async def test_a_refused_list_is_repeated_only_when_the_user_acts(served) -> None:
     """An open page must not fill the audit log. After the permission is granted, one list and its watch serve all requests."""
-    viewer, allowed = served.viewer, AsyncMock(wraps=served.viewer.cluster.list)
-    viewer.cluster.list = denied = AsyncMock(side_effect=Forbidden("no"))
+    viewer, allowed = served.viewer, Mock(wraps=served.viewer.cluster.pages)
+    viewer.cluster.pages = denied = Mock(side_effect=Forbidden("no"))
     assert all([(await viewer.find(CONFIG_MAPS, "default")).gap for _ in range(3)])
-    viewer.cluster.list = allowed
+    viewer.cluster.pages = allowed
     await served.client.get("/missing")
     assert not any([(await viewer.find(CONFIG_MAPS, "default")).gap for _ in range(3)])
     assert (denied.call_count, allowed.call_count) == (1, 1)

@@ -1,0 +1,18 @@
+"""What the users of one console share."""
+
+from copy import deepcopy
+from unittest.mock import Mock
+
+from manager.cli.console.interning import derived, interned
+
+READ = {"metadata": {"uid": "u", "resourceVersion": "1", "managedFields": []}, "spec": {"reason": "INC-7"}}
+
+
+async def test_only_equal_content_is_shared() -> None:
+    """A proxy before the API server may remove fields for some users."""
+    first, function = interned(deepcopy(READ)), Mock(side_effect=lambda read: read["spec"])
+    redacted = READ | {"spec": {}}
+    assert interned(deepcopy(READ)) is first
+    assert interned(redacted)["spec"] == {}
+    assert [await derived(each, function) for each in (first, READ, redacted)] == [READ["spec"], READ["spec"], {}]
+    assert function.call_count == 2
