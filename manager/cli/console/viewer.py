@@ -183,7 +183,9 @@ class Viewer:
             size = PAGE if resource == NAMESPACES else LIST_SIZE
             async for listing in self.cluster.pages(resource, namespace, labels="", fields="", metadata=False, size=size):
                 objects |= {each["metadata"]["uid"]: interned(each) for each in listing.items}
-            task = self._start(self._watch(resource, namespace, Listing([], listing.resource_version), objects))
+                start = Listing([], listing.resource_version)
+                del listing  # or each user would keep a copy of this page while waiting for the next one
+            task = self._start(self._watch(resource, namespace, start, objects))
             self._watched[key] = objects, task
             task.add_done_callback(lambda _: self._watched.pop(key))
             return list(objects.values())
