@@ -86,8 +86,7 @@ def console(**options: Any) -> int:
     Examples:
       copyhold console
       copyhold console --context production -n shop -n payments
-      copyhold console --oidc-issuer https://sso.example.com --oidc-client-id kubernetes \\
-        --external-url https://copyhold.example.com --port 8080
+      copyhold console --oidc-issuer https://sso.example --oidc-client-id console --external-url https://permits.example
 
     \b
     Exit codes:

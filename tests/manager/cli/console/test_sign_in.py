@@ -139,7 +139,7 @@ def test_a_sign_in_returns_only_to_a_local_path(shared, target: str) -> None:
 
 
 def test_sessions_continue_while_the_provider_is_down(shared) -> None:
-    """A new user is told, and signs in as soon as the provider is back."""
+    """A new user sees the cause, and signs in as soon as the provider is back."""
     alice, bob = shared.signed_in("alice"), shared.browser()
     for path in ("/token", "/keys"):
         shared.provider.down = (path,)
