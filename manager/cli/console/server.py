@@ -26,7 +26,10 @@ from manager.transport.proxy import authority
 View = Callable[[Page], Awaitable[web.Response]]
 
 LOADING_SECONDS = 1.5
-"""After this time a browser gets a placeholder, which fetches the page in the background."""
+"""After this time a browser gets a placeholder, which fetches the page in the background.
+
+Without JavaScript, the placeholder opens the page with the parameter `wait`.
+"""
 
 STATIC = {"console.css": "text/css", "console.js": "text/javascript", "icon.svg": "image/svg+xml"}
 
@@ -126,7 +129,7 @@ async def _show(view: View, page: Page) -> web.Response:
     request = page.request
     if not page.is_refresh:
         page.viewer.forget_problems()
-    waiting = request.method == "GET" and request.headers.get("Sec-Fetch-Mode") == "navigate"
+    waiting = request.method == "GET" and request.headers.get("Sec-Fetch-Mode") == "navigate" and not page.query("wait")
     try:
         async with asyncio.timeout(LOADING_SECONDS if waiting else None):
             if request.method == "POST":

@@ -54,6 +54,7 @@ def visit(browser: Browser, console: Start) -> Iterator[Visit]:
         page.on("console", lambda said: "Content Security Policy" in said.text and faults.append(said.text))
         page.on("request", lambda request: request.url.startswith(root) or faults.append(request.url))
         page.goto(served.address)
+        page.wait_for_selector("#live > :not(#loading)")  # without JavaScript, the placeholder starts another navigation
         return page
 
     yield open_

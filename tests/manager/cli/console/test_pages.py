@@ -126,13 +126,15 @@ async def test_only_a_checked_and_intact_trail_is_called_verified(served, monkey
     ("problem", "text"), [(Unavailable("no answer"), "no answer"), (Forbidden("Unauthorized"), "log in again")]
 )
 async def test_a_slow_server_gives_a_placeholder_and_a_failing_one_503(served, monkeypatch, problem, text) -> None:
-    """The placeholder does not cancel the request."""
+    """The placeholder does not cancel the request. Without JavaScript, it opens an address that waits for the result."""
     answer = asyncio.get_running_loop().create_future()
     served.viewer.cluster.get_raw = lambda _path: answer
     monkeypatch.setattr(server, "LOADING_SECONDS", 0)
-    assert 'id="loading"' in (await served.client.get("/", headers={"Sec-Fetch-Mode": "navigate"})).text
+    served.client.headers["Sec-Fetch-Mode"] = "navigate"
+    placeholder = (await served.client.get("/")).text
+    assert 'id="loading"' in placeholder
     answer.set_exception(problem)
-    response = await served.client.get("/")
+    response = await served.client.get(served.client.base_url.join(re.search('<noscript><meta .*url=(.*?)"', placeholder)[1]))
     assert response.status_code == 503
     assert text in response.text
 
