@@ -212,7 +212,8 @@ def test_with_force_the_second_tenant_resource_wins_and_the_first_says_so(stage:
     mark = manager.so_far()
     stage.edit(second, resyncPeriod="5m")
     stage.ready(second)
-    assert [sent for sent in manager.writes_since(mark) if "configmaps" in sent.path] == []
+    # The first parent may retry its apply at any time, which the server refuses with 409.
+    assert [sent for sent in manager.writes_since(mark) if "configmaps" in sent.path and sent.status != 409] == []
     stage.delete(second)
     stage.ready(first)
     assert stage.read(config_map("x", namespace=namespace))["data"] == {"a": "1"}
