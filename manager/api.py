@@ -1,7 +1,6 @@
 """The public Python API. Import it as `copyhold`; every other module is internal."""
 
 import asyncio
-import os
 from collections.abc import AsyncIterator, Iterable, Mapping, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field, fields
@@ -15,10 +14,11 @@ from apis.problems import Stale
 from apis.record import Record
 from manager.inspect.plan_report import PlannedTarget
 from manager.kube.client import ApiCluster
-from manager.kube.config import load
-from manager.library.arguments import check_policy, given_owner, identity_of, manifest_of
+from manager.library.arguments import check_policy, identity_of
 from manager.library.call import Call, Report
+from manager.library.connection import ConfigSource, endpoint_of
 from manager.library.errors import ConfigError, Error, Forbidden, InvalidInput, InvalidOwner, Unavailable, translated
+from manager.library.objects import given_owner, manifest_of
 from manager.reconcile.executor import Outcome
 from manager.render.coercion import Schemas
 from manager.transport.client import Client
@@ -225,15 +225,12 @@ class Manager:
 
 
 @asynccontextmanager
-async def connect(kubeconfig: str | os.PathLike[str] | None = None, *, context: str | None = None) -> AsyncIterator[Manager]:
+async def connect(kubeconfig: ConfigSource = None, *, context: str | None = None) -> AsyncIterator[Manager]:
     """Connect with `kubeconfig`, or else with the first of `$KUBECONFIG`, the Pod's ServiceAccount and `~/.kube/config`.
 
     Raises ConfigError, and Unavailable if a credential plugin fails.
     """
-    if not isinstance(kubeconfig, str | os.PathLike | None) or not isinstance(context, str | None):
-        raise InvalidInput("connect: pass the path of a file as kubeconfig, and a name as context")
-    with translated(ConfigError):
-        client = Client(await load(None if kubeconfig is None else os.fspath(kubeconfig), context, allow_as=True))
+    client = Client(await endpoint_of(kubeconfig, context))
     manager = Manager(ApiCluster(client))
     try:
         yield manager

@@ -18,9 +18,9 @@ from manager.kube.addressing import object_path
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
 from manager.library import errors, report
-from manager.library.arguments import GivenOwner
 from manager.library.cluster import OwnerCluster
 from manager.library.loading import is_large, is_lost, load, stated_keys
+from manager.library.objects import GivenOwner
 from manager.library.protection import find_protection, is_installed
 from manager.library.scheduler import SingleCall
 from manager.reconcile.apply import set_finalizer

@@ -11,7 +11,7 @@ from apis.reasons import Reason
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Actor, Applied, Resource
 from manager.library import errors
-from manager.library.arguments import GivenOwner
+from manager.library.objects import GivenOwner
 from manager.library.protection import Protection
 from manager.reconcile.denials import LibraryReader
 from policy.kube.timestamps import format_time

@@ -15,7 +15,8 @@ import copyhold
 from apis.copyhold.policy import ResourcePolicy
 from apis.intent import CALLER, Identity
 from manager import api
-from manager.library.arguments import given_owner, identity_of, manifest_of
+from manager.library.arguments import identity_of
+from manager.library.objects import given_owner, manifest_of
 from policy.owner_status import SCHEMA
 from tests.docs.pages import DOCS, blocks
 from tests.support.library import EXAMPLE
