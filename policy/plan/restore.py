@@ -13,7 +13,7 @@ from apis.meta import Manifest
 from apis.reasons import Reason
 from policy.kube.timestamps import parse_time
 from policy.plan.decide import Decision, Verb
-from policy.ssa.entries import below, entries_of
+from policy.ssa.entries import WIPED, below, entries_of
 from policy.ssa.ownership import applied_by, field_manager
 
 CONDITIONAL_WAIT = 60.0
@@ -60,9 +60,10 @@ def is_restored(parent: Parent) -> bool:
     if parent.kind.finalizer not in parent.finalizers:
         return False
     path = ("f:metadata", "f:finalizers", f'v:"{parent.kind.finalizer}"')
-    added = (
-        entry for entry in entries_of(parent.object) if entry.get("manager") == "copyhold" and below(entry, path) is not None
-    )
+    owners = [entry for entry in entries_of(parent.object) if below(entry, path) is not None and entry.get("manager") != WIPED]
+    if parent.kind.library and not owners:  # without a spec, it was created with no managedFields, so no update is tracked
+        return False
+    added = (entry for entry in owners if entry.get("manager") == "copyhold")
     return not any(entry.get("time", "") >= metadata.get("creationTimestamp", "") for entry in added)
 
 
