@@ -153,7 +153,7 @@ def _writing(decision: Decision, owner: Owner, before: Manifest | None, stored: 
 
 def _removed(decision: Decision, desired: Desired, live: Manifest) -> tuple[tuple[str, ...], ...]:
     """The paths that a patch before or after the apply removes."""
-    return (*desired.nulls, *(remnants(live, desired.manifest) if decision.ends_claims else ()))
+    return (*desired.nulls, *(remnants(live, desired.manifest) if decision.removes_remnants else ()))
 
 
 def _taken(writing: PreparedApply, live: Manifest, owner: Owner) -> dict[str, str]:

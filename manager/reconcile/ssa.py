@@ -86,7 +86,8 @@ async def end_claims(cluster: Cluster, owner: Owner, decision: Decision, found: 
     """End the claims of other tools on the fields that the parent owns. Returns the decision for the patched object, if any."""
     desired = decision.item.desired
     assert desired is not None  # noqa: S101 - only desired targets are taken over
-    return await patch(cluster, owner, decision, ending_claims(found, owner.manager, desired.manifest))
+    manifest = desired.manifest if decision.removes_remnants else None
+    return await patch(cluster, owner, decision, ending_claims(found, owner.manager, manifest))
 
 
 async def reclaim(cluster: Cluster, owner: Owner, decision: Decision) -> Decision | None:

@@ -10,6 +10,7 @@
 | yes | no | - | Create Missing; Skip Terminating for the Namespace that it was rendered for |
 | yes | yes | applied by the Capsule replication that it succeeds | Adopt Foreign; only marks if the condition is false |
 | yes | yes | restored | Apply Restored |
+| yes | yes | a child that a library's owner had before | Adopt or Apply TakeOver, as created; only marks if the condition is false |
 | yes, TakeOver | yes | no, or adopted | Adopt or Apply TakeOver, as created; Conflict Foreign for a source or another parent's |
 | yes | yes | no | Adopt Foreign under Merge (Conflict FieldTaken); Conflict Foreign under Owner; as ours if kin created it |
 | yes | yes | yes | Apply Drifted or Changed; Conflict FieldTaken; Skip Unchanged, Terminating |
@@ -182,7 +183,12 @@ class Decision:
 
     @property
     def ends_claims(self) -> bool:
-        """Whether the apply also ends the claims of other tools (`policy/ssa/take_over.py`)."""
+        """Whether the apply also ends the shares of other clients in the applied fields (`policy/ssa/take_over.py`)."""
+        return self.removes_remnants or self.reason == Reason.TAKE_OVER
+
+    @property
+    def removes_remnants(self) -> bool:
+        """Whether it also ends their other claims. An owner's earlier child keeps its labels and references."""
         return self.source.policy.creation is Creation.TAKE_OVER and self.item.live is not None and not self.remark
 
     @property
@@ -229,6 +235,8 @@ def _keep(item: Item, desired: Desired, owner: Owner) -> Decision:
         done = record is not None and (record.reason, record.uid) == (Reason.RESTORED, live.uid) and live.held_by(owner.manager)
         return Decision(item, Verb.SKIP if done else Verb.ADOPT, Reason.RESTORED, created=item.restored.created, remark=not done)
     ours = _ours(item, owner)
+    if _is_earlier_child(item, live, owner):
+        return Decision(item, Verb.APPLY if ours else Verb.ADOPT, Reason.TAKE_OVER, _TAKING, created=True)
     if not ours and not item.kin:
         return _claim(item, desired, live, owner)
     created = _created(item, owner) if ours else True
@@ -273,6 +281,8 @@ def _hold(item: Item, desired: Desired, owner: Owner) -> Decision:
     skipped = Decision(item, Verb.SKIP, Reason.CONDITION_NOT_MET, _SKIPPED, created=_created(item, owner))
     if live is None or live.terminating:
         return skipped
+    if not skipped.created and _is_earlier_child(item, live, owner):
+        return replace(skipped, verb=Verb.ADOPT, created=True, remark=True)
     if not _ours(item, owner):
         return replace(skipped, verb=Verb.ADOPT, created=True, remark=True) if item.offered_by else skipped
     mine = live.held_by(owner.manager)
@@ -280,6 +290,17 @@ def _hold(item: Item, desired: Desired, owner: Owner) -> Decision:
         return replace(skipped, verb=Verb.SKIP if _restored(item, owner) is None else Verb.ADOPT, remark=True)
     stale = record is not None and record.policy.protect != desired.policy.protect
     return replace(skipped, remark=stale or _origin_differs(mine, desired, owner))
+
+
+def _is_earlier_child(item: Item, live: Live, owner: Owner) -> bool:
+    """Whether the operator of a library's owner has created the object without Copyhold, and its takeover is not complete.
+
+    A reference that only the owner's own apply has set proves nothing: it may have merged into the object.
+    """
+    if live.controller != owner.parent or not owner.library:
+        return False
+    taken = item.record is not None and item.record.created and bool(item.record.payload)
+    return not _ours(item, owner) or (live.foreign_reference and not taken)
 
 
 def _origin_differs(mine: Holding, desired: Desired, owner: Owner) -> bool:

@@ -24,6 +24,7 @@ from apis.meta import (
     split_api_version,
 )
 from apis.stakater.marks import INSTANCE_KEYS, OUTPUT_FINALIZER, STRICT
+from policy.ssa.fields import at
 from policy.ssa.origin import Origin, origins, protection_in, unguarded
 from policy.ssa.payload import digest_of, is_mark
 from policy.ssa.retention import Retention, retention_of
@@ -112,6 +113,7 @@ class Live:
     retention: Retention = Retention.DELETE  # only v2 instances act on it
     generation: int = field(default=0, compare=False)  # only if the object was read or written; the index omits it
     replications: tuple[str, ...] = field(default=(), compare=False)  # the same: see `replication_of`
+    foreign_reference: bool = field(default=False, compare=False)  # the same: a client that is no parent has set `controller`
 
     def held_by(self, manager: str) -> Holding | None:
         """The hold of this manager, if it is proven."""
@@ -125,20 +127,32 @@ class Live:
 def observe(manifest: Manifest) -> Live:
     """Read the metadata of a live object."""
     metadata = manifest["metadata"]
+    controller = (controller_of(manifest) or {}).get("uid", "")
     return Live(
         uid=metadata["uid"],
         version=metadata["resourceVersion"],
         terminating="deletionTimestamp" in metadata,
         holdings=tuple(_holdings(metadata)),
         finalizers=tuple(metadata.get("finalizers") or ()),
-        controller=(controller_of(manifest) or {}).get("uid", ""),
+        controller=controller,
         origins=tuple(origins(metadata)),
         lists=any(key.startswith(LISTS_PREFIX) for key in metadata.get("annotations") or ()),
         unguarded=bool(unguarded(metadata)),
         retention=retention_of(metadata),
         generation=metadata.get("generation", 0),
         replications=tuple(filter(None, map(replication_of, metadata.get("managedFields") or ()))),
+        foreign_reference=bool(controller) and _others_refer(metadata, controller),
     )
+
+
+def reference_path(uid: str) -> tuple[str, ...]:
+    """The path of an owner reference in a field set."""
+    return "f:metadata", "f:ownerReferences", f'k:{{"uid":"{uid}"}}'
+
+
+def _others_refer(metadata: Manifest, uid: str) -> bool:
+    others = (entry for entry in metadata.get("managedFields") or () if not entry.get("manager", "").startswith(MANAGER_PREFIX))
+    return any(at(entry, ("fieldsV1", *reference_path(uid))) is not None for entry in others)
 
 
 def replication_of(entry: Manifest) -> str:

@@ -54,9 +54,9 @@ def remnants(found: Manifest, manifest: Manifest) -> list[Path]:
     return [path for path in paths if not any(_owns(entry, path) for entry in entries_of(found) if _is_parent(entry))]
 
 
-def ending_claims(found: Manifest, holder: str, manifest: Manifest) -> list[Manifest]:
-    """The JSON patch for an object that the parent has applied. It is empty if no other tool has a claim."""
-    removals = [{"op": "remove", "path": pointer(path)} for path in remnants(found, manifest)]
+def ending_claims(found: Manifest, holder: str, manifest: Manifest | None) -> list[Manifest]:
+    """The JSON patch for an object that the parent has applied, or [] without claims. Without a manifest, no value is removed."""
+    removals = [{"op": "remove", "path": pointer(path)} for path in (remnants(found, manifest) if manifest else ())]
     return pinned(found, [*replacing(found, _unshared(entries_of(found), entry_of(found, holder) or {})), *removals])
 
 
