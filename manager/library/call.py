@@ -22,6 +22,7 @@ from manager.library.cluster import OwnerCluster
 from manager.library.loading import is_large, is_lost, load, stated_keys
 from manager.library.objects import GivenOwner
 from manager.library.protection import find_protection, is_installed
+from manager.library.references import resolvable
 from manager.library.scheduler import SingleCall
 from manager.reconcile.apply import set_finalizer
 from manager.reconcile.context import Clock, Observer, ReconcileContext, Result
@@ -156,10 +157,11 @@ class Call:
             if not deleting:
                 raise
             given = self.groups(namespace, True)  # finalizing needs only the inventory, and the groups with Orphan
-        groups = tuple(group for group in given if group.rendered)
+        groups, warnings = await resolvable(cluster, tuple(group for group in given if group.rendered), metadata)
         found = await find_protection(self.shared, self.identity, metadata["uid"], object_path(resource, namespace, ref.name))
         cluster.protection = found
-        warns = found.warning and not deleting and any(group.policy.protect for group in groups)
+        if found.warning and any(group.policy.protect for group in groups):
+            warnings.append(found.warning)
         if not found.protects:
             groups = tuple(replace(group, policy=replace(group.policy, protect=False)) for group in groups)
         kind = Kind(
@@ -171,12 +173,12 @@ class Call:
             library=True,
             origins=found.origins,
         )
-        return Parent(kind, manifest), [found.warning] if warns else []
+        return Parent(kind, manifest), [] if deleting else warnings
 
     async def _reconcile(self, cluster: OwnerCluster, parent: Parent, done: Report, attempt: int) -> Result:
         plan_ctx, state = await load(cluster, self.schemas, parent)
         if cluster.protection.locked and any(record.policy.protect for record in state.records.values()):
-            done.warnings = [cluster.protection.locked]
+            done.warnings = [cluster.protection.locked, *(each for each in done.warnings if each != cluster.protection.warning)]
         wanted: dict[Key, Ref] = {}
 
         def settled(_state: ParentState, outcome: Outcome) -> None:
