@@ -86,6 +86,7 @@ class Policy:
     wait: bool = False  # also True if there is a `ready_expr`
     ready_expr: str | None = None
     rollout: Pace = Pace.WAVES
+    until: str = ""  # when the targets of a library's group are pruned, in RFC 3339
 
     @property
     def kept(self) -> "Policy":
@@ -93,7 +94,7 @@ class Policy:
         plain = self.condition is None and self.protection is Protection.OBJECT and not self.merge_lists and not self.recreate
         if plain and not self.wait:
             return self
-        return Policy(self.creation, self.protect, self.force, self.deletion, rollout=self.rollout)
+        return Policy(self.creation, self.protect, self.force, self.deletion, rollout=self.rollout, until=self.until)
 
 
 @dataclass(frozen=True, slots=True)

@@ -36,6 +36,7 @@ from apis.problems import Blocked
 from apis.reasons import Reason
 from apis.record import Change, Record
 from policy.election.membership import stable_hash
+from policy.kube.timestamps import parse_time
 from policy.record_index import RecordIndex
 
 INLINE = 200  # records that a status may hold
@@ -115,6 +116,8 @@ def _item(record: Record, limit: int) -> Manifest:
         "force": policy.force,
         "deletion": str(policy.deletion),
     } | ({"rollout": str(policy.rollout)} if policy.rollout is Pace.IMMEDIATE else {})
+    if policy.until:
+        item["status"]["policy"]["until"] = policy.until
     return item | {"change": _stored(record.change)} if record.change else item
 
 
@@ -131,7 +134,7 @@ def _record_of(item: Manifest) -> Record:
     status, text = item["status"], item.get
     policy = status["policy"]
     immediate = policy.get("rollout") == Pace.IMMEDIATE
-    return Record(
+    record = Record(
         ref=Ref(*map(intern, (text("group", ""), text("version", ""), item["kind"], text("namespace", ""), item["name"]))),
         resource=intern(text("resource", "")),
         cluster_scoped=status.get("clusterScoped", False),
@@ -152,6 +155,12 @@ def _record_of(item: Manifest) -> Record:
         gone=status.get("gone", ""),
         change=_change(item["change"]) if "change" in item else None,
     )
+    return _ending(record, policy["until"]) if "until" in policy else record
+
+
+def _ending(record: Record, until: str) -> Record:
+    parse_time(until)  # raises ValueError, like any other damage
+    return replace(record, policy=replace(record.policy, until=until))
 
 
 @cache
@@ -319,8 +328,13 @@ def encode(name: str, number: int, records: Records) -> Shard:
         columns[TABLED - 1] = [message and cut(message, limit) for message in columns[TABLED - 1]]
         table = {text: at for at, text in enumerate(dict.fromkeys(chain.from_iterable(zip(*columns[:TABLED], strict=True))))}
         columns[:TABLED] = [*(list(map(table.__getitem__, column)) for column in columns[:TABLED]), list(map(_flags, ordered))]
-    changes = [(at, _stored(record.change)) for at, record in enumerate(ordered) if record.change]  # earlier releases ignore them
-    raw = orjson.dumps({"format": FORMAT, "strings": list(table), "columns": columns} | ({"changes": changes} if changes else {}))
+    rare = {  # earlier releases ignore them
+        "changes": [(at, _stored(record.change)) for at, record in enumerate(ordered) if record.change],
+        "ends": [(at, record.policy.until) for at, record in enumerate(ordered) if record.policy.until],
+    }
+    raw = orjson.dumps(
+        {"format": FORMAT, "strings": list(table), "columns": columns} | {key: rare[key] for key in rare if rare[key]}
+    )
     return Shard(name, number, len(ordered), _digest(raw), b64encode(compress(raw, LEVEL)).decode())
 
 
@@ -341,6 +355,8 @@ def decode(shard: Shard) -> dict[Key, Record]:
         records = [_record(row, strings) for row in zip(*body["columns"], strict=True)]
         for at, change in body.get("changes", ()):
             records[at] = replace(records[at], change=_change(change))
+        for at, until in body.get("ends", ()):
+            records[at] = _ending(records[at], until)
     except (KeyError, TypeError, ValueError, IndexError, AttributeError) as error:
         raise unreadable(f"TargetRecord {shard.name} has rows that cannot be read ({type(error).__name__})") from error
     if len(records) != shard.count:

@@ -10,7 +10,7 @@
 | yes | no | - | Create Missing; Skip Terminating for the Namespace that it was rendered for |
 | yes | yes | applied by the Capsule replication that it succeeds | Adopt Foreign; only marks if the condition is false |
 | yes | yes | restored | Apply Restored |
-| yes | yes | a child that a library's owner had before | Adopt or Apply TakeOver, as created; only marks if the condition is false |
+| yes | yes | an earlier child of a library's owner | Adopt or Apply TakeOver, as created; only marks if the condition is false |
 | yes, TakeOver | yes | no, or adopted | Adopt or Apply TakeOver, as created; Conflict Foreign for a source or another parent's |
 | yes | yes | no | Adopt Foreign under Merge (Conflict FieldTaken); Conflict Foreign under Owner; as ours if kin created it |
 | yes | yes | yes | Apply Drifted or Changed; Conflict FieldTaken; Skip Unchanged, Terminating |

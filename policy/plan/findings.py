@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping
-from dataclasses import asdict, astuple, replace
+from dataclasses import asdict, fields, replace
 from functools import lru_cache
 from typing import NamedTuple
 
@@ -86,7 +86,9 @@ class Findings:
         for key in set(records.of((SHARED,))) - self._shared:
             self._unrendered += withdrawn_in_waves(records[key], records.latest + 1)
         common = [asdict(self._intent.scope), account]
-        specs = {path: digest_of(asdict(group) | {"name": ""}) for path, group in self._specs.items()}
+        specs = {
+            path: digest_of(asdict(group) | {"name": "", "policy": _stated(group.policy)}) for path, group in self._specs.items()
+        }
         self._digest = digest_of([parent, account, sorted(set().union(*sources.values()))])
         self._declared = digest_of([common, sorted(specs.values())])
         for path, group in self._specs.items():
@@ -221,4 +223,9 @@ def _target(decision: Decision) -> Target:
 
 @lru_cache(maxsize=256)
 def _policy(policy: Policy) -> str:
-    return digest_of(astuple(policy))
+    return digest_of(list(_stated(policy).values()))
+
+
+def _stated(policy: Policy) -> dict[str, object]:
+    """The fields that a spec can state. The status stores digests of them, so a further field would restart a rollout."""
+    return {field.name: getattr(policy, field.name) for field in fields(policy) if field.name != "until"}

@@ -69,7 +69,7 @@ def _judge(decision: Decision, owner: Owner, facts: Facts, unfinished: Mapping[s
     key, item, record = decision.key, decision.item, decision.item.record
     if decision.verb not in PRUNES or record is None or item.live is None or item.live.terminating:
         return decision
-    if facts.parent.deleting and ORPHANING in facts.parent.finalizers:
+    if facts.parent.deleting and ORPHANING in facts.parent.finalizers and not record.policy.until:
         return replace(decision, verb=Verb.ORPHAN)
     if key in facts.unmatched and decision.verb != Verb.ORPHAN:
         return _keep(decision, Reason.ORPHAN_UNMATCHED, facts.unmatched[key])

@@ -1,0 +1,49 @@
+"""Ends the targets of a group of the Python library at its `until`. The records have that time, so nothing else is needed."""
+
+from collections.abc import Iterable, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from datetime import datetime
+
+from apis.intent import Deletion, Group, Policy
+from apis.meta import Key
+from apis.problems import Invalid
+from apis.record import Record
+from policy.kube.timestamps import parse_time
+from policy.plan.placement import check_document
+
+
+def has_ended(policy: Policy, now: datetime) -> bool:
+    """Whether the time of a policy's targets is over."""
+    return bool(policy.until) and parse_time(policy.until) <= now
+
+
+def seconds_left(policies: Iterable[Policy], since: datetime, now: datetime) -> float | None:
+    """Seconds until the first end after `since`. An end that has passed in the meantime gives 0."""
+    ends = (end for until in {each.until for each in policies} if until and (end := parse_time(until)) > since)
+    return min((max((end - now).total_seconds(), 0.0) for end in ends), default=None)
+
+
+def stated_keys(groups: Iterable[Group]) -> set[Key]:
+    """The identities that the rendered targets state. A cluster-scoped target may state a namespace."""
+    keys: set[Key] = set()
+    for manifest in (each for group in groups for each in group.rendered):
+        with suppress(Invalid):  # the planner reports it
+            keys.add(check_document(manifest, "").key)
+    return keys
+
+
+def with_ends(records: Mapping[Key, Record], groups: Sequence[Group], now: datetime) -> dict[Key, Record]:
+    """The records, each with the end of its group. A group that has not ended takes precedence."""
+    result = dict(records)
+    for group in sorted(groups, key=lambda each: not has_ended(each.policy, now)):
+        for stated in stated_keys([group]):
+            if record := records.get(stated) or records.get(stated._replace(namespace="")):
+                result[record.key] = _ending(record, group.policy, now)
+    return result
+
+
+def _ending(record: Record, policy: Policy, now: datetime) -> Record:
+    if policy.deletion is Deletion.ORPHAN and has_ended(policy, now):  # the reconciler does not see this group
+        record = record.orphaning()
+    return record if record.policy.until == policy.until else replace(record, policy=replace(record.policy, until=policy.until))

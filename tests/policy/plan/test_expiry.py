@@ -1,0 +1,51 @@
+"""The end of a group of the Python library, in its records."""
+
+from datetime import UTC, datetime, timedelta
+
+import pytest
+
+from apis.intent import Deletion, Group, Policy
+from apis.meta import Ref
+from apis.record import Record
+from policy.inventory import decode, encode
+from policy.plan.expiry import has_ended, seconds_left, with_ends
+
+NOW = datetime(2030, 1, 1, 12, tzinfo=UTC)
+EARLIER, AT, LATER = "2030-01-01T11:00:00Z", "2030-01-01T12:00:00Z", "2030-01-01T12:00:00.500000Z"
+MANIFEST = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a", "namespace": "shop"}}
+
+
+def records(until):
+    """The inventory of one ConfigMap."""
+    record = Record(Ref.of(MANIFEST), "configmaps", False, "", "", Policy(until=until))
+    return {record.key: record}
+
+
+@pytest.mark.parametrize(
+    ("recorded", "groups", "ended"),
+    [
+        (AT, [], True),
+        (LATER, [], False),
+        ("", [AT], True),
+        (EARLIER, [LATER], False),
+        (EARLIER, [""], False),
+        (EARLIER, [LATER, EARLIER], False),
+        (LATER, [EARLIER, ""], False),
+    ],
+)
+def test_a_target_ends_with_its_group_or_else_at_its_recorded_time(recorded, groups, ended):
+    """It stays while any group wants it."""
+    given = [Group("a", Policy(until=until), rendered=(MANIFEST,)) for until in groups]
+    [record] = with_ends(records(recorded), given, NOW).values()
+    assert (has_ended(record.policy, NOW), record.policy.deletion) == (ended, Deletion.REMOVE)
+
+
+@pytest.mark.parametrize(("ends", "took", "left"), [(["", EARLIER, AT], 0, None), ([LATER, AT], 0, 0.5), ([LATER], 1, 0.0)])
+def test_the_next_call_is_due_at_the_first_end_that_this_call_has_not_handled(ends, took, left):
+    """An end that passes during the call is due at once."""
+    assert seconds_left([Policy(until=until) for until in ends], NOW, NOW + timedelta(seconds=took)) == left
+
+
+def test_a_target_record_stores_the_end():
+    """A large inventory is not in the status."""
+    assert decode(encode("name", 1, records(LATER))) == records(LATER)
