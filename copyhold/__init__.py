@@ -10,8 +10,10 @@ from importlib import import_module
 from typing import TYPE_CHECKING
 
 __all__ = [
+    "BlockingManager",
     "Change",
     "ConfigError",
+    "Connection",
     "Error",
     "Forbidden",
     "Group",
@@ -27,8 +29,10 @@ __all__ = [
 
 if TYPE_CHECKING:
     from manager.api import (
+        BlockingManager,
         Change,
         ConfigError,
+        Connection,
         Error,
         Forbidden,
         Group,

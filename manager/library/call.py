@@ -17,20 +17,22 @@ from manager.inspect.prediction import Prediction
 from manager.kube.addressing import object_path
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
-from manager.library import errors, report
+from manager.library import cascade, errors, report
 from manager.library.cluster import OwnerCluster
-from manager.library.loading import is_large, is_lost, load, stated_keys
+from manager.library.expiry import note_ends, prune_ended
+from manager.library.loading import is_large, is_lost, load
 from manager.library.objects import GivenOwner
 from manager.library.protection import find_protection, is_installed
 from manager.library.references import resolvable
 from manager.library.scheduler import SingleCall
-from manager.reconcile.apply import set_finalizer
+from manager.reconcile.apply import Save, set_finalizer
 from manager.reconcile.context import Clock, Observer, ReconcileContext, Result
 from manager.reconcile.executor import Outcome
 from manager.reconcile.hooks import Hooks
 from manager.reconcile.inventory import Inventory
-from manager.reconcile.plan_context import PlanRequest
+from manager.reconcile.plan_context import PlanContext, PlanRequest
 from manager.reconcile.planner import check_templates, propose, propose_nothing
+from manager.reconcile.prune import prune_all
 from manager.reconcile.reconciler import reconcile
 from manager.reconcile.ssa import actor_for, resource_for
 from manager.reconcile.state import WHOLE, ParentState
@@ -40,6 +42,9 @@ from policy.inventory import INLINE
 from policy.kube.timestamps import format_time, parse_time
 from policy.owner_status import ITEMS, ready_in
 from policy.plan.decide import Decision, Owner, Verb
+from policy.plan.expiry import has_ended, seconds_left, stated_keys
+from policy.plan.hints import health_hints
+from policy.plan.order import Plan
 from policy.ssa.ownership import library_prefix
 
 LARGE = f"nothing is applied, because an inventory of more than {INLINE} targets needs TargetRecords"
@@ -62,6 +67,7 @@ class Report:
     records: Sequence[Record] = ()
     writes: list[Outcome] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
+    hints: Sequence[str] = ()  # further warnings, which follow from the records
     requeue_after: float | None = None
     finalized: bool = False
 
@@ -84,35 +90,33 @@ class Call:
     given: GivenOwner
     groups: Callable[[str, bool], tuple[Group, ...]]  # for a default namespace: all, or those with Orphan; raises InvalidInput
     identity: Identity
+    condition_type: str
 
     async def plan(self) -> tuple[list[PlannedTarget], list[tuple[Ref, Problem]]]:
         """The planned targets, and the problems that keep a target or the owner from being planned."""
-        cluster = OwnerCluster(self.shared, self.given)
+        cluster, now = OwnerCluster(self.shared, self.given, self.condition_type), _now()
         resource, live = await cluster.open()
         if self._is_deleted(live):
             return [], []
         if live is not None and self._is_outdated(live):
             return [], [(self.given.ref, Stale(f"{self.given.ref}: {OUTDATED}"))]
         new = {"name": self.given.ref.name, "namespace": self.given.ref.namespace, "uid": "new"}
-        parent, _ = await self._parent(cluster, resource, cluster.parent if live else {"metadata": new})
+        parent, groups, _ = await self._parent(cluster, resource, cluster.parent if live else {"metadata": new}, now)
         try:
             plan_ctx, state = await load(cluster, self.schemas, parent)
-            prediction = await Prediction.of(plan_ctx, parent, state.records, _now())
-            if parent.deleting:
-                proposal = await propose_nothing(plan_ctx, parent, prediction.records, PlanRequest(_now()))
-            else:
-                await check_templates(plan_ctx, parent, parent.intent())
-                proposal = await propose(plan_ctx, parent, prediction.records, PlanRequest(_now()))
+            ended = await note_ends(plan_ctx, state, groups, now)
+            state.put_all(await cascade.orphaned(cluster, parent, state.records))
         except (Blocked, Invalid) as problem:
             return [], [(parent.ref, problem)]
-        if not parent.deleting and is_large(stated_keys(parent.intent())) and not await is_installed(cluster):
-            return [], [(parent.ref, Blocked(Reason.KIND_UNKNOWN, NOT_INSTALLED))]
-        targets, _ = await prediction.targets(proposal, lambda each: _preview(cluster, each, proposal.plan.owner))
-        return targets, [(each.ref or parent.ref, each.problem) for each in proposal.problems]
+        removals = [await _preview(cluster, each, ended.owner) for each in ended.decisions]
+        for decision in ended.decisions:
+            state.put(decision.key, None)
+        targets, problems = await _predict(cluster, plan_ctx, state, now)
+        return [*removals, *targets], problems
 
     async def reconcile(self, done: Report) -> None:
         """Fill in the report. Raises Stale if another client has changed the inventory, and Unavailable."""
-        cluster, ref = OwnerCluster(self.shared, self.given), self.given.ref
+        cluster, ref = OwnerCluster(self.shared, self.given, self.condition_type), self.given.ref
         resource, live = await cluster.open()
         if self._is_deleted(live):
             done.finish(f"{ref} no longer exists", ready=self.given.deleting)
@@ -122,20 +126,29 @@ class Call:
             done.reason, done.requeue_after = str(Reason.STALE), 1.0
             done.message = f"{ref}: {OUTDATED}"
         else:
-            parent, done.warnings = await self._parent(cluster, resource, cluster.parent)
-            attempt = report.attempts(parent, _now())
-            try:
-                result = await self._reconcile(cluster, parent, done, attempt)
-            except (Blocked, Invalid) as problem:
-                done.show(await _halt(cluster, parent, problem))
-                done.records, done.requeue_after = (), report.poll_delay(attempt)
-                return
+            await self._reconcile_current(cluster, resource, done)
+        if done.finalized:
+            cascade.forget(self.given.uid)
+
+    async def _reconcile_current(self, cluster: OwnerCluster, resource: Resource, done: Report) -> None:
+        start = _now()
+        parent, groups, done.warnings = await self._parent(cluster, resource, cluster.parent, start)
+        attempt = report.attempts(parent, start)
+        try:
+            plan_ctx, state = await load(cluster, self.schemas, parent)
+            result = await self._reconcile(
+                cluster, plan_ctx, state, await note_ends(plan_ctx, state, groups, start), done, attempt
+            )
+        except (Blocked, Invalid) as problem:
+            done.show(await _halt(cluster, parent, problem))
+            done.records, delay = (), report.poll_delay(attempt)
+        else:
             if result.finished:
                 done.finish(report.finalized_message(done.warnings), ready=True)
-            else:
-                done.requeue_after = report.requeue_after(
-                    result, done.records, report.attempts(parent, _now(), is_ready=done.ready)
-                )
+                return
+            delay = report.requeue_after(result, done.records, report.attempts(parent, _now(), is_ready=done.ready))
+        end = seconds_left([*(group.policy for group in groups), *(record.policy for record in done.records)], start, _now())
+        done.requeue_after = min((each for each in (delay, end) if each is not None), default=None)
 
     def _is_deleted(self, live: Manifest | None) -> bool:
         """Whether the given owner was stored once, and is absent or replaced now."""
@@ -143,12 +156,14 @@ class Call:
 
     def _is_outdated(self, live: Manifest) -> bool:
         """Whether the groups would undo those of a newer spec."""
-        observed = (ready_in(live.get("status") or {}) or {}).get("observedGeneration")
+        observed = (ready_in(live.get("status") or {}, self.condition_type) or {}).get("observedGeneration")
         newer = isinstance(observed, int) and 0 < self.given.generation < observed <= live["metadata"]["generation"]
         return newer and "deletionTimestamp" not in live["metadata"]
 
-    async def _parent(self, cluster: OwnerCluster, resource: Resource, manifest: Manifest) -> tuple[Parent, list[str]]:
-        """The owner as a parent whose groups have the policies that are in effect, and the warnings about the others."""
+    async def _parent(
+        self, cluster: OwnerCluster, resource: Resource, manifest: Manifest, now: datetime
+    ) -> tuple[Parent, tuple[Group, ...], list[str]]:
+        """The owner as a parent whose groups and policies are in effect; all groups; and the warnings about the difference."""
         ref, metadata = self.given.ref, manifest["metadata"]
         namespace, deleting = ref.namespace if resource.namespaced else "", "deletionTimestamp" in metadata
         try:
@@ -157,7 +172,8 @@ class Call:
             if not deleting:
                 raise
             given = self.groups(namespace, True)  # finalizing needs only the inventory, and the groups with Orphan
-        groups, warnings = await resolvable(cluster, tuple(group for group in given if group.rendered), metadata)
+        given = tuple(group for group in given if group.rendered)
+        groups, warnings = await resolvable(cluster, tuple(one for one in given if not has_ended(one.policy, now)), metadata)
         found = await find_protection(self.shared, self.identity, metadata["uid"], object_path(resource, namespace, ref.name))
         cluster.protection = found
         if found.warning and any(group.policy.protect for group in groups):
@@ -173,10 +189,12 @@ class Call:
             library=True,
             origins=found.origins,
         )
-        return Parent(kind, manifest), [] if deleting else warnings
+        return Parent(kind, manifest), given, [] if deleting else warnings
 
-    async def _reconcile(self, cluster: OwnerCluster, parent: Parent, done: Report, attempt: int) -> Result:
-        plan_ctx, state = await load(cluster, self.schemas, parent)
+    async def _reconcile(
+        self, cluster: OwnerCluster, plan_ctx: PlanContext, state: ParentState, ended: Plan, done: Report, attempt: int
+    ) -> Result:
+        parent = state.parent
         if cluster.protection.locked and any(record.policy.protect for record in state.records.values()):
             done.warnings = [cluster.protection.locked, *(each for each in done.warnings if each != cluster.protection.warning)]
         wanted: dict[Key, Ref] = {}
@@ -193,18 +211,20 @@ class Call:
 
         def status(facts: StatusInput) -> Manifest:
             records = report.with_skipped(facts.records, wanted)
-            ready = report.ready_condition(replace(facts, records=records, hints=tuple(done.warnings)))
+            done.hints = health_hints(state.records)
+            ready = report.ready_condition(replace(facts, records=records, hints=(*done.warnings, *done.hints)))
             done.show(ready)
             done.records = [records[key] for key in sorted(records)]
             return {"conditions": [ready]}
 
         ctx = ReconcileContext(cluster, Clock(_now), SingleCall(plan_ctx), Observer(event=event, settled=settled))
         state.retries.attempts = {WHOLE: attempt, "": attempt}
+        await prune_ended(ctx, state, ended)
         if parent.deleting:
             await self._before_finalizing(state)
         elif parent.kind.finalizer not in parent.finalizers:
             await set_finalizer(ctx, state, present=True)
-        return await reconcile(ctx, state, hooks=Hooks(report=status))
+        return await reconcile(ctx, state, hooks=Hooks(report=status, finalize=_finalize))
 
     async def _before_finalizing(self, state: ParentState) -> None:
         """Start the wait for missing ServiceAccounts at the deletion, and delete the TargetRecords that a crash has left."""
@@ -213,6 +233,33 @@ class Call:
         if state.parent.kind.finalizer in state.parent.finalizers:
             with suppress(Blocked):  # without their CRD or the permission, the caller has created no TargetRecords
                 await state.inventory.drop_unused()
+
+
+async def _finalize(ctx: ReconcileContext, state: ParentState, save: Save) -> Result:
+    """Save an orphaning deletion before the first write, because a later call may not be able to see it."""
+    if orphaned := await cascade.orphaned(ctx.cluster, state.parent, state.records):
+        state.put_all(orphaned)
+        await save()
+    return await prune_all(ctx, state, save)
+
+
+async def _predict(
+    cluster: OwnerCluster, plan_ctx: PlanContext, state: ParentState, now: datetime
+) -> tuple[list[PlannedTarget], list[tuple[Ref, Problem]]]:
+    parent = state.parent
+    try:
+        prediction = await Prediction.of(plan_ctx, parent, state.records, now)
+        if parent.deleting:
+            proposal = await propose_nothing(plan_ctx, parent, prediction.records, PlanRequest(now))
+        else:
+            await check_templates(plan_ctx, parent, parent.intent())
+            proposal = await propose(plan_ctx, parent, prediction.records, PlanRequest(now))
+    except (Blocked, Invalid) as problem:
+        return [], [(parent.ref, problem)]
+    if not parent.deleting and is_large(stated_keys(parent.intent().groups)) and not await is_installed(cluster):
+        return [], [(parent.ref, Blocked(Reason.KIND_UNKNOWN, NOT_INSTALLED))]
+    targets, _ = await prediction.targets(proposal, lambda each: _preview(cluster, each, proposal.plan.owner))
+    return targets, [(each.ref or parent.ref, each.problem) for each in proposal.problems]
 
 
 async def _halt(cluster: OwnerCluster, parent: Parent, problem: Problem) -> Manifest:

@@ -25,11 +25,11 @@ class OwnerCluster(ApiCluster, LibraryReader):
     resourceVersion on which it was computed, so that no concurrent change of a condition is lost.
     """
 
-    def __init__(self, shared: ApiCluster, given: GivenOwner) -> None:
+    def __init__(self, shared: ApiCluster, given: GivenOwner, condition_type: str) -> None:
         super().__init__(shared.client)
         self.discovery = shared.discovery
         self.protection = Protection(protects=False, origins=False)  # until the call has found out
-        self._given = given
+        self._given, self._type = given, condition_type
         self._where: tuple[Resource, str, str] | None = None
         self._owner: Manifest = {}  # as it was last read or written
         self._generation = given.generation
@@ -71,7 +71,7 @@ class OwnerCluster(ApiCluster, LibraryReader):
     @property
     def parent(self) -> Manifest:
         """The latest known owner, as a parent."""
-        return as_parent(self._owner, self._generation)
+        return as_parent(self._owner, self._generation, self._type)
 
     async def resource(self, api_version: str, kind: str) -> Resource:
         """The served kind. Raises Blocked (KindUnknown) and Unavailable."""
@@ -123,7 +123,7 @@ class OwnerCluster(ApiCluster, LibraryReader):
                 resource, namespace, name, patch, manager=manager, subresource=subresource, proof=proof, dry_run=dry_run
             )
         if subresource:
-            patch = patch | {"status": owner_patch(self._owner.get("status") or {}, patch["status"])}
+            patch = patch | {"status": owner_patch(self._owner.get("status") or {}, patch["status"], self._type)}
             if not patch["status"]:
                 return self.parent
         if subresource or "deletionTimestamp" not in self._owner["metadata"]:
@@ -151,9 +151,9 @@ class OwnerCluster(ApiCluster, LibraryReader):
         """Raise InvalidOwner if the server would prune the inventory. A dry run needs no permission to read the CRD."""
         if self._checked & {True, sharded}:
             return
-        sent = owner_patch(self._owner.get("status") or {}, sample(format_time(datetime.now(UTC)), sharded=sharded))
+        sent = owner_patch(self._owner.get("status") or {}, sample(format_time(datetime.now(UTC)), sharded=sharded), self._type)
         answer = await self._patch_owner({"status": sent}, "status", dry_run=True)
-        if lost := pruned_fields(sent, answer.get("status") or {}):
+        if lost := pruned_fields(sent, answer.get("status") or {}, self._type):
             raise self._unfit(f"its CRD would prune {' and '.join(f'status.{name}' for name in lost)}")
         self._checked.add(sharded)
 

@@ -2,13 +2,11 @@
 
 import asyncio
 from collections.abc import Iterable
-from contextlib import suppress
 from dataclasses import replace
 from datetime import UTC, datetime
 from functools import partial
 
 import policy.inventory
-from apis.intent import Intent
 from apis.kind import Parent
 from apis.meta import Key, Manifest
 from apis.problems import Forbidden, Invalid
@@ -26,7 +24,7 @@ from manager.reconcile.state import ParentState
 from manager.render.coercion import Schemas
 from policy.account import Accounts
 from policy.owner_status import ITEMS
-from policy.plan.placement import check_document
+from policy.plan.expiry import stated_keys
 from policy.plan.records import first_record
 from policy.record_index import RecordIndex
 from policy.tenancy import Tenancy
@@ -35,7 +33,7 @@ from policy.tenancy import Tenancy
 async def load(cluster: Cluster, schemas: Schemas, parent: Parent) -> tuple[PlanContext, ParentState]:
     """Only reads. Raises Blocked if the inventory cannot be read, Stale and Unavailable."""
     inventory, intent = await Inventory.load(cluster, parent), parent.intent()
-    wanted = stated_keys(intent)
+    wanted = stated_keys(intent.groups)
     # New targets are recorded before the old ones are pruned, and a few targets must not need TargetRecords for that.
     inventory.any_count = not is_large(wanted) and "records" not in parent.status
     plan_ctx = PlanContext(
@@ -57,15 +55,6 @@ async def load(cluster: Cluster, schemas: Schemas, parent: Parent) -> tuple[Plan
 def is_large(wanted: set[Key]) -> bool:
     """Whether these targets need TargetRecords."""
     return len(wanted) > policy.inventory.INLINE
-
-
-def stated_keys(intent: Intent) -> set[Key]:
-    """The identities that the targets state."""
-    keys: set[Key] = set()
-    for manifest in (each for group in intent.groups for each in group.rendered):
-        with suppress(Invalid):  # the planner reports it
-            keys.add(check_document(manifest, "").key)
-    return keys
 
 
 def is_lost(parent: Parent) -> bool:

@@ -11,6 +11,7 @@ from apis.invalid import path
 from apis.kind import find
 from apis.meta import GROUP, Manifest, Ref
 from manager.library.errors import InvalidInput, InvalidOwner
+from policy.plan.deletion import ORPHANING
 
 KubernetesObject: TypeAlias = Mapping[str, Any]
 """An owner or a target."""
@@ -29,6 +30,7 @@ class GivenOwner:
     uid: str
     generation: int  # 0 if the caller has omitted it
     deleting: bool
+    orphaning: bool  # it is deleted with `--cascade=orphan`
 
 
 def given_owner(owner: object) -> GivenOwner:
@@ -48,7 +50,9 @@ def given_owner(owner: object) -> GivenOwner:
         raise InvalidOwner(f"{ref}: the Copyhold controller reconciles this kind: use a custom resource of your own as the owner")
     if "." not in ref.group:  # the group of a CRD has a dot
         raise InvalidOwner(f"{ref}: a built-in kind cannot store the inventory: use a custom resource as the owner")
-    return GivenOwner(ref, metadata.get("uid") or "", metadata.get("generation") or 0, bool(metadata.get("deletionTimestamp")))
+    deleting, finalizers = bool(metadata.get("deletionTimestamp")), metadata.get("finalizers")
+    orphaning = deleting and isinstance(finalizers, list | tuple) and ORPHANING in finalizers
+    return GivenOwner(ref, metadata.get("uid") or "", metadata.get("generation") or 0, deleting, orphaning)
 
 
 def manifest_of(target: object, place: tuple[int | str, ...], namespace: str) -> Manifest:

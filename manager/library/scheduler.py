@@ -18,27 +18,28 @@ from policy.plan import apply_condition
 
 
 class ConditionsOnly(Renderer):
-    """Evaluates conditions in this process, within CEL's cost limit. The library renders nothing, so it starts no worker."""
+    """Evaluates CEL in this process, within CEL's cost limit. The library renders nothing, so it starts no worker."""
 
     async def check(self, groups: Sequence[Group]) -> list[Invalid]:
         found = []
         for group in groups:
-            try:
-                if group.policy.condition is not None:
-                    apply_condition.check(group.policy.condition)
-            except Invalid as problem:
-                found.append(problem.reworded(f"{group.place}.policy.condition: {problem}"))
+            for name, text in (("condition", group.policy.condition), ("ready_expr", group.policy.ready_expr)):
+                try:
+                    if text is not None:
+                        apply_condition.check(text)
+                except Invalid as problem:
+                    found.append(problem.reworded(f"{group.place}.policy.{name}: {problem}"))
         return found
 
-    async def conditions(self, items: Sequence[tuple[str, Manifest | None]], now: datetime) -> list[bool | Problem]:
-        return [_verdict(text, live, now) for text, live in items]
-
-
-def _verdict(text: str, live: Manifest | None, now: datetime) -> bool | Problem:
-    try:
-        return apply_condition.holds(text, live, now)
-    except Problem as problem:
-        return problem
+    async def _verdicts(self, op: str, items: Sequence[tuple[str, Manifest | None]], now: datetime) -> list[bool | Problem]:
+        evaluate = apply_condition.is_ready if op == "readiness" else apply_condition.holds
+        verdicts: list[bool | Problem] = []
+        for text, live in items:
+            try:
+                verdicts.append(evaluate(text, live, now))
+            except Problem as problem:
+                verdicts.append(problem)
+        return verdicts
 
 
 @dataclass(frozen=True, slots=True)

@@ -37,6 +37,16 @@ def test_a_patch_changes_only_copyholds_part(stored: Manifest, patch: Manifest, 
     assert owner_patch(stored, patch) == expected
 
 
+def test_a_named_condition_is_ready_for_the_reconciler() -> None:
+    """The owner's own Ready is neither read nor written."""
+    named, own = READY | {"type": "Applied", "lastTransitionTime": "then"}, READY | {"status": "False"}
+    owner = {"apiVersion": "a.b/v1", "kind": "C", "metadata": {"creationTimestamp": ""}, "status": {"conditions": [own, named]}}
+    seen = as_parent(owner, 2, "Applied")["status"]
+    assert seen == {"conditions": [named | {"type": "Ready"}]}
+    assert owner_patch({"conditions": [own]}, seen, "Applied") == {"conditions": [own, named]}
+    assert owner_patch(owner["status"], seen, "Applied") == {}
+
+
 def test_one_pruned_field_of_an_item_is_found() -> None:
     """A default that the schema adds is no loss."""
     sent = owner_patch({}, sample("now", sharded=True))

@@ -53,6 +53,13 @@ def define(api: Api, crd: Manifest) -> None:
     eventually(served)
 
 
+def adopted(manifest: Manifest, owner: Manifest, *, controller: bool = True) -> Manifest:
+    """The manifest with the owner reference that `kopf.adopt` adds."""
+    identity = {key: owner[key] for key in ("apiVersion", "kind")} | {key: owner["metadata"][key] for key in ("name", "uid")}
+    reference = identity | {"controller": controller, "blockOwnerDeletion": True}
+    return manifest | {"metadata": manifest["metadata"] | {"ownerReferences": [reference]}}
+
+
 def secret(name: str, value: str) -> Manifest:
     """A Secret with one key."""
     return ref("v1", "Secret", name) | {"stringData": {"key": value}}

@@ -15,7 +15,7 @@ import copyhold
 from apis.copyhold.policy import ResourcePolicy
 from apis.intent import CALLER, Identity
 from manager import api
-from manager.library.arguments import identity_of
+from manager.library.arguments import check_condition_type, identity_of
 from manager.library.objects import given_owner, manifest_of
 from policy.owner_status import SCHEMA
 from tests.docs.pages import DOCS, blocks
@@ -58,8 +58,8 @@ def test_the_api_loads_no_cli_web_server_or_embedded_cluster() -> None:
 
 
 def test_a_policy_has_the_fields_and_defaults_of_the_crd() -> None:
-    """A new field of the CRD must be added to the library. The library has no watches for health checks, and no waves."""
-    assert dataclasses.asdict(copyhold.Policy()) == ResourcePolicy().model_dump(exclude={"wait", "ready_expr", "rollout"})
+    """A new field of the CRD must be added to the library. The library has no waves."""
+    assert dataclasses.asdict(copyhold.Policy()) == ResourcePolicy().model_dump(exclude={"rollout"})
 
 
 @pytest.mark.parametrize(
@@ -70,6 +70,10 @@ def test_a_policy_has_the_fields_and_defaults_of_the_crd() -> None:
         (lambda: copyhold.Policy(protect=None), "Policy: protect must be True or False"),
         (lambda: copyhold.Policy(condition=" "), "Policy: condition must be None, or a CEL expression"),
         (lambda: copyhold.Policy(merge_lists=".subjects"), "Policy: merge_lists must be None, or a list"),
+        (lambda: copyhold.Policy(ready_expr=""), "Policy: ready_expr must be None, or a CEL expression"),
+        (lambda: copyhold.Group("a", until=datetime(2030, 1, 1)), "Group a: until is not a datetime with a time zone"),
+        (lambda: copyhold.Group("a", until="2030-01-01T00:00:00Z"), "Group a: until is not a datetime"),
+        (lambda: check_condition_type("Targets ready"), "condition_type: write the name of a condition"),
         (lambda: copyhold.Group([{}]), "name is missing"),
         (lambda: copyhold.Group("a", targets={"kind": "Secret"}), "Group a: targets is not a list"),
         (lambda: copyhold.Group("a", policy={"force": True}), "Group a: policy is not a Policy"),

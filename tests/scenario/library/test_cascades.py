@@ -1,12 +1,14 @@
 """Targets whose deletion Kubernetes ties to that of the owner: by an owner reference, or because they contain the owner."""
 
 from dataclasses import replace
+from datetime import UTC, datetime, timedelta
 
 import pytest
 
 from copyhold import Group
+from manager.library import cascade
 from tests.support.api import Manifest, eventually, ref
-from tests.support.library import GROUP, OPEN, Shop, define, definition
+from tests.support.library import GROUP, OPEN, Request, Shop, adopted, define, definition
 from tests.support.stage import config_map
 
 
@@ -50,3 +52,56 @@ def test_an_owner_does_not_wait_for_a_target_that_waits_for_it(shop: Shop, which
     result = shop.reconcile(owner, group)
     assert (result.finalized, result.warnings, shop.names()) == (True, [], []), result.message
     shop.stage.gone(target, timeout=60)
+
+
+def orphan(shop: Shop, owner: Manifest) -> Manifest:
+    """Delete an owner with `--cascade=orphan`, and wait for the garbage collector. Returns the owner of the first watch event."""
+    seen = shop.api.delete(owner, propagation="Orphan").expect(200, 202).body
+    shop.stage.becomes(owner, lambda live: "orphan" not in live["metadata"]["finalizers"], timeout=60)
+    return seen
+
+
+@pytest.mark.essential
+def test_the_callers_copy_of_the_owner_shows_an_orphaning_deletion(shop: Shop) -> None:
+    """The stored owner no longer shows it. Temporary targets are deleted even so, also if they are not passed."""
+    owner, until = shop.owner(), datetime.now(UTC) + timedelta(hours=1)
+    shop.reconcile(owner, Group("data", [config_map("data")], OPEN), Group("grant", [config_map("grant")], OPEN, until=until))
+    seen = orphan(shop, owner)
+    assert sorted((each.action, each.name) for each in shop.plan(seen)) == [("Orphan", "data"), ("Remove", "grant")]
+    assert shop.reconcile(seen).finalized
+    assert (bool(shop.find("data")), shop.find("grant"), shop.names()) == (True, None, [])
+
+
+@pytest.mark.parametrize("restart", [True, False], ids=["killed at the first target", "failed at the first request"])
+def test_an_orphaning_deletion_outlives_the_call_that_has_seen_it(shop: Shop, restart: bool) -> None:
+    """The next call gets the owner without the finalizer `orphan`."""
+
+    def fail(request: Request) -> None:
+        if not restart or (request.writes and "/configmaps/" in request.path):
+            raise InterruptedError
+
+    owner = shop.owner()
+    shop.reconcile(owner, Group("data", [config_map("data")], OPEN))
+    seen, shop.before = orphan(shop, owner), fail
+    with pytest.raises(InterruptedError):
+        shop.reconcile(seen)
+    shop.before = lambda _request: None
+    if restart:
+        cascade._seen.clear()
+    assert shop.reconcile(shop.stage.read(owner)).finalized
+    assert shop.find("data") is not None
+
+
+@pytest.mark.essential
+@pytest.mark.parametrize("orphaning", [True, False], ids=["orphan", "background"])
+def test_a_lost_owner_reference_shows_an_orphaning_deletion_that_no_caller_has_seen(shop: Shop, orphaning: bool) -> None:
+    """One target with a reference is enough to keep all. A reference that a user has removed from one of two proves nothing."""
+    owner = shop.owner()
+    shop.reconcile(owner, Group("all", [adopted(config_map("a"), owner), adopted(config_map("b"), owner), config_map("c")], OPEN))
+    if orphaning:
+        orphan(shop, owner)
+    else:
+        shop.api.merge_patch(shop.find("a"), {"metadata": {"ownerReferences": None}}).expect(200)
+        shop.delete(owner)
+    assert shop.reconcile(shop.stage.read(owner)).finalized
+    assert [shop.find(name) is not None for name in "abc"] == [orphaning] * 3

@@ -1,0 +1,79 @@
+"""`Group` and `Policy`: what a caller wants to apply."""
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, fields, replace
+from datetime import datetime
+from typing import Any, Literal
+
+from apis import intent
+from apis.copyhold.policy import ResourcePolicy
+from manager.library.arguments import check_policy, end_of
+from manager.library.errors import InvalidInput
+from manager.library.iterators import listed
+from manager.library.objects import manifest_of
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Policy:
+    """How the targets of a group are applied and pruned, as in `spec.resources[].policy`. Raises InvalidInput."""
+
+    creation: Literal["Owner", "Merge", "TakeOver"] = "Owner"
+    """If the object exists already, `Owner` reports a conflict, `Merge` adopts it, and `TakeOver` treats it as created."""
+    protect: bool = True
+    """Denies other users' updates and deletions. This needs Copyhold's admission policy: see `Result.warnings`."""
+    protection: Literal["Object", "Fields"] = "Object"
+    """Whether `protect` denies every update, or only those of the applied fields."""
+    force: bool = False
+    """Takes over fields that another field manager owns with a different value."""
+    deletion: Literal["Remove", "Orphan"] = "Remove"
+    """Whether a target that is no longer wanted is removed or kept."""
+    condition: str | None = None
+    """A CEL expression over `object` and `now`. The target is written only while it is true."""
+    merge_lists: Sequence[str] | None = None
+    """Paths of lists, such as `.imagePullSecrets`, in which the entries of other users are kept."""
+    recreate: bool = False
+    """Deletes a target and creates it again if an immutable field changes."""
+    wait: bool = False
+    """Reports Ready only while the targets are healthy. Until then, `Result.requeue_after` says when to call again."""
+    ready_expr: str | None = None
+    """A CEL expression over `object` and `now` that is true if a target is healthy. It implies `wait`."""
+
+    def __post_init__(self) -> None:
+        if isinstance(self.merge_lists, Iterable) and not isinstance(self.merge_lists, str):
+            object.__setattr__(self, "merge_lists", listed(self.merge_lists, "Policy: merge_lists"))
+        check_policy(self._values())
+
+    def _values(self) -> dict[str, object]:
+        return {each.name: getattr(self, each.name) for each in fields(self)}
+
+
+@dataclass(frozen=True, slots=True)
+class Group:
+    """Targets that share a policy. Raises InvalidInput."""
+
+    name: str
+    """A name for the reader of your code. A target can move to another group without being created again."""
+    targets: Sequence[Mapping[str, Any]] = field(default=(), repr=False)
+    """The manifests. They are not rendered. A namespaced target without `metadata.namespace` gets the owner's."""
+    policy: Policy = field(default_factory=Policy)
+    """How the targets are applied and pruned."""
+    until: datetime | None = None
+    """The targets are pruned by the first call from this time on. It needs a time zone."""
+
+    def __post_init__(self) -> None:
+        targets: object = self.targets
+        if not isinstance(self.name, str) or not self.name:
+            raise InvalidInput('Group: name is missing or not a string: write Group("config", targets=[...])')
+        if isinstance(targets, Mapping | str | bytes) or not isinstance(targets, Iterable):
+            raise InvalidInput(f"Group {self.name}: targets is not a list: write targets=[manifest]")
+        if not isinstance(self.policy, Policy):
+            raise InvalidInput(f"Group {self.name}: policy is not a Policy: write policy=copyhold.Policy(...)")
+        end_of(self.until, self.name)
+        object.__setattr__(self, "targets", listed(targets, f"Group {self.name}: targets"))
+
+
+def lower(group: Group, index: int, namespace: str) -> intent.Group:
+    """The planner's form of a group, with a copy of each target. Raises InvalidInput."""
+    targets = tuple(manifest_of(each, ("groups", index, "targets", at), namespace) for at, each in enumerate(group.targets))
+    policy = replace(ResourcePolicy.model_validate(group.policy._values()).lower(), until=end_of(group.until, group.name))
+    return intent.Group(group.name, policy, rendered=targets, place=f"groups[{index}]")

@@ -1,0 +1,35 @@
+"""Reads an argument that may be an iterator. One that was consumed before would look like the wish to prune."""
+
+from collections.abc import Iterable, Iterator
+from inspect import GEN_CREATED, getgeneratorstate, isgenerator
+from typing import Any, TypeVar
+
+from manager.library.errors import InvalidInput
+
+T = TypeVar("T")
+
+_OF_SEQUENCES: tuple[type, ...] = (type(iter([])), type(iter(())))
+
+
+def listed(values: Iterable[T], name: str) -> tuple[T, ...]:
+    """All values. Raises InvalidInput for an iterator that has been used, or that is empty and may have been."""
+    iterator = iter(values)
+    used = _is_used(iterator)
+    if used:
+        raise InvalidInput(f"{name}: this iterator has been used before, so values are missing: convert it to a list first")
+    result = tuple(iterator)
+    if used is None and not result and iterator is iter(values):
+        raise InvalidInput(f"{name}: this iterator is empty, and may have been used before: convert it to a list first")
+    return result
+
+
+def _is_used(iterator: Iterator[Any]) -> bool | None:
+    """None if its type does not show that. Built-in iterators show their sources and their position to pickle."""
+    if isgenerator(iterator):
+        return getgeneratorstate(iterator) != GEN_CREATED
+    if type(iterator) in _OF_SEQUENCES:
+        return iterator.__reduce__()[2:] != (0,)
+    if type(iterator) in (map, filter):
+        found = [_is_used(source) for source in iterator.__reduce__()[1] if isinstance(source, Iterator)]
+        return None if None in found else all(found)  # one source may be shared, such as a counter
+    return None

@@ -1,0 +1,69 @@
+"""`Group.until`: the targets of a group are pruned from that time on."""
+
+from dataclasses import replace
+from datetime import UTC, datetime, timedelta
+
+import pytest
+
+from copyhold import Group, Policy
+from tests.support.api import ref
+from tests.support.edits import REFUSED
+from tests.support.library import OPEN
+from tests.support.stage import config_map
+
+HOUR = timedelta(hours=1)
+
+
+@pytest.fixture
+def clock(monkeypatch):
+    """The library's time, in a list of one value."""
+    time = [datetime.now(UTC)]
+    monkeypatch.setattr("manager.library.call._now", lambda: time[0])
+    return time
+
+
+@pytest.mark.essential
+def test_the_targets_are_pruned_at_the_end_and_requeue_after_says_when(shop, clock):
+    """An extension writes to no target. A cluster-scoped target ends too, and one that another group lists stays."""
+    owner, role = shop.owner(), ref("rbac.authorization.k8s.io/v1", "ClusterRole", shop.stage.name("role"))
+    grant = Group("grant", [config_map("grant"), config_map("moved"), role], OPEN, until=clock[0] + HOUR)
+    assert shop.settled(owner, grant).requeue_after == 3600
+    grant = replace(grant, until=grant.until + HOUR)
+    extended = shop.settled(owner, grant)
+    assert (extended.requeue_after, extended.changes) == (7200, [])
+    clock[0] = grant.until
+    lasting = Group("lasting", [config_map("moved")], OPEN)
+    planned = {(each.action, each.kind) for each in shop.plan(owner, grant, lasting)}
+    assert planned == {("Remove", "ClusterRole"), ("Remove", "ConfigMap")}
+    ended = shop.settled(owner, grant, lasting)
+    assert (ended.ready, ended.requeue_after, shop.names(), shop.api.get(role).status) == (True, None, ["moved"], 404)
+
+
+@pytest.mark.parametrize(
+    "failing",
+    [
+        Group("refused", [REFUSED], OPEN),
+        Group("nameless", [ref("v1", "ConfigMap", "")], OPEN),
+        Group("wrong", [config_map("a")], replace(OPEN, condition="object.")),
+    ],
+    ids=lambda group: group.name,
+)
+@pytest.mark.parametrize("passed", [True, False], ids=["passed", "no longer passed"])
+def test_a_failure_in_another_group_does_not_delay_the_end(shop, clock, failing, passed):
+    """It would delay any other removal."""
+    owner, grant = shop.owner(), Group("grant", [config_map("grant")], OPEN, until=clock[0] + timedelta(seconds=0.5))
+    shop.reconcile(owner, grant)
+    groups = [failing, grant] if passed else [failing]
+    assert (shop.reconcile(owner, *groups).requeue_after, shop.names()) == (0.5, ["grant"])
+    clock[0] = grant.until
+    assert ("Remove", "grant") in [(each.action, each.name) for each in shop.plan(owner, *groups)]
+    assert (shop.reconcile(owner, *groups).ready, shop.names()) == (False, [])
+
+
+def test_an_earlier_end_and_a_change_to_orphan_count_in_the_same_call(shop, clock):
+    """A group that has ended before its first call creates nothing."""
+    owner = shop.owner()
+    shop.reconcile(owner, Group("all", [config_map("kept"), config_map("ended")], OPEN))
+    kept = Group("kept", [config_map("kept")], Policy(protect=False, deletion="Orphan"), until=clock[0])
+    result = shop.settled(owner, kept, Group("ended", [config_map("ended"), config_map("never")], OPEN, until=clock[0]))
+    assert sorted((each.action, each.name) for each in result.changes) == [("Orphan", "kept"), ("Remove", "ended")]
