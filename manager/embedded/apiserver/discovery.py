@@ -132,9 +132,23 @@ def _known(item: Manifest, registry: Registry) -> Manifest:
 
 
 def version() -> bytes:
-    """The answer of `/version`."""
+    """The answer of `/version`. Generated clients require the fields about the build, even if they are empty."""
     major, minor = VERSION.split(".")
-    facts = {"major": major, "minor": minor, "gitVersion": f"v{VERSION}.3+copyhold", "platform": "python"}
+    facts = {
+        "major": major,
+        "minor": minor,
+        "emulationMajor": major,
+        "emulationMinor": minor,
+        "minCompatibilityMajor": major,
+        "minCompatibilityMinor": str(int(minor) - 1),
+        "gitVersion": f"v{VERSION}.3+copyhold",
+        "gitCommit": "",
+        "gitTreeState": "",
+        "buildDate": "1970-01-01T00:00:00Z",
+        "goVersion": "",
+        "compiler": "",
+        "platform": "python",
+    }
     return orjson.dumps(facts, option=orjson.OPT_INDENT_2)
 
 
