@@ -138,13 +138,18 @@ def _tls(paths: str, found: dict[str, Any]) -> ClusterTls:
 
 
 def _proxy(server: Url, found: dict[str, Any], cluster: ClusterTls | None) -> Proxy | None:
-    """`proxy-url` wins over the environment. As in kubectl, the cluster's TLS settings also verify an https:// proxy."""
+    """`proxy-url` wins over the environment."""
     proxy = parse_proxy(found["proxy"], "`proxy-url`") if "proxy" in found else from_environment(server, os.environ)
-    if proxy is None or proxy.url.scheme != "https":
+    return verified(proxy, found["ca"], cluster, insecure=found.get("insecure", False))
+
+
+def verified(proxy: Proxy | None, authority: str | None, cluster: ClusterTls | None, *, insecure: bool) -> Proxy | None:
+    """As in kubectl, the cluster's TLS settings also verify an https:// proxy, unless it has its own."""
+    if proxy is None or proxy.url.scheme != "https" or proxy.tls is not None:
         return proxy
-    tls = client_context(insecure=found.get("insecure", False))
-    if found["ca"]:
-        trust(tls, found["ca"])
+    tls = client_context(insecure=insecure)
+    if authority:
+        trust(tls, authority)
     if cluster is not None:
         cluster.proxy = tls
     return replace(proxy, tls=tls)

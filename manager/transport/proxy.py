@@ -3,7 +3,7 @@
 import re
 import ssl
 from base64 import b64encode
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from ipaddress import IPv4Address, IPv6Address, ip_address, ip_network
 from urllib.parse import quote, unquote_to_bytes, urlsplit
@@ -36,11 +36,15 @@ class Url:
 
 @dataclass(frozen=True, slots=True)
 class Proxy:
-    """A proxy. `source` names the setting that selected it, for messages. `tls` verifies an https:// proxy."""
+    """A proxy. `source` names the setting that selected it, for messages. `tls` verifies an https:// proxy.
+
+    `lines` are header lines for an HTTP proxy. They precede the credentials of the URL.
+    """
 
     url: Url
     source: str
     tls: ssl.SSLContext | None = None
+    lines: str = field(default="", repr=False)
 
     @property
     def socks(self) -> bool:
@@ -49,8 +53,8 @@ class Proxy:
 
     @property
     def login(self) -> str:
-        """The header line with the credentials for an HTTP proxy; empty if there are none."""
-        return f"Proxy-Authorization: {self.url.basic}\r\n" if self.url.basic else ""
+        """The header lines with the credentials for an HTTP proxy; empty if there are none."""
+        return self.lines + (f"Proxy-Authorization: {self.url.basic}\r\n" if self.url.basic else "")
 
     def __str__(self) -> str:
         return f"the proxy {authority(self.url.host, self.url.port)} (from {self.source})"
@@ -98,10 +102,14 @@ def from_environment(server: Url, environment: Mapping[str, str]) -> Proxy | Non
     name = _variable(f"{server.scheme}_proxy", environment)
     if not environment.get(name) or is_loopback(server.host):
         return None
-    rules = environment.get(_variable("no_proxy", environment), "").lower().split(",")
-    if any(_excludes(rule.strip(), server.host, server.port) for rule in rules):
+    if is_excluded(server, environment.get(_variable("no_proxy", environment), "").split(",")):
         return None
     return parse_proxy(environment[name], name)
+
+
+def is_excluded(server: Url, rules: Iterable[str]) -> bool:
+    """Whether one of the entries of NO_PROXY matches the server."""
+    return any(_excludes(rule.strip().lower(), server.host, server.port) for rule in rules)
 
 
 def is_loopback(host: str) -> bool:

@@ -29,7 +29,7 @@ MIN_LIFE = 1.0
 """Seconds for which new credentials are used even if they seem expired. The local clock may be wrong, so the server decides."""
 
 
-class _Failures:
+class Failures:
     """Logs why a renewal fails, once until it succeeds or fails differently."""
 
     def __init__(self, kept: str) -> None:
@@ -46,7 +46,8 @@ class _Failures:
 class ClusterTls:
     """Implements `TlsRenewal`. Each change builds a new context, because OpenSSL cannot remove a CA or a key from one.
 
-    `read` returns the current CA from `source`. Raises ValueError if `authority` has no certificate.
+    `read` returns the current CA from `source`. `any_name` accepts a trusted certificate for any host name.
+    Raises ValueError if `authority` has no certificate.
     """
 
     def __init__(
@@ -56,6 +57,7 @@ class ClusterTls:
         read: Callable[[], str] | None,
         *,
         insecure: bool = False,
+        any_name: bool = False,
         clock: Callable[[], float] = time.monotonic,
     ) -> None:
         self.generation = 0
@@ -63,9 +65,10 @@ class ClusterTls:
         self._source = source
         self._read = read
         self._insecure = insecure
+        self._any_name = any_name
         self._clock = clock
         self._read_at = clock()
-        self._failures = _Failures("certificate authority")
+        self._failures = Failures("certificate authority")
         self._build(authority, None)
 
     def context(self, *, reread: bool = False) -> ssl.SSLContext:
@@ -95,6 +98,8 @@ class ClusterTls:
 
     def _build(self, authority: str | None, pair: tuple[str, str] | None) -> None:
         context = client_context(authority, insecure=self._insecure)
+        if self._any_name:
+            context.check_hostname = False
         if pair is not None:
             present(context, *pair)
         self._context, self._authority, self._pair = context, authority, pair
@@ -108,7 +113,7 @@ class TokenFile:
         self._clock = clock
         self._read_at = float("-inf")
         self._header = ""
-        self._failures = _Failures("token")
+        self._failures = Failures("token")
 
     def header(self) -> str:
         """The Authorization line. Raises Unavailable until the file has had a token."""
@@ -159,7 +164,7 @@ class Kubeconfig:
         self._expires: float | None = None
         self._renew_at: float | None = None
         self._certificate = found.get("certificate")
-        self._failures = _Failures("credentials")
+        self._failures = Failures("credentials")
         self._refused_at = float("-inf")
         self._take(found)
 

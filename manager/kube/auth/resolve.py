@@ -13,7 +13,7 @@ from manager.kube.auth.files import Selection, select
 from manager.transport.proxy import basic, parse_proxy, parse_url
 from manager.transport.tls import client_context, present
 
-_SERVER_NAME = re.compile(r"[\w:-]{1,63}(\.[\w-]{1,63})*\.?", re.ASCII)
+SERVER_NAME = re.compile(r"[\w:-]{1,63}(\.[\w-]{1,63})*\.?", re.ASCII)
 
 
 async def resolve(paths: str, context: str | None) -> dict[str, Any]:
@@ -70,7 +70,7 @@ def _cluster(cluster: Entry) -> dict[str, Any]:
     if url is None or url.scheme not in ("http", "https"):
         raise cluster.invalid("server", "is not a valid URL; write it as https://HOST:PORT")
     name, proxy = cluster.text("tls-server-name"), cluster.text("proxy-url")
-    if name and not _SERVER_NAME.fullmatch(name):
+    if name and not SERVER_NAME.fullmatch(name):
         raise cluster.invalid("tls-server-name", "is not a host name; set it to a name in the server's certificate")
     if proxy:
         parse_proxy(proxy, f"{cluster}: `proxy-url`")
@@ -107,7 +107,7 @@ async def _credentials(selection: Selection) -> dict[str, Any]:
         found["reread"] = True
     if user.text("tokenFile") and source == "token":
         found["fallback"] = True
-    if not _fits_header(found["authorization"] or ""):
+    if not fits_header(found["authorization"] or ""):
         raise user.invalid(
             source, "provides a token with a line break or another character that is not allowed; correct the token"
         )
@@ -142,7 +142,7 @@ def _impersonation(user: Entry) -> dict[str, Any]:
     pairs = [(str(key), value) for key in extra.values for value in extra.texts(key)]
     fields = {"as": [user.text("as")], "as-uid": [user.text("as-uid")], "as-groups": user.texts("as-groups")}
     for key, values in (fields | {"as-user-extra": [value for _, value in pairs]}).items():
-        if not all(map(_fits_header, values)):
+        if not all(map(fits_header, values)):
             raise user.invalid(key, "has a character that is not allowed in a header; use printable ASCII characters")
         if any(values) and not user.text("as"):
             raise user.invalid(key, "is set without `as`; set `as` to the user to impersonate")
@@ -152,5 +152,6 @@ def _impersonation(user: Entry) -> dict[str, Any]:
     return {"entry": str(user), "user": user.text("as"), "uid": user.text("as-uid"), "groups": groups, "extra": pairs}
 
 
-def _fits_header(value: str) -> bool:
+def fits_header(value: str) -> bool:
+    """Whether a text can be the value of a header."""
     return value.isascii() and value.isprintable()
