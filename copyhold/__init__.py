@@ -6,8 +6,7 @@
 This module and `copyhold.testing` are the public API. The packages `apis`, `policy` and `manager` are internal.
 """
 
-from importlib import import_module
-from typing import TYPE_CHECKING
+TYPE_CHECKING = False  # not imported from `typing`: `python -m copyhold` runs this file with the current folder on the path
 
 __all__ = [
     "BlockingManager",
@@ -50,7 +49,12 @@ else:
     def __getattr__(name: str) -> object:
         if name not in __all__:
             raise AttributeError(f"module 'copyhold' has no attribute {name!r}")
-        return getattr(import_module("manager.api"), name)
+        from copyhold._collisions import check_collisions
+
+        check_collisions()
+        from manager import api
+
+        return getattr(api, name)
 
     def __dir__() -> list[str]:
         return [*__all__, *(name for name in globals() if name.startswith("__"))]

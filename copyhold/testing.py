@@ -9,6 +9,8 @@ from importlib.util import find_spec
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from copyhold._collisions import check_collisions
+
 __all__ = ["Cluster", "cluster"]
 
 
@@ -82,6 +84,7 @@ def cluster(*, install: bool = False) -> _Server:
 
     With `install`, it has Copyhold's CRDs and admission policies, which `Policy.protect` and large inventories need.
     """
+    check_collisions()
     return _Server(install=install)
 
 
