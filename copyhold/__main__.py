@@ -1,6 +1,49 @@
-"""`python -m copyhold` runs the `copyhold` command."""
+"""Starts the programs `copyhold` and `kubectl-permit`, and `python -m copyhold`."""
 
-from manager.cli.commands import main
+# Python has loaded these at its start. Any other import could still come from the current folder.
+import os
+import site
+import sys
+
+
+def main() -> None:
+    """The program `copyhold`."""
+    _prepare_imports()
+    from manager.cli import commands
+
+    commands.main(prog_name="copyhold")
+
+
+def kubectl_permit() -> None:
+    """The program `kubectl-permit`."""
+    _prepare_imports()
+    from manager.cli.permit.main import kubectl
+
+    kubectl()
+
+
+def _prepare_imports() -> None:
+    """Remove the current folder from the path, unless it is part of the installation. Exit if a module still collides.
+
+    `python -m` and `PYTHONPATH=.` add that folder. The workers get their path from this process, so they ignore it too.
+    """
+    installation = [os.path.dirname(os.path.dirname(__file__)), os.path.dirname(os.__file__), *site.getsitepackages()]
+    if not any(map(_is_current, installation)):
+        sys.path[:] = [entry for entry in sys.path if not _is_current(entry)]
+    from copyhold._collisions import check_collisions
+
+    try:
+        check_collisions()
+    except ImportError as error:
+        sys.exit(f"copyhold: {error}")
+
+
+def _is_current(folder: str) -> bool:
+    try:
+        return os.path.samefile(folder or os.curdir, os.curdir)
+    except OSError:  # the path may name folders that do not exist
+        return False
+
 
 if __name__ == "__main__":
-    main(prog_name="copyhold")
+    main()
