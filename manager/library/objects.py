@@ -5,21 +5,36 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import date
-from typing import Any, TypeAlias
+from typing import Any, Protocol, TypeAlias
+
+from pydantic import BaseModel
 
 from apis.invalid import path
 from apis.kind import find
 from apis.meta import GROUP, Manifest, Ref
 from manager.library.errors import InvalidInput, InvalidOwner
+from manager.library.models import Place, converted, is_model, with_kind
 from policy.plan.deletion import ORPHANING
+from policy.ssa.payload import is_mark
 
-KubernetesObject: TypeAlias = Mapping[str, Any]
-"""An owner or a target."""
+
+class _Convertible(Protocol):
+    def to_dict(self) -> Mapping[str, Any]: ...
+
+
+class _LightkubeResource(Protocol):
+    """What mypy infers for the items of a list with several kinds of lightkube. That base class has no `to_dict`."""
+
+    _api_info: Any
+
+
+KubernetesObject: TypeAlias = Mapping[str, Any] | BaseModel | _Convertible | _LightkubeResource
+"""An owner or a target: a mapping, a pydantic model, or an object of the official client, kr8s or lightkube."""
 
 MAX_DEPTH = 100
 
 _SURROGATE = re.compile("[\ud800-\udfff]")
-_MODELS = "for a model of the kubernetes client, use ApiClient().sanitize_for_serialization()"
+_ACCEPTED = "a mapping, a pydantic model, or an object of kubernetes, kr8s or lightkube"
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,11 +48,17 @@ class GivenOwner:
     orphaning: bool  # it is deleted with `--cascade=orphan`
 
 
+def is_object(value: object) -> bool:
+    """Whether the value has the type of one owner or target. Some of these types are iterable."""
+    return isinstance(value, Mapping) or is_model(value)
+
+
 def given_owner(owner: object) -> GivenOwner:
-    """Raises InvalidInput unless the mapping identifies an object, and InvalidOwner unless that is another project's."""
-    metadata = owner.get("metadata") if isinstance(owner, Mapping) else None
-    if not isinstance(owner, Mapping) or not isinstance(metadata, Mapping):
-        raise InvalidInput(f"owner: pass the whole object as a mapping, with apiVersion, kind and metadata; {_MODELS}")
+    """Raises InvalidInput unless the value identifies an object, and InvalidOwner unless that is another project's."""
+    owner = _fields(owner, ("owner",)) or {}
+    metadata = converted(owner.get("metadata"), ("owner", "metadata"))
+    if not isinstance(metadata, Mapping):
+        raise InvalidInput(f"owner: pass the whole object, with apiVersion, kind and metadata, as {_ACCEPTED}")
     required = {"apiVersion": owner.get("apiVersion"), "kind": owner.get("kind"), "metadata.name": metadata.get("name")}
     for name, value in required.items():
         if not value or not isinstance(value, str):
@@ -55,19 +76,36 @@ def given_owner(owner: object) -> GivenOwner:
     return GivenOwner(ref, metadata.get("uid") or "", metadata.get("generation") or 0, deleting, orphaning)
 
 
-def manifest_of(target: object, place: tuple[int | str, ...], namespace: str) -> Manifest:
+def manifest_of(target: object, place: Place, namespace: str) -> Manifest:
     """A copy of a target as plain JSON, in `namespace` if it names none. Raises InvalidInput."""
-    if not isinstance(target, Mapping):
-        raise InvalidInput(f"{path(place)}: the target has the type {type(target).__name__}: pass a mapping; {_MODELS}")
-    manifest: Manifest = _plain(target, place)
+    if (fields := _fields(target, place)) is None:
+        raise InvalidInput(f"{path(place)}: the target has the type {type(target).__name__}: pass {_ACCEPTED}")
+    manifest: Manifest = _plain(fields, place)
     if str(manifest.get("kind")).endswith("List") and isinstance(manifest.get("items"), list):
         raise InvalidInput(f"{path(place)}: the target is a list of objects: pass its items as the targets")
-    if namespace and isinstance(metadata := manifest.get("metadata"), dict) and metadata.get("namespace") in (None, ""):
-        metadata["namespace"] = namespace  # the planner removes it from a cluster-scoped object
+    if not isinstance(target, Mapping) and not (manifest.get("apiVersion") and manifest.get("kind")):
+        raise InvalidInput(f"{path(place)}: this {type(target).__name__} has no apiVersion or no kind: set both")
+    if isinstance(metadata := manifest.get("metadata"), dict):
+        if namespace and metadata.get("namespace") in (None, ""):
+            metadata["namespace"] = namespace  # the planner removes it from a cluster-scoped object
+        for name in ("labels", "annotations"):
+            if isinstance(keys := metadata.get(name), dict) and keys and all(map(is_mark, keys)):
+                del metadata[name]  # the target was read back; the planner would leave an empty map, which counts as a change
     return manifest
 
 
-def _plain(value: Any, place: tuple[int | str, ...]) -> Any:
+def _fields(value: object, place: Place) -> Mapping[str, Any] | None:
+    """The top-level fields of an owner or a target, or None if the value has another type."""
+    fields = converted(value, place)
+    if not isinstance(fields, Mapping):
+        return None
+    if "api_version" in fields and "apiVersion" not in fields:
+        remedy = "give the field the alias apiVersion" if is_model(value) else "pass the model itself, and not its to_dict()"
+        raise InvalidInput(f"{path(place)}: the object has the key api_version instead of apiVersion: {remedy}")
+    return with_kind(value, fields, place)
+
+
+def _plain(value: Any, place: Place, *, convert: bool = True) -> Any:
     if len(place) > MAX_DEPTH:
         raise InvalidInput(f"{path(place[:4])}: it is nested deeper than {MAX_DEPTH} levels, or contains itself: flatten it")
     if isinstance(value, Mapping):
@@ -86,5 +124,7 @@ def _plain(value: Any, place: tuple[int | str, ...]) -> Any:
         return int(value)
     if isinstance(value, float) and math.isfinite(value):
         return float(value)
-    remedy = "use UTF-8 text, a 64-bit number, a boolean, a list or a mapping, and encode bytes as base64"
+    if convert:
+        return _plain(converted(value, place), place, convert=False)
+    remedy = "use UTF-8 text, a 64-bit number, a boolean, a list or a mapping, and encode bytes as base64 text"
     raise InvalidInput(f"{path(place)}: this value of type {type(value).__name__} cannot be sent as JSON: {remedy}")
