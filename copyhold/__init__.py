@@ -1,7 +1,7 @@
 """Applies groups of Kubernetes objects for a custom resource, records them in its status, and prunes exactly those.
 
-    async with copyhold.connect() as manager:
-        result = await manager.reconcile(owner, [copyhold.Group("config", targets=[configmap])])
+    with copyhold.connect() as manager:  # or `async with`, and `await`
+        result = manager.reconcile(owner, [copyhold.Group("config", targets=[configmap])])
 
 This module and `copyhold.testing` are the public API. The packages `apis`, `policy` and `manager` are internal.
 """
@@ -19,6 +19,7 @@ __all__ = [
     "InvalidInput",
     "InvalidOwner",
     "Item",
+    "KubernetesObject",
     "Manager",
     "Policy",
     "Result",
@@ -38,6 +39,7 @@ if TYPE_CHECKING:
         InvalidInput,
         InvalidOwner,
         Item,
+        KubernetesObject,
         Manager,
         Policy,
         Result,

@@ -13,6 +13,7 @@ from manager.library.errors import ConfigError, Error, Forbidden, InvalidInput, 
 from manager.library.groups import Group, Policy, lower
 from manager.library.iterators import listed
 from manager.library.objects import KubernetesObject, given_owner
+from manager.library.protection import IMPERSONATES
 from manager.library.results import Change, Item, Result, changes_of, result_of
 from manager.library.threads import CLOSED, LoopThread, check_may_block, turn
 from manager.render.coercion import Schemas
@@ -30,6 +31,7 @@ __all__ = [
     "InvalidInput",
     "InvalidOwner",
     "Item",
+    "KubernetesObject",
     "Manager",
     "Policy",
     "Result",
@@ -88,7 +90,7 @@ class Manager:
         if not all(isinstance(group, Group) for group in wanted):
             raise InvalidInput('groups: pass a list of groups, such as [copyhold.Group("config", targets=[manifest])]')
         if service_account is not None and isinstance(cluster.client.endpoint.credentials, As):
-            raise InvalidInput("service_account: the kubeconfig impersonates a user already: remove `as` from the kubeconfig")
+            raise InvalidInput(f"service_account: {IMPERSONATES}")
         check_condition_type(condition_type)
 
         def lowered(namespace: str, only_orphans: bool) -> tuple[intent.Group, ...]:

@@ -1,16 +1,16 @@
 """`Group` and `Policy`: what a caller wants to apply."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, fields, replace
 from datetime import datetime
-from typing import Any, Literal
+from typing import TYPE_CHECKING, Any, Literal
 
 from apis import intent
 from apis.copyhold.policy import ResourcePolicy
 from manager.library.arguments import check_policy, end_of
 from manager.library.errors import InvalidInput
 from manager.library.iterators import listed
-from manager.library.objects import manifest_of
+from manager.library.objects import KubernetesObject, is_object, manifest_of
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -53,18 +53,24 @@ class Group:
 
     name: str
     """A name for the reader of your code. A target can move to another group without being created again."""
-    targets: Sequence[Mapping[str, Any]] = field(default=(), repr=False)
-    """The manifests. They are not rendered. A namespaced target without `metadata.namespace` gets the owner's."""
+    targets: Sequence[Any] = field(default=(), repr=False)
+    """The objects, which are not rendered. A namespaced target without `metadata.namespace` gets the owner's."""
     policy: Policy = field(default_factory=Policy)
     """How the targets are applied and pruned."""
     until: datetime | None = None
     """The targets are pruned by the first call from this time on. It needs a time zone."""
 
+    if TYPE_CHECKING:  # the caller knows which types it reads back from `targets`
+
+        def __init__(
+            self, name: str, targets: Iterable[KubernetesObject] = ..., policy: Policy = ..., until: datetime | None = ...
+        ) -> None: ...
+
     def __post_init__(self) -> None:
         targets: object = self.targets
         if not isinstance(self.name, str) or not self.name:
             raise InvalidInput('Group: name is missing or not a string: write Group("config", targets=[...])')
-        if isinstance(targets, Mapping | str | bytes) or not isinstance(targets, Iterable):
+        if is_object(targets) or isinstance(targets, str | bytes) or not isinstance(targets, Iterable):
             raise InvalidInput(f"Group {self.name}: targets is not a list: write targets=[manifest]")
         if not isinstance(self.policy, Policy):
             raise InvalidInput(f"Group {self.name}: policy is not a Policy: write policy=copyhold.Policy(...)")

@@ -20,7 +20,7 @@ NOT_INSTALLED = _IGNORED.format(f"the cluster has no admission policy {NAME}: in
 _GRANT = f"grant the caller impersonate on {{}} and on userextras/{PARENT_EXTRA}"
 NOT_PERMITTED = _IGNORED.format(f"admission would not recognise the requests: {_GRANT}")
 LOCKED = f"the targets are protected, and the caller can no longer change them: {_GRANT.format('itself')}"
-IMPERSONATING = _IGNORED.format("the kubeconfig impersonates a user: remove `as` from it")
+IMPERSONATES = "the connection impersonates a user: remove `as` from the kubeconfig, or Impersonate-User from the ApiClient"
 UNVERIFIED = f"policy.protect may have no effect, because the caller cannot read the admission policy {NAME}: grant it get"
 
 
@@ -46,7 +46,7 @@ async def find_protection(cluster: ApiCluster, identity: Identity, uid: str, own
         warning = NOT_INSTALLED
     elif not proof:
         who = "itself" if identity == CALLER else f"ServiceAccount {identity.namespace}/{identity.name}"
-        warning = IMPERSONATING if impersonating else NOT_PERMITTED.format(who)
+        warning = _IGNORED.format(IMPERSONATES) if impersonating else NOT_PERMITTED.format(who)
     else:
         warning = "" if enforced else UNVERIFIED
     locked = LOCKED if not proof and enforced is not False and identity == CALLER else ""

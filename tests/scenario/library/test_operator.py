@@ -70,3 +70,26 @@ def test_kopf_is_killed_between_two_targets(example: dict[str, Any], shop: Shop,
     assert shop.api.get(ref("apps/v1", "Deployment", "orders", shop.home)).status == 404
     assert shop.find("orders", "Service") is None
     assert "labels" not in shop.find("orders", "Secret")["metadata"]
+
+
+@pytest.mark.e2e
+@pytest.mark.essential
+def test_an_orphaning_deletion_under_kopf_keeps_the_targets(
+    example: dict[str, Any], shop: Shop, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The handler gets the owner of the first event, which still has the finalizer `orphan`."""
+    define(shop.api, yaml.safe_load((EXAMPLE / "crd.yaml").read_text()))
+    orders, example["KOPF"][-1] = yaml.safe_load((EXAMPLE / "orders.yaml").read_text()), shop.home
+    databases = [orders | {"metadata": {"name": f"orders-{number}", "namespace": shop.home}} for number in range(5)]
+    monkeypatch.setenv("KUBECONFIG", str(shop.kubeconfig))
+    with example["operator"]():
+        for database in databases:
+            shop.api.create(database).expect(201)
+        for database in databases:
+            shop.stage.becomes(database, lambda live: "endpoint" in live.get("status", {}), timeout=60)
+        for database in databases:
+            shop.api.delete(database, propagation="Orphan").expect(200, 202)
+        for database in databases:
+            shop.stage.gone(database, timeout=60)
+    kept = shop.api.list("apps/v1", "Deployment", shop.home).body["items"]
+    assert [each["metadata"].get("labels") for each in kept] == [None] * 5
