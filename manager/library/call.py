@@ -105,7 +105,7 @@ class Call:
         try:
             plan_ctx, state = await load(cluster, self.schemas, parent)
             ended = await note_ends(plan_ctx, state, groups, now)
-            state.put_all(await cascade.orphaned(cluster, parent, state.records))
+            state.put_all(await cascade.orphaned(cluster, parent, state.records, seen=self.given.orphaning))
         except (Blocked, Invalid) as problem:
             return [], [(parent.ref, problem)]
         removals = [await _preview(cluster, each, ended.owner) for each in ended.decisions]
@@ -127,8 +127,6 @@ class Call:
             done.message = f"{ref}: {OUTDATED}"
         else:
             await self._reconcile_current(cluster, resource, done)
-        if done.finalized:
-            cascade.forget(self.given.uid)
 
     async def _reconcile_current(self, cluster: OwnerCluster, resource: Resource, done: Report) -> None:
         start = _now()
@@ -136,9 +134,8 @@ class Call:
         attempt = report.attempts(parent, start)
         try:
             plan_ctx, state = await load(cluster, self.schemas, parent)
-            result = await self._reconcile(
-                cluster, plan_ctx, state, await note_ends(plan_ctx, state, groups, start), done, attempt
-            )
+            ended = await note_ends(plan_ctx, state, groups, start)
+            result = await self._reconcile(cluster, plan_ctx, state, ended, done, attempt)
         except (Blocked, Invalid) as problem:
             done.show(await _halt(cluster, parent, problem))
             done.records, delay = (), report.poll_delay(attempt)
@@ -217,14 +214,23 @@ class Call:
             done.records = [records[key] for key in sorted(records)]
             return {"conditions": [ready]}
 
+        async def finalize(_ctx: ReconcileContext, _state: ParentState, save: Save) -> Result:
+            if orphaned := await cascade.orphaned(cluster, state.parent, state.records, seen=self.given.orphaning):
+                state.put_all(orphaned)
+                await save()  # before the first write, because a later call may find no evidence
+            return await prune_all(ctx, state, save)
+
         ctx = ReconcileContext(cluster, Clock(_now), SingleCall(plan_ctx), Observer(event=event, settled=settled))
         state.retries.attempts = {WHOLE: attempt, "": attempt}
-        await prune_ended(ctx, state, ended)
+        retries = await prune_ended(ctx, state, ended)
+        state.retries.attempts[""] = attempt  # that step has counted or reset it
         if parent.deleting:
             await self._before_finalizing(state)
         elif parent.kind.finalizer not in parent.finalizers:
             await set_finalizer(ctx, state, present=True)
-        return await reconcile(ctx, state, hooks=Hooks(report=status, finalize=_finalize))
+        result = await reconcile(ctx, state, hooks=Hooks(report=status, finalize=finalize))
+        result.merge(retries)
+        return result
 
     async def _before_finalizing(self, state: ParentState) -> None:
         """Start the wait for missing ServiceAccounts at the deletion, and delete the TargetRecords that a crash has left."""
@@ -233,14 +239,6 @@ class Call:
         if state.parent.kind.finalizer in state.parent.finalizers:
             with suppress(Blocked):  # without their CRD or the permission, the caller has created no TargetRecords
                 await state.inventory.drop_unused()
-
-
-async def _finalize(ctx: ReconcileContext, state: ParentState, save: Save) -> Result:
-    """Save an orphaning deletion before the first write, because a later call may not be able to see it."""
-    if orphaned := await cascade.orphaned(ctx.cluster, state.parent, state.records):
-        state.put_all(orphaned)
-        await save()
-    return await prune_all(ctx, state, save)
 
 
 async def _predict(

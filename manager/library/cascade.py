@@ -1,41 +1,64 @@
-"""Recognises `kubectl delete --cascade=orphan`, although Kubernetes removes the owner's finalizer `orphan` within moments."""
+"""Recognises `kubectl delete --cascade=orphan`, although Kubernetes removes the owner's finalizer `orphan` within moments.
+
+| Evidence | Is available |
+| --- | --- |
+| the finalizer, on the stored owner or on the caller's copy | if the caller passes the first event of the deletion |
+| the finalizer on an earlier version of the owner | for about five minutes, if the caller may list the owners |
+| the garbage collector has removed the references to the owner | if a target was applied with such a reference |
+"""
 
 from collections.abc import Mapping
+from urllib.parse import urlencode
 
+import orjson
+
+from apis.intent import Deletion
 from apis.kind import Parent
 from apis.meta import Key, Manifest
-from apis.problems import Blocked, Gone, Invalid
+from apis.problems import Blocked, Expired, Gone, Invalid
 from apis.record import Record
-from manager.kube.interfaces import Actor, Cluster
+from manager.kube.addressing import collection_path
+from manager.kube.interfaces import Actor
+from manager.library.cluster import OwnerCluster
 from manager.pacing import gathered
 from manager.reconcile.live import read_metadata, resource_of
 from policy.plan.deletion import ORPHANING
 from policy.ssa.references import has_lost_reference, refers_to
 
-_seen: set[str] = set()
-"""The UIDs of the owners that a caller has passed with that finalizer. A call can fail before it has saved this."""
+VERSIONS = 32
+"""How many earlier versions of a deleted owner are read at most."""
 
 
-def remember(uid: str) -> None:
-    """Note that a caller's copy of the owner shows an orphaning deletion."""
-    _seen.add(uid)
+async def orphaned(cluster: OwnerCluster, parent: Parent, records: Mapping[Key, Record], *, seen: bool) -> dict[Key, Record]:
+    """The records that change to `deletion: Orphan`. Temporary targets end even so. Only reads, and raises Unavailable.
 
-
-def forget(uid: str) -> None:
-    """The owner is finalized."""
-    _seen.discard(uid)
-
-
-async def orphaned(cluster: Cluster, parent: Parent, records: Mapping[Key, Record]) -> dict[Key, Record]:
-    """The records that change to `deletion: Orphan`. Temporary targets end even so. Only reads, and raises Unavailable."""
-    if not parent.deleting or not (changed := {key: one.orphaning() for key, one in records.items() if not one.policy.until}):
+    `seen`: the caller's copy of the owner has the finalizer.
+    """
+    removable = [one for one in records.values() if one.policy.deletion is Deletion.REMOVE and not one.policy.until]
+    if not parent.deleting or not removable:
         return {}
-    if parent.uid in _seen or ORPHANING in parent.finalizers or await _is_unlinked(cluster, parent, records):
-        return {key: record for key, record in changed.items() if record != records[key]}
-    return {}
+    found = seen or await _had_finalizer(cluster, parent) or await _is_unlinked(cluster, parent, records)
+    return {record.key: record.orphaning() for record in removable} if found else {}
 
 
-async def _is_unlinked(cluster: Cluster, parent: Parent, records: Mapping[Key, Record]) -> bool:
+async def _had_finalizer(cluster: OwnerCluster, parent: Parent) -> bool:
+    """Go back through the owner's versions until its deletion. A list at the revision before a version has the previous one."""
+    path = collection_path(await cluster.resource(parent.kind.api_version, parent.kind.kind), parent.namespace)
+    for _ in range(VERSIONS):
+        if ORPHANING in parent.finalizers or not parent.deleting or not parent.resource_version.isdecimal():
+            break
+        before = {"resourceVersion": int(parent.resource_version) - 1, "resourceVersionMatch": "Exact"}
+        try:
+            listing = await cluster.get_raw(f"{path}?{urlencode(before | {'fieldSelector': f'metadata.name={parent.name}'})}")
+        except (Blocked, Expired, Gone, Invalid):  # the caller may not list, or the API server no longer has that revision
+            break
+        if not (items := orjson.loads(listing).get("items")):
+            break
+        parent = Parent(parent.kind, items[0])
+    return parent.deleting and ORPHANING in parent.finalizers
+
+
+async def _is_unlinked(cluster: OwnerCluster, parent: Parent, records: Mapping[Key, Record]) -> bool:
     """Whether the garbage collector has removed the references to the owner: one is lost, and none is left."""
     actor = Actor(identity, parent.uid) if (identity := parent.intent().identity) else None
 

@@ -6,7 +6,7 @@ from datetime import datetime
 from apis.intent import Group
 from apis.meta import Key
 from manager.reconcile.apply import ApplyHooks, apply_plan
-from manager.reconcile.context import ReconcileContext
+from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.plan_context import PlanContext, PlanRequest
 from manager.reconcile.planner import propose_nothing
 from manager.reconcile.state import ParentState
@@ -20,8 +20,8 @@ async def note_ends(plan_ctx: PlanContext, state: ParentState, groups: Sequence[
     return await _plan(plan_ctx, state, frozenset(key for key, one in state.records.items() if has_ended(one.policy, now)), now)
 
 
-async def prune_ended(ctx: ReconcileContext, state: ParentState, plan: Plan) -> None:
-    """Execute that plan. The reconcile saves the records, and retries and reports what remains."""
+async def prune_ended(ctx: ReconcileContext, state: ParentState, plan: Plan) -> Result:
+    """Execute that plan. The reconcile saves the records, and reports what remains."""
 
     async def again(stale: frozenset[Key]) -> Plan:
         return await _plan(ctx.scheduler.plan_context(state.parent), state, stale, ctx.clock.now())
@@ -29,7 +29,7 @@ async def prune_ended(ctx: ReconcileContext, state: ParentState, plan: Plan) -> 
     async def unsaved() -> None:
         """A removal needs no record in advance."""
 
-    await apply_plan(ctx, state, plan, ApplyHooks(unsaved, again))
+    return await apply_plan(ctx, state, plan, ApplyHooks(unsaved, again))
 
 
 async def _plan(plan_ctx: PlanContext, state: ParentState, keys: frozenset[Key], now: datetime) -> Plan:

@@ -6,9 +6,8 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from copyhold import Group
-from manager.library import cascade
 from tests.support.api import Manifest, eventually, ref
-from tests.support.library import GROUP, OPEN, Request, Shop, adopted, define, definition
+from tests.support.library import GROUP, OPEN, TARGET_RULES, Request, Shop, adopted, define, definition
 from tests.support.stage import config_map
 
 
@@ -63,7 +62,8 @@ def orphan(shop: Shop, owner: Manifest) -> Manifest:
 
 @pytest.mark.essential
 def test_the_callers_copy_of_the_owner_shows_an_orphaning_deletion(shop: Shop) -> None:
-    """The stored owner no longer shows it. Temporary targets are deleted even so, also if they are not passed."""
+    """This caller may not list owners. Temporary targets are deleted even so, also if they are not passed."""
+    shop.log_in(*TARGET_RULES)
     owner, until = shop.owner(), datetime.now(UTC) + timedelta(hours=1)
     shop.reconcile(owner, Group("data", [config_map("data")], OPEN), Group("grant", [config_map("grant")], OPEN, until=until))
     seen = orphan(shop, owner)
@@ -72,22 +72,31 @@ def test_the_callers_copy_of_the_owner_shows_an_orphaning_deletion(shop: Shop) -
     assert (bool(shop.find("data")), shop.find("grant"), shop.names()) == (True, None, [])
 
 
-@pytest.mark.parametrize("restart", [True, False], ids=["killed at the first target", "failed at the first request"])
-def test_an_orphaning_deletion_outlives_the_call_that_has_seen_it(shop: Shop, restart: bool) -> None:
-    """The next call gets the owner without the finalizer `orphan`."""
+@pytest.mark.essential
+def test_the_earlier_versions_of_the_owner_show_an_orphaning_deletion(shop: Shop) -> None:
+    """The caller's copy is from before the deletion, and another client has written the owner since."""
+    owner = shop.owner()
+    shop.reconcile(owner, Group("data", [config_map("data")], OPEN))
+    orphan(shop, owner)
+    shop.api.merge_patch(owner, {"metadata": {"annotations": {"later": "write"}}}).expect(200)
+    assert shop.reconcile(owner).finalized
+    assert (bool(shop.find("data")), shop.names()) == (True, [])
+
+
+def test_an_orphaning_deletion_is_saved_before_the_first_target_is_written(shop: Shop) -> None:
+    """The next call has no evidence of it."""
 
     def fail(request: Request) -> None:
-        if not restart or (request.writes and "/configmaps/" in request.path):
+        if request.writes and "/configmaps/" in request.path:
             raise InterruptedError
 
+    shop.log_in(*TARGET_RULES)
     owner = shop.owner()
     shop.reconcile(owner, Group("data", [config_map("data")], OPEN))
     seen, shop.before = orphan(shop, owner), fail
     with pytest.raises(InterruptedError):
         shop.reconcile(seen)
     shop.before = lambda _request: None
-    if restart:
-        cascade._seen.clear()
     assert shop.reconcile(shop.stage.read(owner)).finalized
     assert shop.find("data") is not None
 
@@ -96,6 +105,7 @@ def test_an_orphaning_deletion_outlives_the_call_that_has_seen_it(shop: Shop, re
 @pytest.mark.parametrize("orphaning", [True, False], ids=["orphan", "background"])
 def test_a_lost_owner_reference_shows_an_orphaning_deletion_that_no_caller_has_seen(shop: Shop, orphaning: bool) -> None:
     """One target with a reference is enough to keep all. A reference that a user has removed from one of two proves nothing."""
+    shop.log_in(*TARGET_RULES)
     owner = shop.owner()
     shop.reconcile(owner, Group("all", [adopted(config_map("a"), owner), adopted(config_map("b"), owner), config_map("c")], OPEN))
     if orphaning:

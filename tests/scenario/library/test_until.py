@@ -8,7 +8,7 @@ import pytest
 from copyhold import Group, Policy
 from tests.support.api import ref
 from tests.support.edits import REFUSED
-from tests.support.library import OPEN
+from tests.support.library import OPEN, TARGET_RULES
 from tests.support.stage import config_map
 
 HOUR = timedelta(hours=1)
@@ -67,3 +67,14 @@ def test_an_earlier_end_and_a_change_to_orphan_count_in_the_same_call(shop, cloc
     kept = Group("kept", [config_map("kept")], Policy(protect=False, deletion="Orphan"), until=clock[0])
     result = shop.settled(owner, kept, Group("ended", [config_map("ended"), config_map("never")], OPEN, until=clock[0]))
     assert sorted((each.action, each.name) for each in result.changes) == [("Orphan", "kept"), ("Remove", "ended")]
+
+
+@pytest.mark.e2e
+def test_a_refused_end_is_retried_although_another_failure_needs_an_edit(shop, clock):
+    """That failure alone gives no `requeue_after`."""
+    shop.log_in(TARGET_RULES[0] | {"verbs": ["get", "create", "patch"]})
+    owner, grant = shop.owner(), Group("grant", [config_map("grant")], OPEN, until=clock[0] + HOUR)
+    shop.reconcile(owner, grant)
+    clock[0] = grant.until
+    result = shop.reconcile(owner, grant, Group("wrong", [config_map("a")], replace(OPEN, condition="object.")))
+    assert (result.requeue_after is not None, [each.reason for each in result.items]) == (True, ["Forbidden"])
