@@ -5,7 +5,6 @@ from collections.abc import Iterable
 from apis import intent
 from apis.problems import Stale
 from manager.kube.client import ApiCluster
-from manager.library import cascade
 from manager.library.arguments import check_condition_type, identity_of
 from manager.library.call import Call, Report
 from manager.library.connection import ConfigSource, endpoint_of
@@ -83,9 +82,6 @@ class Manager:
     def _call(self, owner: object, groups: Iterable[Group], service_account: str | None, condition_type: str) -> Call:
         if (cluster := self._cluster) is None:
             raise InvalidInput(CLOSED)
-        given = given_owner(owner)
-        if given.orphaning:
-            cascade.remember(given.uid)
         wanted = listed(groups, "groups") if isinstance(groups, Iterable) else (None,)
         if not all(isinstance(group, Group) for group in wanted):
             raise InvalidInput('groups: pass a list of groups, such as [copyhold.Group("config", targets=[manifest])]')
@@ -97,7 +93,7 @@ class Manager:
             chosen = (pair for pair in enumerate(wanted) if not only_orphans or pair[1].policy.deletion == "Orphan")
             return tuple(lower(group, index, namespace) for index, group in chosen)
 
-        return Call(cluster, self._schemas, given, lowered, identity_of(service_account), condition_type)
+        return Call(cluster, self._schemas, given_owner(owner), lowered, identity_of(service_account), condition_type)
 
 
 class BlockingManager:

@@ -14,9 +14,9 @@ from tests.support.timeouts import scaled
 from tests.support.wheel import install_wheel
 
 DRIVER = """
-import asyncio, pathlib, yaml
+import asyncio, datetime, pathlib, yaml
 from kubernetes import client, config
-import page0
+import copyhold, page0, page1
 
 def test_the_first_block(copyhold_cluster, capsys):
     with config.new_client_from_config(str(copyhold_cluster.kubeconfig)) as api:
@@ -24,8 +24,15 @@ def test_the_first_block(copyhold_cluster, capsys):
         orders = yaml.safe_load(pathlib.Path("orders.yaml").read_text())
         custom = client.CustomObjectsApi(api)
         owner = custom.create_namespaced_custom_object("shop.example.com", "v1", "default", "databases", orders)
-    assert asyncio.run(page0.reconcile(owner, "secret")) is None
-    assert "Create ConfigMap orders\\nCreate Secret orders\\nTrue reconciled 2 targets" in capsys.readouterr().out
+        assert page0.reconcile(api, owner, "secret") is None
+        assert "Create ConfigMap settings\\nCreate Secret key\\nTrue reconciled 2 targets" in capsys.readouterr().out
+
+        client.Configuration.set_default(api.configuration)
+        exec(pathlib.Path("readme.txt").read_text(), names := {"client": client, "copyhold": copyhold, "owner": owner})
+        assert [item.name for item in names["result"].items] == ["settings"]
+
+    end = datetime.datetime.now(datetime.UTC) + datetime.timedelta(hours=1)
+    assert 0 < asyncio.run(page1.preview(owner, names["settings"], end)).requeue_after <= 3600
 """
 
 
@@ -37,6 +44,9 @@ def test_programs_pass_mypy_and_run_with_the_wheel(tmp_path: Path) -> None:
     pages = [block.text for block in blocks((DOCS / "reference/python.md").read_text()) if block.language == "python"]
     for number, text in enumerate(pages):
         (work / f"page{number}.py").write_text(text)
+    shutil.copy(EXAMPLE.with_name("grant") / "grant.py", work)
+    [shown] = [block.text for block in blocks((DOCS.parent / "README.md").read_text()) if block.language == "python"]
+    (work / "readme.txt").write_text(shown)
     (work / "test_driver.py").write_text(DRIVER)
     (work / "wrong.py").write_text('import copyhold\ncopyhold.Policy(deletion="Keep")\n')
 
@@ -44,8 +54,8 @@ def test_programs_pass_mypy_and_run_with_the_wheel(tmp_path: Path) -> None:
         place = {"cwd": work, "env": {"PATH": os.defpath, "HOME": str(work)}, "timeout": scaled(240)}
         return subprocess.run(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, **place).stdout
 
-    programs = "page0.py", "page1.py", "database.py", "wrong.py"
+    programs = "page0.py", "page1.py", "page2.py", "database.py", "grant.py", "wrong.py"
     checked = run(sys.executable, "-m", "mypy", "--strict", "--python-executable", python, *programs)
     assert [line.partition(":")[0] for line in checked.splitlines() if ": error:" in line] == ["wrong.py"], checked
-    assert "4 passed" in (said := run(python, "-m", "pytest", "-q", "page1.py", "test_driver.py", "test_database.py")), said
+    assert "4 passed" in (said := run(python, "-m", "pytest", "-q", "page2.py", "test_driver.py", "test_database.py")), said
     assert run(python, "-m", "copyhold", "--help").startswith("Usage: copyhold ")
