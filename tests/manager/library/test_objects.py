@@ -279,7 +279,7 @@ OWNERS = {
 @pytest.mark.parametrize("make", OWNERS.values(), ids=OWNERS)
 def test_each_client_gives_the_same_owner(make: Callable[[], Any]) -> None:
     """With its UID, its generation, and its deletion."""
-    assert given_owner(make()) == GivenOwner(Ref.of(OWNER), "u", 2, deleting=True)
+    assert given_owner(make()) == GivenOwner(Ref.of(OWNER), "u", 2, deleting=True, orphaning=False)
 
 
 @pytest.mark.parametrize(

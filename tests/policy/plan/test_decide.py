@@ -54,6 +54,7 @@ LEFT_TO_OTHERS = "no | going, and only other finalizers block it | yes, by a v2 
 RESTORED = "yes | yes | restored"
 INHERITED = "yes | yes | applied by the Capsule replication that it succeeds"
 TAKING = "yes, TakeOver | yes | no, or adopted"
+EARLIER_CHILD = "yes | yes | an earlier child of a library's owner"
 RESTORED_FALSE = "yes, condition false | yes | restored"
 
 # What a restore leaves: an object with a new UID, whose origin names an earlier parent with this title.
@@ -75,7 +76,20 @@ def row(of: str, given_: Item, verb: Verb, reason: Reason, why: str, *, id: str,
 TAKER = want(creation="TakeOver")
 ADOPTER = hold(OTHER, "adopted")
 
+LIBRARY = replace(OWNER, manager=f"copyhold.dev/example.com/database/{OWNER.parent}")
+CHILD = replace(THEIRS, controller=OWNER.parent, foreign_reference=True)
+MERGED_CHILD = replace(CHILD, holdings=(replace(hold(mark="adopted"), manager=LIBRARY.manager),))
+
 ROWS = [
+    *(
+        row(EARLIER_CHILD, given_, verb, reason, "its operator has created it", id=name, owner=LIBRARY, created=True)
+        for name, given_, verb, reason in (
+            ("an earlier child", item(WANT, CHILD), Verb.ADOPT, Reason.TAKE_OVER),
+            ("a child that was merged", item(WANT, MERGED_CHILD, record(created=False)), Verb.APPLY, Reason.TAKE_OVER),
+            ("a child, condition false", item(WANT, CHILD, condition=False), Verb.ADOPT, Reason.CONDITION_NOT_MET),
+        )
+    ),
+    row(FOREIGN, item(WANT, CHILD), Verb.CONFLICT, Reason.FOREIGN, "no operator came before", id="a child of another kind"),
     *(
         row(TAKING, given_, verb, Reason.TAKE_OVER, "no other parent manages it", id=name, created=True)
         for name, given_, verb in (

@@ -8,6 +8,7 @@ from apis.intent import Deletion, Group, Policy
 from apis.meta import Ref
 from apis.record import Record
 from policy.inventory import decode, encode
+from policy.plan import findings
 from policy.plan.expiry import has_ended, seconds_left, with_ends
 
 NOW = datetime(2030, 1, 1, 12, tzinfo=UTC)
@@ -49,3 +50,8 @@ def test_the_next_call_is_due_at_the_first_end_that_this_call_has_not_handled(en
 def test_a_target_record_stores_the_end():
     """A large inventory is not in the status."""
     assert decode(encode("name", 1, records(LATER))) == records(LATER)
+
+
+def test_the_end_is_not_in_the_digests_that_a_rollout_stores():
+    """Another digest of the same policy would count as an edit after an upgrade."""
+    assert findings._policy(Policy(condition="true", merge_lists=(".a",))) == "ef3e1d8a179467fe"
