@@ -103,7 +103,7 @@ class Call:
         new = {"name": self.given.ref.name, "namespace": self.given.ref.namespace, "uid": "new"}
         parent, groups, _ = await self._parent(cluster, resource, cluster.parent if live else {"metadata": new}, now)
         try:
-            plan_ctx, state = await load(cluster, self.schemas, parent)
+            plan_ctx, state = await load(cluster, self.schemas, parent, groups)
             ended = await note_ends(plan_ctx, state, groups, now)
             state.put_all(await cascade.orphaned(cluster, parent, state.records, seen=self.given.orphaning))
         except (Blocked, Invalid) as problem:
@@ -133,7 +133,7 @@ class Call:
         parent, groups, done.warnings = await self._parent(cluster, resource, cluster.parent, start)
         attempt = report.attempts(parent, start)
         try:
-            plan_ctx, state = await load(cluster, self.schemas, parent)
+            plan_ctx, state = await load(cluster, self.schemas, parent, groups)
             ended = await note_ends(plan_ctx, state, groups, start)
             result = await self._reconcile(cluster, plan_ctx, state, ended, done, attempt)
         except (Blocked, Invalid) as problem:

@@ -1,12 +1,13 @@
 """Loads what the controller would have in its cache: the owner's inventory, and the namespaces of its targets."""
 
 import asyncio
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from datetime import UTC, datetime
 from functools import partial
 
 import policy.inventory
+from apis.intent import Group
 from apis.kind import Parent
 from apis.meta import Key, Manifest
 from apis.problems import Forbidden, Invalid
@@ -30,17 +31,17 @@ from policy.record_index import RecordIndex
 from policy.tenancy import Tenancy
 
 
-async def load(cluster: Cluster, schemas: Schemas, parent: Parent) -> tuple[PlanContext, ParentState]:
-    """Only reads. Raises Blocked if the inventory cannot be read, Stale and Unavailable."""
+async def load(cluster: Cluster, schemas: Schemas, parent: Parent, groups: Sequence[Group]) -> tuple[PlanContext, ParentState]:
+    """Only reads. `groups` includes the ended ones. Raises Blocked if the inventory cannot be read, Stale and Unavailable."""
     inventory, intent = await Inventory.load(cluster, parent), parent.intent()
-    wanted = stated_keys(intent.groups)
+    namespaces = {key.namespace for key in (*inventory.records, *stated_keys(groups))} - {""}
     # New targets are recorded before the old ones are pruned, and a few targets must not need TargetRecords for that.
-    inventory.any_count = not is_large(wanted) and "records" not in parent.status
+    inventory.any_count = not is_large(stated_keys(intent.groups)) and "records" not in parent.status
     plan_ctx = PlanContext(
         reader=cluster,
         renderer=ConditionsOnly(),
         schemas=schemas,
-        tenancy=Tenancy({}, await _namespaces(cluster, {key.namespace for key in (*inventory.records, *wanted)} - {""})),
+        tenancy=Tenancy({}, await _namespaces(cluster, namespaces)),
         accounts=Accounts(allowed=frozenset(filter(None, [intent.identity]))),  # RBAC decides whom the caller may impersonate
         index=TargetIndex(),
         exists=lambda _uid: True,
@@ -48,7 +49,7 @@ async def load(cluster: Cluster, schemas: Schemas, parent: Parent) -> tuple[Plan
         optimistic=False,
         recheck=partial(skip_refused, cluster),
     )
-    records = await _recovered(cluster, plan_ctx, parent) if is_lost(parent) else inventory.records
+    records = await _recovered(cluster, plan_ctx, parent, groups) if is_lost(parent) else inventory.records
     return plan_ctx, ParentState(parent, inventory, RecordIndex(records))
 
 
@@ -78,14 +79,17 @@ async def _namespaces(cluster: Cluster, names: Iterable[str]) -> dict[str, Manif
     return {each["metadata"]["name"]: each for each in await asyncio.gather(*map(read, names)) if each is not None}
 
 
-async def _recovered(cluster: Cluster, plan_ctx: PlanContext, parent: Parent) -> dict[Key, Record]:
+async def _recovered(cluster: Cluster, plan_ctx: PlanContext, parent: Parent, groups: Sequence[Group]) -> dict[Key, Record]:
     """Find the owner's targets by their labels and managedFields. The given targets are found even without the verb list."""
     found = await recover(cluster, parent)
     if parent.namespace:  # the caller may have only a Role
         found |= await recover(cluster, parent, [one for one in await cluster.served() if one.namespaced], parent.namespace)
     records = {key: replace(record, unit="") for key, record in found.items()}
-    for decision in (await propose(plan_ctx, parent, {}, PlanRequest(datetime.now(UTC)))).plan.decisions:
-        desired, live = decision.item.desired, decision.item.live
-        if desired is not None and live is not None and (mine := live.held_by(parent.manager)) is not None:
-            records[desired.key] = replace(first_record(desired), uid=live.uid, created=mine.mark == "created")
+    now, intent = datetime.now(UTC), parent.intent()
+    places = {group.place for group in intent.groups}
+    for planned in (*((group,) for group in groups if group.place not in places), intent.groups):
+        for decision in (await propose(plan_ctx, parent, {}, PlanRequest(now), replace(intent, groups=planned))).plan.decisions:
+            desired, live = decision.item.desired, decision.item.live
+            if desired is not None and live is not None and (mine := live.held_by(parent.manager)) is not None:
+                records[desired.key] = replace(first_record(desired), uid=live.uid, created=mine.mark == "created")
     return records

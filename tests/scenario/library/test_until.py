@@ -78,3 +78,13 @@ def test_a_refused_end_is_retried_although_another_failure_needs_an_edit(shop, c
     clock[0] = grant.until
     result = shop.reconcile(owner, grant, Group("wrong", [config_map("a")], replace(OPEN, condition="object.")))
     assert (result.requeue_after is not None, [each.reason for each in result.items]) == (True, ["Forbidden"])
+
+
+def test_a_group_that_has_ended_is_found_after_the_status_is_lost(shop, clock):
+    """The caller may not list the targets."""
+    shop.log_in(*TARGET_RULES)
+    owner, grant = shop.owner(), Group("grant", [config_map("grant")], OPEN, until=clock[0] + HOUR)
+    shop.reconcile(owner, grant)
+    shop.api.merge_patch(owner, {"status": None}, subresource="status").expect(200)
+    clock[0] = grant.until
+    assert (shop.reconcile(owner, grant).ready, shop.names()) == (True, [])
