@@ -156,6 +156,10 @@ class Proxy:
         return asyncio.run_coroutine_threadsafe(work, self._loop).result(scaled(30))
 
     async def _close(self) -> None:
+        for listening in self._server.sockets:
+            self._loop.remove_reader(listening.fileno())
+        for _ in range(10):
+            await asyncio.sleep(0)  # a connection that was just accepted reaches `_serve` in one of the next turns of the loop
         self._server.close()
         for task in tuple(self._busy):
             task.cancel()
