@@ -1,10 +1,11 @@
 """Types and constants that all kinds share: manifests, object references, conditions and the base model."""
 
-from dataclasses import dataclass
 from typing import Any, NamedTuple, TypeAlias
 
 from pydantic import BaseModel, ConfigDict
 from pydantic.alias_generators import to_camel
+
+from apis.values import value_class
 
 Manifest: TypeAlias = dict[str, Any]
 """A Kubernetes object as plain JSON."""
@@ -45,7 +46,7 @@ class Key(NamedTuple):
         return f"{kind} {self.namespace}/{self.name}" if self.namespace else f"{kind} {self.name}"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Ref:
     """A versioned reference to an object. `group` is empty for the core group, `namespace` for a cluster-scoped object."""
 

@@ -1,11 +1,12 @@
 """The inventory record of a target. It is enough to prune the target without templates, context, CEL or discovery."""
 
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from typing import NamedTuple
 
 from apis.intent import Deletion, Policy
 from apis.meta import Key, Ref
 from apis.reasons import Reason
+from apis.values import value_class
 
 SHARED = "*"
 """The unit of a target that several units render. Only a reconcile of all of them shows whether it is still desired."""
@@ -24,7 +25,7 @@ class Change(NamedTuple):
     waves: bool = False  # a rollout has withdrawn it, so its removal waits for its wave
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Record:
     """One target of one parent. Times are RFC 3339 in UTC, digests are short hex strings, and "" means unknown or never."""
 

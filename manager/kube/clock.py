@@ -9,10 +9,11 @@ host was suspended, the estimate is behind until the next response.
 """
 
 from collections.abc import Callable
-from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from email.utils import parsedate_to_datetime
 from functools import lru_cache
+
+from apis.values import value_class
 
 DRIFT = 0.001
 """Seconds per second that two clocks may go apart: each may be slewed by 500 ppm."""
@@ -21,7 +22,7 @@ RESOLUTION = 1.0
 """Seconds in which a `Date` header counts."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Bounds:
     """The server's clock minus our monotonic one, in seconds since 1970, as it was at the monotonic time `at`."""
 

@@ -43,6 +43,7 @@ from apis.problems import (
     Unavailable,
 )
 from apis.reasons import Reason
+from apis.values import value_class
 
 LIMIT = 600
 """Characters of a message that are kept."""
@@ -60,7 +61,7 @@ _SENTENCE = re.compile(rb"(?!.*(?:bearer|token|authoriz|secret))(?:[a-z]{1,15}[.
 """A page that consists of a few ordinary words. Other pages are not quoted, because they may echo the request's headers."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class RequestInfo:
     """What was asked: the method, what it was about in words, the plural of the resource, and whether its content is secret."""
 

@@ -6,6 +6,7 @@ from typing import Protocol, runtime_checkable
 
 from apis.intent import Identity
 from apis.meta import Manifest
+from apis.values import value_class
 
 WRITE_TIMEOUT = 10.0
 """Seconds after which a write whose connection was closed can no longer be executed. The API server cancels it at that moment."""
@@ -47,7 +48,7 @@ class Actor:
     parent: str
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Event:
     """One line of a watch: type ADDED, MODIFIED, DELETED or BOOKMARK, and the object."""
 
@@ -121,7 +122,7 @@ class Pager(Protocol):
         ...
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Applied:
     """The answer to an apply: created (201) or not (200), and the object (metadata only unless it was asked for)."""
 

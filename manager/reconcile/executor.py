@@ -12,6 +12,7 @@ from apis.meta import Manifest
 from apis.problems import Blocked, Conflict, Forbidden, Gone, Invalid, Problem, Stale, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
+from apis.values import value_class
 from manager.kube.interfaces import Cluster
 from manager.pacing import paced
 from manager.reconcile.denials import Denials
@@ -44,7 +45,7 @@ MAX_CONCURRENT_WRITES = 24
 """Concurrent requests for targets. More do not make a kube-apiserver faster."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Outcome:
     """The result of one decision. No `record` means that it is dropped; `live` is the object in the response, if any."""
 

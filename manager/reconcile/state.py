@@ -11,6 +11,7 @@ from apis.kind import Parent
 from apis.meta import Key, Manifest
 from apis.reasons import Reason
 from apis.record import SHARED, Record
+from apis.values import value_class
 from manager.reconcile.inventory import Inventory
 from manager.reconcile.packed import packed
 from manager.reconcile.plan_context import UnitProblem
@@ -117,7 +118,7 @@ class Retries:
         return since + delay - now
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Checked:
     """The last health check of a target."""
 

@@ -6,6 +6,7 @@ from typing import Any
 
 from apis.intent import Group, OnMissingKey, WriteOptions
 from apis.meta import Manifest
+from apis.values import value_class
 from manager.render.output import RenderedText
 from policy.copies import copy_of as copy_of
 from policy.substitution import Values
@@ -99,7 +100,7 @@ class Origin:
     position: int
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Document:
     """One manifest and where it came from: `targets[0]`, `template, line 14 of the rendered text`, `namespacedItems[0]`,
     `gotemplate, line 9`.

@@ -42,6 +42,7 @@ from apis.problems import Problem
 from apis.reasons import Reason
 from apis.record import Record
 from apis.stakater.marks import DELETION_POLICY, OUTPUT_FINALIZER
+from apis.values import value_class
 from policy.kube.cluster_objects import belongs_to_cluster
 from policy.plan.remedies import NOT_TAKEN, foreign
 from policy.ssa.dropped import has_dropped_keys
@@ -129,7 +130,7 @@ class Owner:
         return not (self.temporary or self.library or self.prunes_as_v2)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Item:
     """The inputs of the decision about one target."""
 
@@ -147,7 +148,7 @@ class Item:
     restored: Origin | None = None  # the Template instance that had applied it before a restore
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Decision:
     """The verb and the reason for one target. `created` is the value to write to the parent label on an apply."""
 

@@ -9,6 +9,7 @@ from apis.intent import Creation, Deletion, Policy, ScopeKind, WriteOptions
 from apis.meta import Manifest, Ref
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
+from apis.values import value_class
 from policy.ssa.fields import at, steps
 from policy.ssa.masking import is_secret
 from policy.ssa.payload import PLAIN, Desired, digest_of, normalise, nulls
@@ -27,7 +28,7 @@ class KindInfo:
     verbs: frozenset[str]
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Place:
     """The context in which a document was rendered, and the rules that apply to it."""
 

@@ -11,13 +11,14 @@
 """
 
 from base64 import b64encode
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Any
 
 from apis.intent import WriteOptions
 from apis.meta import GROUP, LISTS_PREFIX, Manifest, text_at
 from apis.problems import Blocked, Conflict
 from apis.reasons import Reason
+from apis.values import value_class
 from policy.plan.decide import Decision, Owner, Verb
 from policy.ssa.dropped import data_fields, unshared
 from policy.ssa.entries import UNKNOWN, WIPED, Entries, pinned, reclaimed, replacing
@@ -30,7 +31,7 @@ from policy.ssa.retention import Retention
 from policy.ssa.simulate import same
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class PreparedApply:
     """An apply (`body`) and the JSON patch to send `before` it, if any. `decision.created` reflects the live object."""
 

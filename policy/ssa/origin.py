@@ -10,7 +10,6 @@ the word `orphan` in place of `created` or `adopted` for `deletion: Orphan`.
 """
 
 from collections.abc import Iterator
-from dataclasses import dataclass
 
 from apis.meta import (
     ACCOUNT_PREFIX,
@@ -24,13 +23,14 @@ from apis.meta import (
     Key,
     Manifest,
 )
+from apis.values import value_class
 
 PERMIT_TITLE = "ResourcePermit/"
 PERMIT_MANAGER = f"{GROUP}/resourcepermit/"
 """The prefixes of a permit's title and of its field manager."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Origin:
     """What an object's metadata says about one parent. Release 0.1.0 wrote no origin: its protected targets have no `title`."""
 

@@ -24,6 +24,7 @@ from apis.meta import (
     split_api_version,
 )
 from apis.stakater.marks import INSTANCE_KEYS, OUTPUT_FINALIZER, STRICT
+from apis.values import value_class
 from policy.ssa.fields import at
 from policy.ssa.origin import Origin, origins, protection_in, unguarded
 from policy.ssa.payload import digest_of, is_mark
@@ -74,7 +75,7 @@ def _sharing() -> dict[str, str]:
     return {kind.field_manager: kind.kind.lower() for kind in parents(EVERY) if kind.field_manager != GROUP}
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Holding:
     """One parent's proven hold on an object."""
 
@@ -97,7 +98,7 @@ class Holding:
         return self.manager.rpartition("/")[0]
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Live:
     """What is there, as far as deciding needs it: metadata only."""
 

@@ -26,6 +26,7 @@ from apis.meta import (
     Manifest,
     Ref,
 )
+from apis.values import value_class
 from policy.kube.cluster_objects import belongs_to_cluster
 from policy.kube.nulls import without_nulls
 from policy.ssa.origin import origin_value
@@ -62,7 +63,7 @@ class SourceUse:
     shared: bool
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Desired:
     """One target as its parent wants it."""
 

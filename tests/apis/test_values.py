@@ -1,0 +1,22 @@
+"""A value class can be used like the frozen dataclass that earlier releases had in its place."""
+
+from dataclasses import asdict, dataclass, replace
+
+from apis.meta import Ref
+
+REF = Ref("apps", "v1", "Deployment", "shop", "web")
+
+
+def test_equal_values_are_one_key():
+    """The functions for dataclasses work too."""
+    assert len({REF, Ref(**asdict(REF)), replace(REF, name="db")}) == 2
+
+
+def test_a_subclass_may_be_a_frozen_dataclass():
+    """`dataclass` refuses that if the base class is not frozen."""
+
+    @dataclass(frozen=True)
+    class Named(Ref):
+        title: str
+
+    assert Named(**asdict(REF), title="Web").key == REF.key
