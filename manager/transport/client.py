@@ -6,6 +6,7 @@
 - A timeout covers the wait for a connection, connecting and the response. For a write, it starts again when the write is sent.
 - A write is sent only if the `Gate` is open, and is cut off when the gate closes.
 - After the client certificate changes, no connection is reused. Streams continue: the server authenticates them only once.
+- The responses to concurrent requests are delivered in bursts (`bursts.py`).
 - Urgent requests have their own connections, so that they never wait behind slow writes.
 - A client belongs to the event loop on which it is first used, and is not thread-safe.
 - A response that is neither chunked nor has a Content-Length counts as truncated: its end looks like a broken connection.
@@ -17,13 +18,16 @@ import contextlib
 import re
 from collections import deque
 from collections.abc import AsyncIterator, Callable
-from contextvars import ContextVar
+from contextvars import ContextVar, copy_context
+from functools import lru_cache
+from math import inf
 from types import TracebackType
 from typing import Self
 
 from apis.problems import Invalid, Problem, Unavailable
 from apis.reasons import Reason
 from manager.transport.agent import USER_AGENT
+from manager.transport.bursts import Bursts
 from manager.transport.connections import Connection, Dropped, Lines, NoHeaders
 from manager.transport.dial import dial
 from manager.transport.endpoint import Endpoint, Response, header
@@ -72,7 +76,10 @@ class Client:
         self._waiters: deque[asyncio.Future[Connection | None]] = deque()
         self._slots = 0  # connections that are open or being opened
         self._closing = False
+        self._bursts = Bursts()
         self._sparing: asyncio.Handle | None = None
+        self._checking: asyncio.Handle | None = None
+        self._check_at = inf
         self._change: asyncio.Event | None = None
         self._urgent: Client | None = None
 
@@ -101,6 +108,7 @@ class Client:
         label = f"{method} {path}"
         target = f"{self.endpoint.prefix}{path}?{query}" if query else f"{self.endpoint.prefix}{path}"
         _check(target, headers)
+        await asyncio.sleep(0)  # the rest of a burst is handled first, because each write lets the kernel run another process
         fresh = renewed = False
         while True:
             proof = self._credentials.header()
@@ -114,8 +122,8 @@ class Client:
                 raise
             until = loop.time() + timeout if write else deadline
             future = connection.send(self._bytes(method, target, headers, proof, body), label, until, write=write)
-            if gated:
-                loop.call_later(GATE_PERIOD, self._guard, connection, future, label)
+            connection.gated = copy_context() if gated else None  # the gate depends on the task
+            self._check_by(loop, min(until, connection.sent_at + GATE_PERIOD) if gated else until)
             try:
                 response = await future
             except asyncio.CancelledError:
@@ -153,6 +161,7 @@ class Client:
     async def close(self, grace: float = 5.0) -> None:
         """Refuse new requests, wait `grace` seconds for those under way, and close every connection."""
         self._closing = True
+        self._bursts.deliver()
         if self._urgent is not None and self._urgent is not self:
             await self._urgent.close(grace)
         while self._waiters:
@@ -168,6 +177,8 @@ class Client:
             connection.abort()
         with contextlib.suppress(TimeoutError):
             await self._until_closed(1.0)
+        if self._checking is not None:
+            self._checking.cancel()
 
     async def _until_closed(self, seconds: float) -> None:
         async with asyncio.timeout(seconds):
@@ -199,19 +210,31 @@ class Client:
             raise Unavailable(f"{label}: not sent, this replica's Lease has expired")
         return remaining is not None
 
-    def _guard(self, connection: Connection, future: asyncio.Future[Response], label: str, closed: bool = False) -> None:
-        """Cut off a write one period after its gate has closed. A process that was paused thus reads a waiting response."""
-        if future.done():
-            return
-        if closed:
-            connection.give_up(future)
-            future.set_exception(Unavailable(f"{label}: no answer in time, this replica's Lease has expired", maybe_done=True))
-            return
+    def _check_by(self, loop: asyncio.AbstractEventLoop, when: float) -> None:
+        """All requests share one timer. Timers for each request would cost as much as sending it."""
+        if when < self._check_at:
+            if self._checking is not None:
+                self._checking.cancel()
+            self._checking, self._check_at = loop.call_at(when, self._check_waiting, loop), when
+
+    def _check_waiting(self, loop: asyncio.AbstractEventLoop) -> None:
+        """End the overdue requests. A write has one more period after its gate closes, so a paused process reads its response."""
+        self._checking, self._check_at, now = None, inf, loop.time()
+        for connection in [one for one in self._all if one.waiting]:
+            if now >= connection.deadline:
+                connection.expire()
+                continue
+            if connection.gated is not None and not connection.gated.run(self._is_open):
+                connection.gated = None
+                connection.cut_off(now + GATE_PERIOD, "no answer in time, this replica's Lease has expired")
+            self._check_by(loop, min(connection.deadline, now + GATE_PERIOD if connection.gated is not None else inf))
+
+    def _is_open(self) -> bool:
         try:
-            self._pass(label)
+            self._pass("")
         except Problem:
-            closed = True  # the next call reports it
-        future.get_loop().call_later(GATE_PERIOD, self._guard, connection, future, label, closed)
+            return False  # `cut_off` reports it
+        return True
 
     async def _prove(self, refused: str | None, label: str, deadline: float) -> str:
         await self._renew(refused, label, deadline)
@@ -306,6 +329,11 @@ class Client:
     def joined(self, connection: Connection) -> None:
         """A connection is open."""
         self._all.add(connection)
+
+    def answered(self, connection: Connection, future: asyncio.Future[Response], response: Response) -> None:
+        """A response has arrived."""
+        unanswered = 0 if self._closing else len(self._all) - len(self._idle) - (not connection.alive)
+        self._bursts.add(future, response, future.get_loop().time() - connection.sent_at, unanswered)
 
     def free(self, connection: Connection) -> None:
         """A connection came back whole: to the next in line, or to rest."""
@@ -470,9 +498,14 @@ class Stream:
             await wire.closed
 
 
+@lru_cache(maxsize=128)
+def _are_lines(headers: str) -> bool:
+    return _LINES.fullmatch(headers) is not None
+
+
 def _check(target: str, headers: str) -> None:
     """Nothing may end a header line early: a name with a line break in it would become a header of its own choosing."""
     if not target.isascii() or not target.isprintable() or " " in target:
         raise Invalid(Reason.INVALID, "a request path contains invalid characters")
-    if not _LINES.fullmatch(headers):
+    if not _are_lines(headers):
         raise Invalid(Reason.INVALID, "a request header contains invalid characters")

@@ -2,6 +2,7 @@
 
 import asyncio
 from collections import deque
+from contextvars import Context
 from typing import Any, Protocol, cast
 
 from httptools import HttpParserError, HttpParserUpgrade, HttpResponseParser
@@ -12,12 +13,22 @@ from manager.transport.endpoint import Response
 HELD_BYTES = 1 << 20
 """Bytes of unread lines at which a stream stops reading from its socket."""
 
+BUSY_LINES, BUSY_RATE = 10, 50.0
+"""A stream is busy when it is this many lines ahead of this many lines a second."""
+
+REST, REST_BYTES = 0.1, 1 << 17
+"""Seconds for which a busy stream is not read, so that its lines come in bursts. A read of this size is a burst already."""
+
 
 class Pool(Protocol):
     """What a connection tells its pool."""
 
     def joined(self, connection: "Connection") -> None:
         """It is open."""
+        ...
+
+    def answered(self, connection: "Connection", future: asyncio.Future[Response], response: Response) -> None:
+        """The response to a request is complete. The pool gives it to the future."""
         ...
 
     def free(self, connection: "Connection") -> None:
@@ -54,12 +65,14 @@ class Connection(asyncio.Protocol):
         "_future",
         "_headers",
         "_label",
+        "_late",
         "_loop",
         "_parser",
         "_pool",
-        "_timer",
         "_write",
         "alive",
+        "deadline",
+        "gated",
         "generation",
         "idle_since",
         "made",
@@ -76,27 +89,42 @@ class Connection(asyncio.Protocol):
         self._loop = loop
         self._parser: Any = HttpResponseParser(self)
         self._future: asyncio.Future[Response] | None = None
-        self._timer: asyncio.TimerHandle | None = None
         self._headers: list[tuple[bytes, bytes]] = []
         self._body: list[bytes] = []
         self._answered = False
-        self._label = ""
+        self._label = self._late = ""
         self._write = False
         self.made = self.alive = False
         self.used = False
-        self.idle_since = self.sent_at = 0.0
+        self.idle_since = self.sent_at = self.deadline = 0.0
+        self.gated: Context | None = None  # the context of a write that ends when its gate closes
 
     def send(self, data: bytes, label: str, deadline: float, *, write: bool) -> asyncio.Future[Response]:
-        """Send one request; the future gives its Response, or `Dropped` or Unavailable."""
+        """Send one request; the future gives its Response, or `Dropped` or Unavailable. The pool enforces the deadline."""
         future: asyncio.Future[Response] = self._loop.create_future()
         self._future = future
         self._label = label
         self._write = write
         self._answered = False
         self.sent_at = self._loop.time()
-        self._timer = self._loop.call_at(deadline, self._expire)
+        self.deadline, self._late = deadline, "no answer in time"
         self.transport.write(data)
         return future
+
+    @property
+    def waiting(self) -> bool:
+        """Whether a request waits for its response."""
+        return self._future is not None
+
+    def cut_off(self, deadline: float, why: str) -> None:
+        """Give the request an earlier deadline."""
+        if deadline < self.deadline:
+            self.deadline, self._late = deadline, why
+
+    def expire(self) -> None:
+        """Fail the request, because its deadline has passed."""
+        self._fail(self._broken(self._late))
+        self._pool.forget_idle()  # what silenced this connection may have silenced the others
 
     def give_up(self, future: asyncio.Future[Response]) -> None:
         """Nobody waits for this answer any more. If it has already come, the connection may serve others and stays."""
@@ -149,31 +177,22 @@ class Connection(asyncio.Protocol):
         if status < 200:
             return  # informational: the answer is still to come
         future, self._future = self._future, None
-        if future is None or self._timer is None:
+        if future is None:
             self.abort()
             return
-        self._timer.cancel()
         self._answered = False
         if self.alive and self._parser.should_keep_alive():
             self.used = True
             self._pool.free(self)
         else:
             self.abort()
-        if not future.done():
-            future.set_result(Response(status, headers, parts[0] if len(parts) == 1 else b"".join(parts)))
-
-    def _expire(self) -> None:
-        self._fail(self._broken("no answer in time"))
-        self._pool.forget_idle()  # what silenced this connection may have silenced the others
+        self._pool.answered(self, future, Response(status, headers, b"".join(parts)))
 
     def _broken(self, what: str) -> Unavailable:
         return Unavailable(f"{self._label}: {what}", maybe_done=self._write)
 
     def _fail(self, problem: Exception) -> None:
         future, self._future = self._future, None
-        if self._timer is not None:
-            self._timer.cancel()
-            self._timer = None
         if self.alive:
             self.abort()
         if future is not None and not future.done():
@@ -191,6 +210,8 @@ class Lines(asyncio.Protocol):
         self._partial: list[bytes] = []
         self._held = 0
         self._paused = False
+        self._ahead = 0.0  # see BUSY_LINES
+        self._resting: asyncio.Handle | None = None
         self._silence = silence
         self._heard = loop.time()
         self._timer: asyncio.TimerHandle | None = None
@@ -215,11 +236,16 @@ class Lines(asyncio.Protocol):
         """The next line that waits."""
         line = self.lines.popleft()
         self._held -= len(line)
-        if self._paused and self._held < HELD_BYTES // 2:
+        if self._paused and self._resting is None:
+            self._resume()
+        return line
+
+    def _resume(self) -> None:
+        self._resting = None
+        if self._held < HELD_BYTES // 2 and self.problem is None and not self.complete:
             self._paused = False
             self._heard = self._loop.time()
             self.transport.resume_reading()
-        return line
 
     def watch_silence(self) -> None:
         """From now on, too long a silence ends the stream."""
@@ -233,13 +259,15 @@ class Lines(asyncio.Protocol):
         self.made = True
 
     def data_received(self, data: bytes) -> None:
-        self._heard = self._loop.time()
+        before, self._heard, lines = self._heard, self._loop.time(), len(self.lines)
         try:
             self._parser.feed_data(data)
         except (HttpParserError, HttpParserUpgrade) as error:
             self._end(Unavailable(f"{self.what}: the answer is not HTTP/1.1: {error}"))
-        if self._held > HELD_BYTES and not self._paused and self.problem is None and not self.complete:
-            self._paused = True
+        self._ahead = min(max(self._ahead - (self._heard - before) * BUSY_RATE, 0) + len(self.lines) - lines, 2 * BUSY_LINES)
+        rests = self._ahead > BUSY_LINES and len(data) < REST_BYTES and not self._partial
+        if (rests or self._held > HELD_BYTES) and not self._paused and self.problem is None and not self.complete:
+            self._paused, self._resting = True, self._loop.call_later(REST, self._resume) if rests else None
             self.transport.pause_reading()
 
     def connection_lost(self, exc: Exception | None) -> None:  # noqa: ARG002 - the protocol's signature

@@ -182,4 +182,7 @@ class Response(NamedTuple):
 def header(headers: list[tuple[bytes, bytes]], name: str) -> str | None:
     """The first header of that name, whatever its case; None when it is absent."""
     wanted = name.lower().encode()
-    return next((value.decode("latin-1") for key, value in headers if key.lower() == wanted), None)
+    for key, value in headers:
+        if key.lower() == wanted:
+            return value.decode("latin-1")
+    return None

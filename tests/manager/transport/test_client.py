@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import contextvars
 import functools
 import inspect
 import socket
@@ -462,6 +463,30 @@ async def test_a_write_lasts_until_the_gate_closes(monkeypatch: pytest.MonkeyPat
             await http.request("PATCH", "/", body=b"x", timeout=scaled(60))
     assert caught.value.maybe_done
     assert remaining == []
+
+
+@on_both_loops
+async def test_each_request_keeps_its_own_deadline_and_its_own_gate(monkeypatch: pytest.MonkeyPatch) -> None:
+    """All requests share one timer, but the Lease of one shard must not end the writes of another."""
+    monkeypatch.setattr(client_module, "GATE_PERIOD", 0.01)
+    server, leases, shard = Server(), {"kept": 1.0, "lost": 1.0}, contextvars.ContextVar("shard")
+    server.script = [server.silent()]
+
+    async def write(name: str) -> None:
+        shard.set(name)
+        await http.request("PATCH", "/", body=b"x", timeout=scaled(60))
+
+    async with server, client(server, gate=lambda: leases[shard.get()]) as http:
+        kept, lost = (asyncio.create_task(write(name)) for name in leases)
+        while len(server.requests) < 2:  # noqa: ASYNC110 - the server has no event for it
+            await asyncio.sleep(0.001)
+        leases["lost"] = 0.0
+        with pytest.raises(Unavailable, match="Lease has expired"):
+            await lost
+        with pytest.raises(Unavailable, match=r"in time$"):
+            await http.request("GET", "/", timeout=BRIEF)
+        assert kept.cancel()
+        await asyncio.gather(kept, return_exceptions=True)
 
 
 @on_both_loops
