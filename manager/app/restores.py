@@ -41,6 +41,10 @@ class RestoreGuard:
         """The controller has stopped, so no further write depends on its cache."""
         self.unconfirmed = None
 
+    def doubts(self) -> bool:
+        """Whether a write has to wait for `admit`."""
+        return self.unconfirmed is not None and (self.restored.done() or bool(self.unconfirmed()))
+
     async def admit(self, request: str) -> None:
         """Return when a write may be sent. Raises Unavailable."""
         urgent = URGENT.get()
@@ -65,6 +69,6 @@ class GuardedClient(Client):
 
     async def request(self, method: str, path: str, *, query: str = "", late: bool = False, **options: Any) -> Response:
         """Like `Client.request`."""
-        if method in ("PATCH", "DELETE") and not late and "dryRun=" not in query:
+        if self._restore_guard.doubts() and method in ("PATCH", "DELETE") and not late and "dryRun=" not in query:
             await self._restore_guard.admit(f"{method} {path}")
         return await super().request(method, path, query=query, late=late, **options)

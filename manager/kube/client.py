@@ -287,7 +287,8 @@ class ApiCluster:
     ) -> Applied:
         """Server-side apply. Raises Conflict, Stale (uid, resourceVersion), Invalid, Forbidden, Gone, Unavailable.
 
-        No `fieldValidation` is asked for: server-side apply refuses unknown fields by itself.
+        Server-side apply refuses unknown fields by itself. `fieldValidation` would only make the server parse the body again, to
+        look for duplicate keys.
         """
         request = request_info("PATCH", resource, namespace, name, apply=True, sensitive=sensitive)
         response = await self._send(
@@ -522,6 +523,7 @@ def _selected(labels: str, fields: str) -> dict[str, str]:
 @lru_cache(maxsize=128)
 def _patch_query(manager: str, force: str, *, dry_run: bool) -> str:
     wanted = {"fieldManager": manager, "force": force, "dryRun": "All" if dry_run else ""}
+    wanted["fieldValidation"] = "Ignore" if force else ""  # only an apply has `force`
     return urlencode({key: value for key, value in wanted.items() if value}, safe="/")
 
 

@@ -21,6 +21,9 @@ DRIFT = 0.001
 RESOLUTION = 1.0
 """Seconds in which a `Date` header counts."""
 
+SAME = 0.01
+"""Seconds within which a further response with the same `Date` is ignored. It would narrow the bounds by no more than that."""
+
 
 @value_class
 class Bounds:
@@ -51,6 +54,7 @@ class ServerTime:
         self._now = now
         self._monotonic = monotonic
         self._bounds: Bounds | None = None
+        self._date = ""
 
     def __call__(self) -> datetime:
         """The time now, in UTC."""
@@ -60,7 +64,9 @@ class ServerTime:
 
     def heard(self, date: str, sent_at: float, received_at: float) -> None:
         """An answer with this `Date` header; the two times are monotonic. What is not an HTTP date says nothing."""
-        second = _seconds(date)
+        if date == self._date and self._bounds is not None and 0 <= received_at - self._bounds.at < SAME:
+            return
+        self._date, second = date, _seconds(date)
         if second is None or received_at < sent_at:
             return
         # At the moment m of sent_at <= m <= received_at, the clock stood at `second` or less than a second after it.

@@ -11,6 +11,7 @@ KEPT = 1000
 LIMIT = 1000
 """Characters of a warning that are reported."""
 
+_HIDDEN = "the API server sent a warning, which is hidden because it may contain a Secret's content"
 _QUOTED = r'"((?:[^"\\]|\\.)*)"'
 _WARNING = re.compile(rf'[ \t,]*(\d{{3}}) [^ ]+ {_QUOTED}(?: "[^"]*")?')
 
@@ -34,11 +35,10 @@ class Warnings:
 
     def read(self, request: RequestInfo, headers: list[tuple[bytes, bytes]]) -> None:
         """Report the new warnings of a response. Admission may quote a written Secret, so that text is withheld."""
-        hidden = f"{request.subject}: the API server sent a warning, which is hidden because it may contain a Secret's content"
         for name, value in headers:
             if name.lower() == b"warning":
                 for text in parse(value):
-                    self._once(hidden if request.sensitive and request.write else text)
+                    self._once(f"{request.subject}: {_HIDDEN}" if request.sensitive and request.write else text)
 
     def _once(self, text: str) -> None:
         if text not in self._seen:

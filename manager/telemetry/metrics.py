@@ -9,6 +9,7 @@ import platform
 from collections import Counter as Sums
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
+from functools import cache
 from importlib.metadata import PackageNotFoundError, version
 
 from prometheus_client import (
@@ -108,6 +109,8 @@ class Metrics:
             buckets=REQUEST_BUCKETS,
             registry=registry,
         )
+        # `labels` costs more than counting does.
+        self._request_count, self._request_duration = cache(self._requests.labels), cache(self._request_seconds.labels)
         self._passes = Counter(
             "copyhold_reconcile_passes", "Reconciles of parents, by result", ["kind", "result"], registry=registry
         )
@@ -221,8 +224,8 @@ class Metrics:
 
     def request(self, verb: str, resource: str, code: str, seconds: float) -> None:
         """Count one request: `resource` is a plural, `code` an HTTP status or `none`."""
-        self._requests.labels(verb, resource, code).inc()
-        self._request_seconds.labels(verb).observe(seconds)
+        self._request_count(verb, resource, code).inc()
+        self._request_duration(verb).observe(seconds)
 
     def reconciled(self, kind: str, result: str, seconds: float, *, succeeded_at: float | None = None) -> None:
         """Count one reconcile. `succeeded_at` is its Unix time if the parent is Ready."""

@@ -90,7 +90,12 @@ async def test_an_apply_is_one_patch_that_asks_for_metadata() -> None:
     applied = await over(wire).apply(CONFIG_MAP, "team", "a", b"{}", manager=MANAGER, force=True, actor=ACTOR, dry_run=True)
     asked = wire.asked[0]
     assert (asked["method"], asked["path"], asked["body"]) == ("PATCH", "/api/v1/namespaces/team/configmaps/a", b"{}")
-    assert parse_qs(asked["query"]) == {"fieldManager": [MANAGER], "force": ["true"], "dryRun": ["All"]}
+    assert parse_qs(asked["query"]) == {
+        "fieldManager": [MANAGER],
+        "force": ["true"],
+        "dryRun": ["All"],
+        "fieldValidation": ["Ignore"],
+    }
     assert asked["headers"].splitlines() == [
         "Content-Type: application/apply-patch+yaml",
         "Accept: application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1",

@@ -74,6 +74,15 @@ def test_many_answers_leave_less_doubt_than_one():
     assert abs(host.time() - at(EPOCH + host.elapsed)) <= host.time.uncertainty
 
 
+def test_the_first_response_of_a_second_counts_even_in_a_burst():
+    """It shows when the second began. Only responses with the same date are ignored."""
+    host = Host()
+    host.elapsed = 0.99
+    for _ in range(20):
+        host.ask(0.0004, 0, 0.0004)
+    assert host.time.uncertainty < timedelta(milliseconds=10)
+
+
 def test_a_clock_that_was_set_is_believed_at_once():
     """Bounds that do not meet the ones before replace them: what the server says now is its time."""
     host = Host()
