@@ -1,0 +1,79 @@
+"""The requests that the main job costs. Unlike times, these counts are the same on every machine."""
+
+from collections import Counter
+
+from tests.scenario.test_batches import observed
+from tests.scenario.test_delete_budget import fleet
+from tests.support.api import eventually, ref
+from tests.support.stage import config_map, group
+
+OPEN = {"protect": False}
+COUNTED = {"ConfigMap", "Secret", "TargetRecord", "GlobalTenantResource", "TenantResource"}
+STATUS = "merge_patch globaltenantresources/status"
+FINALIZER = "merge_patch globaltenantresources"
+
+
+def requests(it):
+    """The requests since the last call, once the watches of targets and sources have started and the controller is idle."""
+
+    async def watching(controller):
+        return all(stream.synced.is_set() for stream in controller.informers._streams.values())
+
+    it.manager.idle()
+    eventually(lambda: it.manager.call(watching))
+    it.manager.idle()
+    calls = [call for call in it.calls if call.resource.kind in COUNTED]
+    it.calls.clear()
+    return Counter(f"{call.verb} {call.resource.plural}/{call.subresource}".rstrip("/") for call in calls)
+
+
+def settings(count):
+    """Targets for each namespace."""
+    return [config_map(f"settings-{number}", {"a": "1"}) for number in range(count)]
+
+
+def test_a_target_costs_one_request_when_it_changes_and_none_otherwise(stage):
+    """The fan-out to four namespaces, an edit of one target, a resync and the deletion. No target is ever read."""
+    it, targets = observed(stage), settings(10)
+    requests(it)
+    parent = fleet(stage, it.manager, group(*targets, policy=OPEN)).parent
+    assert requests(it) == {"apply configmaps": 40, "list configmaps": 1, FINALIZER: 1, STATUS: 2}
+
+    targets[0]["data"]["a"] = "2"
+    stage.ready(stage.edit(parent, resources=[group(*targets, policy=OPEN)]))
+    assert requests(it) == {"apply configmaps": 4, STATUS: 1}
+
+    stage.nudge(parent)
+    assert requests(it) == {STATUS: 1}
+
+    stage.delete(parent)
+    others = {"list tenantresources": 4, "list globaltenantresources": 1}  # they may want to take the targets over
+    assert requests(it) == {"delete configmaps": 40, "get globaltenantresources": 1, FINALIZER: 1, **others}
+
+
+def test_a_large_inventory_is_written_before_and_after_a_batch(stage):
+    """An edit writes it once, and a resync does not."""
+    it, targets = observed(stage), settings(60)
+    requests(it)
+    parent = fleet(stage, it.manager, group(*targets, policy=OPEN)).parent
+    inventory = {"create targetrecords": 1, "replace targetrecords": 1}
+    assert requests(it) == {"apply configmaps": 240, "list configmaps": 1, FINALIZER: 1, STATUS: 2, **inventory}
+
+    targets[0]["data"]["a"] = "2"
+    stage.ready(stage.edit(parent, resources=[group(*targets, policy=OPEN)]))
+    assert requests(it) == {"apply configmaps": 4, "replace targetrecords": 1, STATUS: 1}
+
+    stage.nudge(parent)
+    assert requests(it) == {STATUS: 1}
+
+
+def test_a_rotated_secret_is_read_once_for_all_its_copies(stage):
+    """Each copy costs one apply."""
+    source = stage.create(ref("v1", "Secret", "token", stage.home) | {"stringData": {"token": "old"}})
+    copies = [{"apiVersion": "v1", "kind": "Secret", "namespace": stage.home, "name": "token"}]
+    it = observed(stage)
+    fleet(stage, it.manager, group(namespacedItems=copies, policy=OPEN))
+    requests(it)
+    stage.api.merge_patch(source, {"stringData": {"token": "new"}}).expect(200)
+    eventually(lambda: any(call.verb == "apply" for call in it.calls))
+    assert requests(it) == {"get secrets": 1, "apply secrets": 4, STATUS: 1}
