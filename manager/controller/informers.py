@@ -409,10 +409,10 @@ class Informers:
             if event.type == "DELETED":
                 before = self._index.remove(key, metadata["uid"])
                 self._triggers.target(key, before, None)
-                return
-            before, after = self._index.put(group, kind, event.object)
-            if before != after:
-                self._triggers.target(key, before, after)
+            elif not self._index.has(key, metadata):
+                before, after = self._index.put(group, kind, event.object)
+                if before != after:
+                    self._triggers.target(key, before, after)
 
         def seen() -> None:
             nonlocal reported

@@ -212,6 +212,8 @@ def settle_outcome(ctx: ReconcileContext, state: ParentState, outcome: Outcome) 
 
 def _waits(state: ParentState, decision: Decision, reason: Reason) -> bool:
     """Whether a target waits for a change of an object that no other watch covers."""
+    if reason is Reason.SUCCEEDED:
+        return False
     live = decision.item.live
     if reason in (Reason.CONDITION_NOT_MET, Reason.CONDITION_FAILED):
         return live is None or live.held_by(state.parent.manager) is None

@@ -4,7 +4,6 @@ import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
-from sys import intern
 
 import orjson
 
@@ -37,7 +36,7 @@ from policy.plan.records import joined_record, settle
 from policy.plan.write_options import has_merged, marks_update, member
 from policy.ssa.entries import pinned
 from policy.ssa.merge_lists import leave
-from policy.ssa.ownership import Live, field_manager, observe, orphan_patch, without_owner
+from policy.ssa.ownership import Live, field_manager, observe, orphan_patch, summarize, without_owner
 from policy.ssa.payload import identity_only, marks_only
 from policy.ssa.predecessor import without_predecessor
 
@@ -248,7 +247,7 @@ async def _inherited(options: ExecuteOptions, owner: Owner, decision: Decision, 
         return patched.item.live
     predecessor, key = owner.predecessor, decision.key
     if predecessor is None or not predecessor.has_applied(key, decision.item.live):
-        return observe(applied)
+        return summarize(applied)
     if operations := without_predecessor(applied, predecessor.prefix, owner.manager if decision.remark else ""):
         resource, actor = resource_for(decision), actor_for(owner)
         applied = await options.cluster.json_patch(resource, key.namespace, key.name, operations, actor=actor)
@@ -285,7 +284,7 @@ def _written(options: ExecuteOptions, owner: Owner, decision: Decision, live: Li
         created=decision.created,
         payload=desired.digest,
         fields=mine.fields if mine else "",
-        last_apply=intern(format_time(options.now())),
+        last_apply=format_time(options.now()),
         generation=live.generation,
         ok=True,
         reason=Reason.SUCCEEDED,

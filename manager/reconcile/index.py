@@ -6,22 +6,27 @@ numbers, because all targets of a parent have the same ones.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
+from string import digits
 from sys import intern
+from typing import Any
 
 from apis.intent import Protection
 from apis.meta import Key, Manifest, older
 from apis.reasons import Reason
 from apis.record import Record
 from policy.kube.jobs import Ending, ending_of
-from policy.ssa.ownership import Holding, Live, observe
+from policy.ssa.ownership import Holding, Live, summarize
 from policy.ssa.retention import Retention
 
 ENDINGS = 20_000
 """How many deleted Jobs are kept. The next reconcile of its parent stores the ending of each."""
 
+_NONE: Mapping[str, Any] = {}
 _MARKS = {"created": "c", "adopted": "a"}
 _WORDS = {short: word for word, short in _MARKS.items()}
 _PROTECTIONS = {protection.value[0]: protection.value for protection in Protection}
+_LETTERS = {word: letter for letter, word in _PROTECTIONS.items()}
+_RETENTIONS = {retention.value: retention for retention in Retention}
 
 
 class TargetIndex:
@@ -45,7 +50,7 @@ class TargetIndex:
         return None if line is None else self._unpack(line)
 
     def _line(self, key: Key) -> str | None:
-        return self._objects.get((key.group, key.kind), {}).get(key.namespace, {}).get(key.name)
+        return self._objects.get(key[:2], _NONE).get(key.namespace, _NONE).get(key.name)
 
     def differing(self, records: Mapping[Key, Record], manager: str) -> Iterator[Key]:
         """The applied targets that may have drifted, or whose last result was no success. It unpacks no entry, to be fast."""
@@ -72,11 +77,12 @@ class TargetIndex:
         """Store an object unless a newer version is known. Returns the entries before and after."""
         metadata = manifest["metadata"]
         key = Key(group, kind, metadata.get("namespace", ""), metadata["name"])
+        return self.note(key, summarize(manifest))
+
+    def has(self, key: Key, metadata: Manifest) -> bool:
+        """Whether this version of the object is stored, as after the controller's own write."""
         line = self._line(key)
-        if line is not None and line.startswith(f"{metadata['uid']} {metadata['resourceVersion']} "):
-            known = self._unpack(line)  # the watch event of the controller's own write
-            return known, known
-        return self.note(key, observe(manifest))
+        return line is not None and line.startswith(f"{metadata['uid']} {metadata['resourceVersion']} ")
 
     def note(self, key: Key, live: Live) -> tuple[Live | None, Live]:
         """Like `put`, for metadata that is already extracted."""
@@ -125,29 +131,32 @@ class TargetIndex:
             self._synced.discard((group, kind))
 
     def _pack(self, live: Live) -> str:
-        holds = map(self._pack_holding, live.holdings)
-        owner = (f"={live.controller}",) if live.controller else ()
-        kept = (f"/{self._number(name)}" for name in live.finalizers)
-        flags = ("t" if live.terminating else "-") + live.retention
-        return " ".join((live.uid, live.version, flags, *owner, *kept, *holds))
-
-    def _pack_holding(self, hold: Holding) -> str:
-        protection = hold.protection[0] if hold.protection in _PROTECTIONS.values() else "-"
-        flags = f"{_MARKS.get(hold.mark, 'a')}{protection}{'L' if hold.lists else '-'}"
-        return f"{self._number(hold.manager)}{flags}{hold.fields}:{hold.data_keys}"
+        parts = [live.uid, live.version, ("t" if live.terminating else "-") + live.retention]
+        if live.controller:
+            parts.append(f"={live.controller}")
+        if live.finalizers:
+            parts += [f"/{self._number(name)}" for name in live.finalizers]
+        for hold in live.holdings:
+            flags = f"{_MARKS.get(hold.mark, 'a')}{_LETTERS.get(hold.protection, '-')}{'L' if hold.lists else '-'}"
+            parts.append(f"{self._number(hold.manager)}{flags}{hold.fields}:{hold.data_keys}")
+        return " ".join(parts)
 
     def _unpack(self, line: str) -> Live:
         uid, version, flags, *rest = line.split(" ")
-        controller = rest.pop(0)[1:] if rest and rest[0].startswith("=") else ""
-        kept = tuple(self._names[int(part[1:])] for part in rest if part.startswith("/"))
-        holds = tuple(self._holding(part) for part in rest[len(kept) :])
-        return Live(uid, version, flags[0] == "t", holds, kept, controller, retention=Retention(flags[1]))
+        controller, finalizers, holds = "", [], []
+        for part in rest:
+            if part[0] == "=":
+                controller = part[1:]
+            elif part[0] == "/":
+                finalizers.append(self._names[int(part[1:])])
+            else:
+                holds.append(self._holding(part))
+        return Live(uid, version, flags[0] == "t", tuple(holds), tuple(finalizers), controller, retention=_RETENTIONS[flags[1]])
 
     def _holding(self, text: str) -> Holding:
-        at = next(place for place, letter in enumerate(text) if not letter.isdigit())
-        mark, protection, lists = text[at], text[at + 1], text[at + 2]
-        manager, (fields, _, keys) = self._names[int(text[:at])], text[at + 3 :].rpartition(":")
-        return Holding(manager, _WORDS[mark], fields, _PROTECTIONS.get(protection, ""), lists == "L", int(keys))
+        rest = text.lstrip(digits)
+        manager, (fields, _, keys) = self._names[int(text[: -len(rest)])], rest[3:].rpartition(":")
+        return Holding(manager, _WORDS[rest[0]], fields, _PROTECTIONS.get(rest[1], ""), rest[2] == "L", int(keys))
 
     def _number(self, name: str) -> int:
         number = self._numbers.get(name)

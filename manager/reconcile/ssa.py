@@ -1,6 +1,7 @@
 """Sends one server-side apply, including the reads, patches and second attempts that a target may require."""
 
 from dataclasses import replace
+from functools import lru_cache
 
 import orjson
 
@@ -38,10 +39,13 @@ OBSTACLES = 2
 
 def actor_for(owner: Owner) -> Actor | None:
     """The ServiceAccount to impersonate, or None if the controller acts itself."""
-    if owner.itself:
-        return None
-    namespace, _, name = owner.account.partition("/")
-    return Actor(Identity(namespace, name), owner.parent)
+    return None if owner.itself else _actor(owner.account, owner.parent)
+
+
+@lru_cache(maxsize=128)
+def _actor(account: str, parent: str) -> Actor:
+    namespace, _, name = account.partition("/")
+    return Actor(Identity(namespace, name), parent)
 
 
 def proof_for(owner: Owner) -> str:

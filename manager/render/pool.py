@@ -422,7 +422,7 @@ def _completed(copier: Copier, job: Job, answer: Manifest) -> list[Document] | P
 
 
 def _document(item: Manifest, text: str = "") -> Document:
-    scalars = tuple(tuple(path) for path in item["scalars"])
+    scalars = tuple(map(tuple, item["scalars"]))
     origin = Origin(text, item["position"]) if isinstance(text, RenderedText) else None
     return Document(item["manifest"], item["source"], scalars, origin=origin)
 

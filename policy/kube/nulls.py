@@ -6,7 +6,7 @@ from typing import Any
 def without_nulls(value: Any) -> Any:
     """A copy without the keys whose value is null."""
     if isinstance(value, dict):
-        return {key: without_nulls(inner) for key, inner in value.items() if inner is not None}
+        return {key: one if type(one) is str else without_nulls(one) for key, one in value.items() if one is not None}
     if isinstance(value, list):
         return [without_nulls(inner) for inner in value]
     return value

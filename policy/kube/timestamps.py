@@ -2,10 +2,12 @@
 
 import re
 from datetime import UTC, datetime, timedelta
+from functools import lru_cache
 
 _RFC3339 = re.compile(r"\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}(\.\d+)?(Z|[+-]\d{2}:\d{2})", re.ASCII | re.IGNORECASE)
 LATEST = datetime.max.replace(tzinfo=UTC)
 EARLIEST = datetime.min.replace(tzinfo=UTC)
+_SECOND = timedelta(seconds=1)
 
 
 def parse_time(text: str) -> datetime:
@@ -20,7 +22,13 @@ def parse_time(text: str) -> datetime:
 
 def format_time(at: datetime) -> str:
     """The text of a point in time; a begun second counts as its beginning."""
-    return at.astimezone(UTC).isoformat(timespec="seconds").removesuffix("+00:00") + "Z"
+    return _format_second((at.astimezone(UTC) - EARLIEST) // _SECOND)
+
+
+@lru_cache(maxsize=8)
+def _format_second(second: int) -> str:
+    """The records of one second share one string."""
+    return (EARLIEST + second * _SECOND).isoformat().removesuffix("+00:00") + "Z"
 
 
 def later(at: datetime, seconds: float) -> datetime:

@@ -32,7 +32,7 @@ LAST = 6
 
 def rank(key: Key) -> int:
     """The position of a kind in the apply order. Pruning uses the reverse order."""
-    return RANKS.get((key.group, key.kind), LAST)
+    return RANKS.get(key[:2], LAST)
 
 
 @dataclass(frozen=True, slots=True)
@@ -106,7 +106,7 @@ def distinct(targets: Iterable[Desired]) -> tuple[dict[Key, Desired], dict[Key, 
     clashes: dict[Key, Invalid] = {}
     for key, several in renderings.items():
         try:
-            chosen[key] = _joined(several)
+            chosen[key] = _joined(several) if len(several) > 1 else several[0]
         except Invalid as problem:
             clashes[key] = problem
     return chosen, clashes

@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Collection
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from sys import intern
 
 from apis.intent import Creation, Deletion, Policy, ScopeKind, WriteOptions
@@ -19,7 +19,7 @@ from policy.tenancy import Unit
 NEEDED_VERBS = frozenset({"get", "patch", "delete"})
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class KindInfo:
     """The discovery information that placement needs about a kind."""
 
@@ -76,8 +76,7 @@ def check_document(manifest: Manifest, source: str) -> Ref:
 def _check_lists(metadata: Manifest, what: str) -> None:
     """Check the metadata lists that Copyhold appends to."""
     for field, item in (("ownerReferences", dict), ("finalizers", str)):
-        found = metadata.get(field) or []
-        if not (isinstance(found, list) and all(isinstance(one, item) for one in found)):
+        if (found := metadata.get(field)) and not (isinstance(found, list) and all(isinstance(one, item) for one in found)):
             raise Invalid(Reason.INVALID, f"{what}: metadata.{field} is not a list of {'maps' if item is dict else 'strings'}")
 
 
@@ -105,12 +104,12 @@ def place(
     Raises Invalid, or Blocked(KindUnknown) while the kind's CRD is being deleted. Messages name the source, object and fix.
     """
     what = f"{where.source}: {ref.api_version}/{ref.kind} {ref.name}"
-    missing = sorted(NEEDED_VERBS - served.verbs)
-    if missing == ["patch"]:  # while a CRD is being deleted, its objects can be read and deleted but not written
+    missing = NEEDED_VERBS - served.verbs
+    if missing == {"patch"}:  # while a CRD is being deleted, its objects can be read and deleted but not written
         why = "the CustomResourceDefinition is being deleted: install it again afterwards, or remove the target"
         raise Blocked(Reason.KIND_UNKNOWN, f"{what}: {why}")
     if missing:
-        raise Invalid(Reason.INVALID, f"{what}: the kind does not support {', '.join(missing)}, so it cannot be managed")
+        raise Invalid(Reason.INVALID, f"{what}: the kind does not support {', '.join(sorted(missing))}, so it cannot be managed")
     namespace = _namespace(ref, served, where, what)
     own_unit = (ref.group, ref.kind, ref.name) == ("", "Namespace", where.unit.namespace)
     if own_unit and where.policy.creation is Creation.TAKE_OVER:
@@ -148,12 +147,14 @@ def _digested(manifest: Manifest, where: Place) -> Manifest:
     return manifest | {"data": None} if where.immutable and is_secret(manifest) else manifest
 
 
+_FURTHER = "nulls", "owner", "ignore", "salt", "mergeLists"
+
+
 def _further(where: Place, gone: tuple[tuple[str, ...], ...]) -> list[object]:
     """The inputs of the payload digest besides the manifest. The list is empty for most targets."""
     write_options = where.write_options
-    told = {"nulls": gone, "owner": write_options.owner, "ignore": write_options.ignore, "salt": write_options.salt}
-    told["mergeLists"] = where.policy.merge_lists
-    said = {name: value for name, value in told.items() if value}
+    values = gone, write_options.owner, write_options.ignore, write_options.salt, where.policy.merge_lists
+    said = {name: value for name, value in zip(_FURTHER, values, strict=True) if value} if any(values) else None
     return [*([where.until] if where.until else []), *([said] if said else [])]
 
 

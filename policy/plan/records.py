@@ -20,7 +20,7 @@ DELETED_NAMESPACE = "if the namespace has been deleted, the caller needs get on 
 _SETTLED = attrgetter("unit", "tenant", "policy", "ok", "reason", "message", "seen", "pending")
 
 
-def first_record(desired: Desired) -> Record:
+def first_record(desired: Desired, *, account: str = "", pending: bool = False, reason: Reason = Reason.WAITING) -> Record:
     """Return the initial record of a target."""
     return Record(
         ref=desired.ref,
@@ -29,6 +29,9 @@ def first_record(desired: Desired) -> Record:
         unit=desired.unit,
         tenant=desired.tenant,
         policy=desired.policy.kept,
+        account=account,
+        pending=pending,
+        reason=reason,
     )
 
 
@@ -41,14 +44,15 @@ def announce(decision: Decision, owner: Owner) -> Record | None:
     if desired is None or decision.verb not in (Verb.CREATE, Verb.ADOPT, Verb.APPLY):
         return None
     if decision.keeps_content and (live := decision.item.live):  # a pending record would stand for an interrupted apply
-        return replace(
-            first_record(desired), account=owner.account, uid=live.uid, created=decision.created, reason=Reason.PROGRESSING
-        )
-    if record is not None and (record.uid or record.pending):
+        first = first_record(desired, account=owner.account, reason=Reason.PROGRESSING)
+        return replace(first, uid=live.uid, created=decision.created)
+    if record is None:
+        return first_record(desired, account=owner.account, pending=True, reason=Reason.PROGRESSING)
+    if record.uid or record.pending:
         return None
-    if record is not None and not record.ok and not record.seen:
+    if not record.ok and not record.seen:
         return replace(record, account=owner.account, pending=True)
-    return replace(record or first_record(desired), account=owner.account, pending=True, reason=Reason.PROGRESSING, message="")
+    return replace(record, account=owner.account, pending=True, reason=Reason.PROGRESSING, message="")
 
 
 def settle(decision: Decision, owner: Owner, problem: Problem | None = None) -> Record | None:

@@ -3,8 +3,8 @@
 A parent manages an object if its field manager's Apply entry owns the parent label. The label alone could have been copied.
 """
 
-from collections.abc import Callable, Iterable, Iterator
-from dataclasses import dataclass, field
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import dataclass, field, replace
 from functools import cache
 from typing import Any
 
@@ -39,6 +39,8 @@ UID_LENGTH = 36
 
 DATA_FIELDS = ("data", "binaryData")
 """The maps with the content of a ConfigMap or Secret."""
+
+_OWNED_DATA = tuple(f"f:{name}" for name in DATA_FIELDS)
 
 
 def field_manager(holder: str) -> str:
@@ -118,7 +120,10 @@ class Live:
 
     def held_by(self, manager: str) -> Holding | None:
         """The hold of this manager, if it is proven."""
-        return next((holding for holding in self.holdings if holding.manager == manager), None)
+        for holding in self.holdings:
+            if holding.manager == manager:
+                return holding
+        return None
 
     def others(self, manager: str) -> tuple[Holding, ...]:
         """The proven holds of other parents."""
@@ -127,22 +132,29 @@ class Live:
 
 def observe(manifest: Manifest) -> Live:
     """Read the metadata of a live object."""
+    live, metadata = summarize(manifest), manifest["metadata"]
+    return replace(
+        live,
+        origins=tuple(origins(metadata)),
+        lists=any(key.startswith(LISTS_PREFIX) for key in metadata.get("annotations") or ()),
+        unguarded=bool(unguarded(metadata)),
+        replications=tuple(filter(None, map(replication_of, metadata.get("managedFields") or ()))),
+        foreign_reference=bool(live.controller) and _others_refer(metadata, live.controller),
+    )
+
+
+def summarize(manifest: Manifest) -> Live:
+    """The part of `observe` that a record and the index need. It is not enough to decide about an object of another owner."""
     metadata = manifest["metadata"]
-    controller = (controller_of(manifest) or {}).get("uid", "")
     return Live(
         uid=metadata["uid"],
         version=metadata["resourceVersion"],
         terminating="deletionTimestamp" in metadata,
         holdings=tuple(_holdings(metadata)),
         finalizers=tuple(metadata.get("finalizers") or ()),
-        controller=controller,
-        origins=tuple(origins(metadata)),
-        lists=any(key.startswith(LISTS_PREFIX) for key in metadata.get("annotations") or ()),
-        unguarded=bool(unguarded(metadata)),
+        controller=(controller_of(manifest) or {}).get("uid", "") if "ownerReferences" in metadata else "",
         retention=retention_of(metadata),
         generation=metadata.get("generation", 0),
-        replications=tuple(filter(None, map(replication_of, metadata.get("managedFields") or ()))),
-        foreign_reference=bool(controller) and _others_refer(metadata, controller),
     )
 
 
@@ -183,20 +195,20 @@ def _holdings(metadata: Manifest) -> Iterator[Holding]:
                     protection_in(annotations.get(f"{ORIGIN_PREFIX}{uid}", "")),
                     f"{LISTS_PREFIX}{uid}" in annotations,
                 )
-                keys = sum(key != "." for name in DATA_FIELDS for key in fields.get(f"f:{name}", ()))
+                keys = sum([len(own) - ("." in own) for name in _OWNED_DATA if (own := fields.get(name))])
                 orphans = f"{ORPHAN_PREFIX}{uid}" in annotations and is_library(holder)
                 # The time: an apply of ours that we do not know of (sent before a crash, landing late) may change values alone.
                 yield Holding(holder, labels[label], digest_of([fields, entry.get("time")]), protection, lists, keys, orphans)
 
 
-def _holders(manager: str, labels: Manifest) -> Iterator[str]:
+def _holders(manager: str, labels: Manifest) -> Sequence[str]:
     """The parents for whom an entry may speak: the one whose own manager it is, or those whose labels a shared one owns."""
     if manager.startswith(MANAGER_PREFIX):
-        if manager.count("/") == 2 or is_library(manager):
-            yield manager
-    elif manager in _sharing():
-        prefix = f"f:{PARENT_PREFIX}"
-        yield from (f"{manager}/{_sharing()[manager]}/{label[len(prefix) :]}" for label in labels if label.startswith(prefix))
+        return (manager,) if manager.count("/") == 2 or is_library(manager) else ()
+    if manager not in _sharing():
+        return ()
+    prefix = f"f:{PARENT_PREFIX}"
+    return [f"{manager}/{_sharing()[manager]}/{label[len(prefix) :]}" for label in labels if label.startswith(prefix)]
 
 
 def applied_by(manifest: Manifest) -> Iterator[str]:

@@ -49,7 +49,7 @@ LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 LABEL_MARKS = (MANAGED, PROTECTED)
 LABEL_PREFIXES = (PARENT_PREFIX,)
 ANNOTATION_PREFIXES = (ACTIVE_UNTIL_PREFIX, ACCOUNT_PREFIX, TARGET_PREFIX, ORIGIN_PREFIX, LISTS_PREFIX, ORPHAN_PREFIX)
-
+_PREFIXES = LABEL_PREFIXES + ANNOTATION_PREFIXES
 
 PLAIN = WriteOptions()
 """Plain server-side apply."""
@@ -102,7 +102,7 @@ def digest_of(value: Any) -> str:
 
 def is_mark(key: str) -> bool:
     """True for a label or annotation key that only the manager writes on targets."""
-    return key in LABEL_MARKS or key.startswith(LABEL_PREFIXES + ANNOTATION_PREFIXES)
+    return key in LABEL_MARKS or key.startswith(_PREFIXES)
 
 
 def nulls(manifest: Manifest) -> list[tuple[str, ...]]:
