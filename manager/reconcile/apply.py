@@ -142,7 +142,7 @@ async def _execute(
                 outcome = replace(outcome, record=record)
             # Keep a record that a nested reconcile has changed, unless this write came after it.
             if outcome.wrote or state.records.get(decision.key) is before[decision.key]:
-                result.merge(settle_outcome(ctx, state, outcome))
+                _settle(ctx, state, outcome, result)
                 checks.add(outcome)
             pruned += outcome.wrote and decision.verb in PRUNES and not is_replaced(decision.item.record)
             if outcome.stale and not last:
@@ -191,7 +191,12 @@ def throttle_repairs(ctx: ReconcileContext, state: ParentState, plan: Plan) -> t
 
 def settle_outcome(ctx: ReconcileContext, state: ParentState, outcome: Outcome) -> Result:
     """Update the record of a target with the outcome of its decision."""
-    result, decision, record = Result(), outcome.decision, outcome.record
+    _settle(ctx, state, outcome, result := Result())
+    return result
+
+
+def _settle(ctx: ReconcileContext, state: ParentState, outcome: Outcome, result: Result) -> None:
+    decision, record = outcome.decision, outcome.record
     former, desired = decision.item.record, decision.item.desired
     if record is None and former is not None and desired is None and (tombstone := _tombstone(ctx, state, former)):
         record, seconds = tombstone
@@ -207,7 +212,6 @@ def settle_outcome(ctx: ReconcileContext, state: ParentState, outcome: Outcome) 
         ctx.observer.event(state.parent, "Warning", decision.reason, f"{decision.key}: {decision.message}")
     ctx.scheduler.settled(state, outcome)
     ctx.observer.settled(state, outcome)
-    return result
 
 
 def _waits(state: ParentState, decision: Decision, reason: Reason) -> bool:
