@@ -24,6 +24,7 @@ from apis.intent import Family
 from apis.kind import EVERY, kinds, parents
 from apis.meta import GROUP, TENANT_LABEL
 from apis.stakater import V2
+from manager.admission.match_conditions import REFUSED
 from manager.admission.policies import MAY_WRITE_RECORDS, NOT_SYSTEM, AdmissionPolicy, ResourceRule, Validation
 from policy.plan.deletion import ORPHANING
 
@@ -261,8 +262,12 @@ def orphaning() -> AdmissionPolicy:
     )
 
 
-# A storage migration rewrites every object, unchanged, as an account of kube-system.
-_RECORDS_CONDITIONS = {"not-a-system-component": NOT_SYSTEM}
+_RECORDS_CONDITIONS = {
+    # A storage migration rewrites every object, unchanged, as an account of kube-system.
+    "not-a-system-component": NOT_SYSTEM,
+    # After a match, the API server converts the request three more times and computes the message, even if it allows the write.
+    REFUSED: f"!{MAY_WRITE_RECORDS}",
+}
 
 _RECORDS = Validation(
     expression=MAY_WRITE_RECORDS,

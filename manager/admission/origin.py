@@ -47,8 +47,8 @@ def origin() -> AdmissionPolicy:
         label=MANAGED,
         rules=(ResourceRule(("*",), ("*",), ("CREATE", "UPDATE")), ResourceRule(("*",), ("*/*",), ("UPDATE",))),
         conditions={
-            "not-a-system-component": f"{NOT_SYSTEM} || {_CHANGES_ANNOTATIONS}",
             "not-the-manager": f"!{IS_MANAGER} || (request.operation == 'UPDATE' && !{guarded})",
+            "not-a-system-component": f"{NOT_SYSTEM} || {_CHANGES_ANNOTATIONS}",
         },
         variables={
             "self": (

@@ -76,6 +76,9 @@ class AdmissionPolicy:
     is then evaluated once for each of its objects (of a namespaced kind: those in the request's namespace). `native` is one for
     which no webhook stands in on servers without policies: it would hold up others while nobody answers.
     `crd` is set if the policy sees objects that are not Copyhold's: it must not outlive that CRD or the controller.
+
+    The API server evaluates every match condition, even after a false one. The manifest therefore joins the `conditions` with
+    `&&`, which stops at the first false one. Put a cheap condition that exempts many requests first.
     """
 
     name: str
@@ -104,7 +107,7 @@ class AdmissionPolicy:
             "validations": [validation.manifest() for validation in self.validations],
         }
         if self.conditions:
-            spec["matchConditions"] = _expressions(self.conditions)
+            spec["matchConditions"] = _expressions({"applies": " && ".join(f"({each})" for each in self.conditions.values())})
         if self.variables:
             spec["variables"] = _expressions(self.variables)
         if self.params:

@@ -61,9 +61,9 @@ def protection() -> AdmissionPolicy:
             ResourceRule(("*",), ("*/*",), ("UPDATE",)),
         ),
         conditions={
-            "not-a-system-component": NOT_SYSTEM,
             # Every apply of ours comes by here: it must be out before a variable is computed. Adoption, which is rare, is not.
             "not-the-manager": f"!{IS_MANAGER} || (request.operation == 'UPDATE' && !{labelled('oldObject')})",
+            "not-a-system-component": NOT_SYSTEM,
         },
         variables=_VARIABLES,
         validations=(_BECOMING, _ADOPTING, _WRITING, _MARKING),

@@ -16,6 +16,7 @@ from manager.embedded.meta.status import StatusError
 from manager.embedded.policies import AdmissionRequest, Policies
 from manager.embedded.policies.matching import Matched, labels
 from manager.embedded.policies.policies import BINDINGS, POLICIES
+from manager.embedded.policies.policy import compile_policy, holds
 from manager.embedded.policies.variables import questions, values
 from manager.embedded.storage.store import StoreKey
 from manager.embedded.webhooks.hook import Hook
@@ -104,6 +105,7 @@ class Comparison:
         self._hook = Hook.of(standing([policy], Url("h", 1), "")["webhooks"][0], "x")
         self._reviewer = Reviewer(cast(Cluster, stored), policy)
         self._name = policy.name
+        self._conditions = compile_policy(manifest).conditions
 
     def policy(self, request: AdmissionRequest) -> Verdict:
         """What the embedded cluster says by its policy."""
@@ -113,6 +115,11 @@ class Comparison:
             by = f"ValidatingAdmissionPolicy '{self._name}' with binding '{self._name}' denied request: "
             return Verdict(error.code, error.message.partition(by)[2])
         return Verdict()
+
+    def matches(self, request: AdmissionRequest) -> bool:
+        """Whether the policy's match conditions are true, so that the API server goes on to its validations."""
+        known = values(request, Matched(request.resource, request.kind), None, None)
+        return holds(self._conditions, {**known, **questions(request, self._authorizer)})
 
     def asks(self, request: AdmissionRequest) -> bool:
         """Would the API server ask our webhook?"""

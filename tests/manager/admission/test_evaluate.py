@@ -273,6 +273,15 @@ def test_each_policy_refuses_and_allows_some_row(stored: Stored) -> None:
         assert any(not court.policy(row).passed for row in rows), policy.name
 
 
+@pytest.mark.parametrize("user", [*USERS.values(), *PEOPLE.values()], ids=[*USERS, *PEOPLE])
+def test_an_allowed_write_of_the_inventory_ends_at_the_match_condition(stored: Stored, user: User) -> None:
+    """The API server then computes no validation and no message."""
+    comparison = Comparison(guards.records(), stored)
+    allowed = user in (PEOPLE["records"], USERS["an administrator"], USERS["the namespace controller"], USERS["the scheduler"])
+    for row in of_records(user):
+        assert (comparison.policy(row).passed, comparison.matches(row)) == (allowed, not allowed), row
+
+
 # Text.
 
 

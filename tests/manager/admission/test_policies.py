@@ -5,7 +5,7 @@ from collections.abc import Callable
 import pytest
 
 from apis.kind import EVERY, NATIVE
-from manager.admission.policies import BINDING, LABELS, NOT_SYSTEM, POLICY, AdmissionPolicy, ResourceRule, Validation
+from manager.admission.policies import BINDING, IS_MANAGER, LABELS, NOT_SYSTEM, POLICY, AdmissionPolicy, ResourceRule, Validation
 from manager.admission.sync import manifests, policies
 from tests.support.api import Api, Manifest
 from tests.support.policies import MANAGER_NAMESPACE
@@ -39,6 +39,18 @@ def test_a_policy_fails_closed_and_answers_403(policy: Manifest) -> None:
     """An error of an expression refuses the request, and a refusal is no 422."""
     assert policy["spec"]["failurePolicy"] == "Fail"
     assert {validation["reason"] for validation in policy["spec"]["validations"]} == {"Forbidden"}
+
+
+@pytest.mark.parametrize("policy", POLICIES, ids=lambda one: one["metadata"]["name"])
+def test_a_policy_has_at_most_one_match_condition(policy: Manifest) -> None:
+    """The API server would evaluate a second one even if the first is false."""
+    assert len(policy["spec"].get("matchConditions", ())) <= 1
+
+
+def test_a_policy_for_targets_first_exempts_the_controller() -> None:
+    """Each apply of a target evaluates the start of this condition."""
+    selective = [policy["spec"] for policy in POLICIES if policy["spec"]["matchConstraints"]["objectSelector"]]
+    assert [spec["matchConditions"][0]["expression"].startswith(f"(!{IS_MANAGER} ||") for spec in selective] == [True, True]
 
 
 def test_few_policies_have_parameters() -> None:
