@@ -15,7 +15,8 @@ _TIME = {"format": "date-time"}
 class StatusCondition(Condition):
     """One aspect of the state of the object."""
 
-    model_config = ConfigDict(use_attribute_docstrings=True)
+    # As one field in managedFields, a condition is cheaper for the API server, which parses them several times in each write.
+    model_config = ConfigDict(use_attribute_docstrings=True, json_schema_extra={"x-kubernetes-map-type": "atomic"})
 
     type: Annotated[str, Field(max_length=316)]
     """The condition type, such as Ready, Reconciling or Stalled."""

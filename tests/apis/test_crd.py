@@ -203,6 +203,14 @@ def test_no_kind_has_a_field_called_items(kind: Kind) -> None:
 
 
 @every_kind
+def test_a_condition_is_one_field_in_managed_fields(kind: Kind) -> None:
+    """Otherwise the conditions are most of a parent's managedFields, which the API server parses in each write."""
+    for place, schema in _fields(_schema(kind)):
+        if place == "status.conditions":
+            assert (schema["x-kubernetes-list-type"], schema["items"]["x-kubernetes-map-type"]) == ("map", "atomic")
+
+
+@every_kind
 def test_every_field_is_explained(kind: Kind) -> None:
     """`kubectl explain` has a sentence for each."""
     assert [place for place, schema in _fields(_schema(kind)) if not schema.get("description")] == ["metadata"]

@@ -184,6 +184,7 @@ spec:
                       description: When `status` last changed.
                       type: string
                       format: date-time
+                  x-kubernetes-map-type: atomic
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
