@@ -3,31 +3,31 @@
 import argparse
 import asyncio
 import sys
-from functools import partial
 
 import uvloop
 
-from bench import console, scale, shared_console
+from bench import comparison, console, shared_console
 from bench.expressions import measure as measure_expressions
 from bench.gotemplates import measure as measure_gotemplates
 from bench.permits import measure as measure_permits
 from bench.servers import compare
-from bench.shapes import Shape
 from bench.stand import Stand
 from bench.templates import measure as measure_templates
 from tests.realserver.assets import find
 from tests.realserver.server import RealServer
 from tests.support.embedded import EmbeddedServer
 
-PARTS = ("wide", "small", "rollout", "stall", "largest")
-
 
 def main() -> int:
     """Parse, run, print."""
     parser = argparse.ArgumentParser(prog="python -m bench", description=__doc__)
-    parser.add_argument("--only", nargs="+", choices=PARTS, default=PARTS, help="the measurements of the controller to run")
+    parts = "the measurements of the controller. " + "; ".join(f"{name}: {text}" for name, text in comparison.PARTS.items())
+    parser.add_argument("--only", nargs="+", choices=comparison.PARTS, default=comparison.PARTS, metavar="PART", help=parts)
+    parser.add_argument("--against", nargs="+", default=(), metavar="COMMIT", help="commits that alternate with the working tree")
+    parser.add_argument("--rounds", type=int, help="measurements of each version; 3 with --against, otherwise 1")
+    parser.add_argument("--size", type=int, default=1000, help="namespaces of the wide parent; half as many small parents")
     parser.add_argument("--namespaces", type=int, default=2000, help="namespaces of the largest parent")
-    parser.add_argument("--targets", type=int, default=10, help="targets per namespace in the comparisons of two sizes")
+    parser.add_argument("--targets", type=int, default=10, help="targets per namespace of the wide and the small parents")
     parser.add_argument("--idle", type=float, default=60.0, help="duration of the idle measurement, in seconds")
     parser.add_argument("--large", type=int, default=50, help="targets per namespace of the largest parent; 0 skips it")
     parser.add_argument("--objects", type=int, default=10_000, help="objects in the comparison of servers")
@@ -39,6 +39,8 @@ def main() -> int:
     parser.add_argument("--console", action="store_true", help="only measure the console's page of 10,000 targets")
     parser.add_argument("--shared-console", action="store_true", help="only measure a console with 50 signed-in users")
     arguments = parser.parse_args()
+    if arguments.size < 20 or arguments.targets < 1 or (arguments.rounds is not None and arguments.rounds < 1):
+        parser.error("--size must be at least 20, and --targets and --rounds at least 1")
     if arguments.shared_console:
         with _runner() as runner:
             runner.run(shared_console.measure(_say))
@@ -68,23 +70,8 @@ def main() -> int:
             runner.run(compare(servers, arguments.objects, _say))
         return 0
     with _runner() as runner:
-        runner.run(_measure_controller(arguments))
+        runner.run(comparison.compare(arguments))
     return 0
-
-
-async def _measure_controller(arguments: argparse.Namespace) -> None:
-    wide, small = (partial(Shape, wide, targets=arguments.targets) for wide in (True, False))
-    if "wide" in arguments.only:
-        await scale.compare(wide(1, 100), wide(1, 1000), _say)
-    if "small" in arguments.only:
-        await scale.compare(small(50, 50), small(500, 500), _say)
-    if "rollout" in arguments.only:
-        for namespaces in (100, 1000):
-            await scale.measure(wide(1, namespaces, rollout=True), _say)
-    if "stall" in arguments.only:
-        await scale.stall(_say)
-    if "largest" in arguments.only and arguments.large:
-        await scale.largest(wide(1, arguments.namespaces, targets=arguments.large), arguments.idle, _say)
 
 
 def _runner() -> asyncio.Runner:

@@ -1,6 +1,6 @@
-"""The bare loop: it sends the same applies as the controller, and does nothing else."""
+"""The bare loop: it sends the same requests as the controller, and does nothing else."""
 
-from collections.abc import Iterator
+from collections.abc import Awaitable, Callable, Iterable
 from functools import partial
 from time import perf_counter
 
@@ -8,23 +8,74 @@ import orjson
 
 from apis.intent import Policy
 from apis.meta import FINALIZER, Manifest, Ref
-from bench.stand import CONFIG_MAPS, RUNNER, TENANT, Stand, concurrently, manifest_of
-from manager.kube.interfaces import Actor
+from bench.stand import CONFIG_MAPS, RUNNER, Stand, concurrently, manifest_of
+from manager.kube.interfaces import Actor, Resource
 from policy.ssa.payload import Desired, payload
 
 PARENT = "00000000-0000-4000-8000-000000000001"
+ACTOR = Actor(RUNNER, PARENT)
+MANAGER = f"copyhold.dev/globaltenantresource/{PARENT}"
+
+
+class BareLoop:
+    """Writes objects of one kind. Each method returns its requests per second. No controller may be watching that kind."""
+
+    def __init__(self, stand: Stand, resource: Resource, *, protect: bool) -> None:
+        self._cluster, self._resource, self._protect = stand.cluster, resource, protect
+        self._live: dict[tuple[str, str], tuple[str, str]] = {}  # the UID and the resourceVersion, by namespace and name
+
+    async def apply(self, manifests: Iterable[Manifest]) -> float:
+        """Create these objects, or update those that the loop has created."""
+        bodies = {}
+        for manifest in manifests:
+            place = manifest["metadata"]["namespace"], manifest["metadata"]["name"]
+            uid, _ = self._live.get(place, ("", ""))
+            bodies[place] = orjson.dumps(body(manifest, protect=self._protect, uid=uid))
+
+        async def send(place: tuple[str, str]) -> None:
+            applied = await self._cluster.apply(self._resource, *place, bodies[place], manager=MANAGER, actor=ACTOR)
+            self._live[place] = applied.object["metadata"]["uid"], applied.object["metadata"]["resourceVersion"]
+
+        return await _rate(send, list(bodies))
+
+    async def delete(self) -> float:
+        """Delete all objects of the loop."""
+
+        async def send(place: tuple[str, str]) -> None:
+            uid, version = self._live.pop(place)
+            await self._cluster.delete(self._resource, *place, uid=uid, resource_version=version, actor=ACTOR)
+
+        return await _rate(send, list(self._live))
+
+
+async def _rate(send: Callable[[tuple[str, str]], Awaitable[None]], places: list[tuple[str, str]]) -> float:
+    started = perf_counter()
+    await concurrently(send, places)
+    return len(places) / (perf_counter() - started)
+
+
+def rendered(names: Iterable[str], targets: list[Manifest]) -> list[Manifest]:
+    """These ConfigMaps in each namespace, as the controller renders them."""
+    return [
+        one | {"metadata": one["metadata"] | {"namespace": name}, "data": one["data"] | {"where": name, "tenant": "tenant-0"}}
+        for name in names
+        for one in targets
+    ]
+
+
+def body(manifest: Manifest, *, protect: bool, uid: str = "") -> Manifest:
+    """The apply that the working tree's controller sends for a manifest. Without a UID it creates the object."""
+    ref = Ref.of(manifest)
+    desired = Desired(ref, f"{ref.kind.lower()}s", False, ref.namespace, "", Policy(protect=protect), manifest, "", ())
+    account, title = f"{RUNNER.namespace}/{RUNNER.name}", "GlobalTenantResource//bench"
+    return payload(desired, PARENT, account, created=True, uid=uid, version="" if uid else "1", title=title)
 
 
 async def plain(stand: Stand, names: list[str], targets: list[Manifest], *, protect: bool) -> float:
-    """The same PATCHes, from one loop that knows nothing else; answers requests per second."""
-    bodies = list(_bodies(names, targets, protect=protect))
-    actor = Actor(RUNNER, PARENT)
-    manager = f"copyhold.dev/globaltenantresource/{PARENT}"
-
-    started = perf_counter()
-    await concurrently(lambda one: stand.cluster.apply(CONFIG_MAPS, *one, manager=manager, actor=actor), bodies)
-    rate = len(bodies) / (perf_counter() - started)
-    await _delete(stand, names, targets)
+    """The applies per second with which the loop creates these ConfigMaps in each namespace. It then deletes them."""
+    loop = BareLoop(stand, CONFIG_MAPS, protect=protect)
+    rate = await loop.apply(rendered(names, targets))
+    await loop.delete()
     return rate
 
 
@@ -33,7 +84,7 @@ async def replay(stand: Stand, parents: list[Manifest], targets: list[Manifest],
 
     It estimates the API server's limit. Its first status is a little larger than the controller's, and it writes no Event.
     """
-    cluster, actor = stand.cluster, Actor(RUNNER, PARENT)
+    cluster = stand.cluster
     resource = await cluster.resource(parents[0]["apiVersion"], parents[0]["kind"])
 
     async def send(parent: Manifest) -> None:
@@ -42,40 +93,11 @@ async def replay(stand: Stand, parents: list[Manifest], targets: list[Manifest],
         patch = partial(cluster.merge_patch, resource, namespace, "copy")
         await patch({"metadata": {"finalizers": [FINALIZER]}})
         await patch({"status": status | {"summary": "processing"}}, subresource="status")
-        for _, name, body in _bodies([namespace], targets, protect=protect):
-            await cluster.apply(CONFIG_MAPS, namespace, name, body, manager=f"copyhold.dev/tenantresource/{PARENT}", actor=actor)
+        for manifest in rendered([namespace], targets):
+            name, data = manifest["metadata"]["name"], orjson.dumps(body(manifest, protect=protect))
+            await cluster.apply(CONFIG_MAPS, namespace, name, data, manager=f"copyhold.dev/tenantresource/{PARENT}", actor=ACTOR)
         await patch({"status": status}, subresource="status")
 
     started = perf_counter()
     await concurrently(send, parents)
     return len(parents) * len(targets) / (perf_counter() - started)
-
-
-def _bodies(names: list[str], targets: list[Manifest], *, protect: bool) -> Iterator[tuple[str, str, bytes]]:
-    for namespace in names:
-        for manifest in targets:
-            name = manifest["metadata"]["name"]
-            filled = {
-                **manifest,
-                "metadata": {**manifest["metadata"], "namespace": namespace},
-                "data": {**manifest["data"], "where": namespace, "tenant": TENANT},
-            }
-            desired = Desired(
-                Ref("", "v1", "ConfigMap", namespace, name),
-                "configmaps",
-                False,
-                namespace,
-                "",
-                Policy(protect=protect),
-                filled,
-                "",
-                (),
-            )
-            account = f"{RUNNER.namespace}/{RUNNER.name}"
-            yield namespace, name, orjson.dumps(payload(desired, PARENT, account, created=True, version="1"))
-
-
-async def _delete(stand: Stand, names: list[str], targets: list[Manifest]) -> None:
-    delete = partial(stand.cluster.delete, CONFIG_MAPS, uid="", resource_version="", actor=Actor(RUNNER, PARENT))
-    places = [(namespace, manifest["metadata"]["name"]) for namespace in names for manifest in targets]
-    await concurrently(lambda place: delete(*place), places)

@@ -1,221 +1,180 @@
-"""Measures how the controller's costs grow with the cluster. Each measurement gets a new control plane."""
+"""Measures how the controller's costs grow with the cluster: events at two sizes, stalls, and the largest parent."""
 
 import asyncio
 import sys
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
 from dataclasses import replace
-from functools import partial
-from statistics import mean, median
+from itertools import count
+from statistics import median
 from subprocess import PIPE
 from time import perf_counter
 
-from apis.meta import Manifest
-from bench.baseline import plain, replay
-from bench.shapes import READER, Shape, is_ready, tenant, until_ready
-from bench.stand import CONFIG_MAPS, WIDTH, Process, Stand, concurrently, cpu_seconds, manifest_of, target
-from tests.realserver.assets import find
-from tests.realserver.server import RealServer
+from bench.fanout import MEMORY
+from bench.run import Note, Run, prepared
+from bench.shapes import READER, Shape, tenant
+from bench.stand import CONFIG_MAPS, PARENTS, Process, manifest_of
+from bench.versions import Version
 
 Say = Callable[[str], None]
 
 SAMPLES = 7
 """How often each event is measured. The median counts."""
 
-BASELINE = 4000
-"""The maximum number of applies in one run of the bare loop."""
-
-MEMORY = "peak memory with workers, MB"
 EMPTY = "the same before the first parent, MB"
 
 
-class Run:
-    """One shape on one control plane."""
+class Events:
+    """The events that concern one namespace, and the figures of their cost."""
 
-    def __init__(self, shape: Shape, server: RealServer, say: Say) -> None:
-        self.shape, self.server, self.say = shape, server, say
-        self.stand = Stand(server.access)
+    def __init__(self, run: Run) -> None:
+        self.run, self.shape, self.stand = run, run.shape, run.stand
         self.figures: dict[str, float] = {}
+        self._numbers = count()
 
-    def note(self, name: str, value: float) -> None:
-        """Print a figure, and keep it for the comparison of two sizes."""
-        self.figures[name] = value
-        self.say(f"  {name}: {value:.1f}")
+    def _next_namespace(self) -> str:
+        """One of the last namespaces, which wait during a rollout."""
+        return self.shape.names[-1 - next(self._numbers) % min(SAMPLES, self.shape.namespaces // 2)]
 
-    def server_cpu(self) -> float:
-        """The CPU seconds of the control plane so far."""
-        return sum(map(cpu_seconds, self.server.pids))
-
-    async def bare(self) -> float:
-        """The applies per second of the bare loop. No controller may be watching ConfigMaps."""
-        names, targets = self.shape.names[: BASELINE // 10], [target(number, "bare") for number in range(10)]
-        return await plain(self.stand, names, targets, protect=self.shape.protect)
-
-    async def parents(self, like: Manifest) -> list[Manifest]:
-        """The stored parents of this one's kind."""
-        return (await self.stand.cluster.list(await self.stand.cluster.resource(like["apiVersion"], like["kind"]))).items
-
-    async def fan_out(self, parents: list[Manifest]) -> float:
-        """Apply the parents, and return the seconds until all are Ready."""
-        started = perf_counter()
-        await concurrently(self.stand.apply, parents)
-        while parents:
-            await concurrently(partial(until_ready, self.stand), parents[-WIDTH:])
-            seconds = perf_counter() - started
-            parents = [one for one in await self.parents(parents[0]) if not is_ready(one)]
-        return seconds
-
-    async def until(self, namespace: str, name: str, value: str) -> None:
-        """Wait until a target has this value."""
-        async with asyncio.timeout(300):
-            while ((await self.stand.cluster.get(CONFIG_MAPS, namespace, name)) or {}).get("data", {}).get("where") != value:
-                await asyncio.sleep(0.02)
-
-    async def new_namespace(self, number: int) -> None:
+    async def new_namespace(self) -> None:
         """Add a namespace to a tenant, and wait for its last target."""
+        number = next(self._numbers)
         await self.stand.apply(self.shape.namespace(name := f"late-{number}", number))
-        await self.until(name, f"settings-{self.shape.targets - 1}", name)
+        await self.run.until(name, f"settings-{self.shape.targets - 1}", name)
 
-    async def edit(self, number: int) -> str:
-        """Edit a target in one of the last namespaces, and return that namespace."""
-        name = self.shape.names[-1 - number]
+    async def edit(self) -> str:
+        """Edit a target, and return its namespace."""
+        name = self._next_namespace()
         await self.stand.cluster.merge_patch(CONFIG_MAPS, name, "settings-0", {"data": {"where": "edited"}}, manager="user")
         return name
 
-    async def repair(self, number: int) -> None:
+    async def repair(self) -> None:
         """Edit a target, and wait for its repair."""
-        await self.until(name := await self.edit(number), "settings-0", name)
+        await self.run.until(name := await self.edit(), "settings-0", name)
 
-    async def change_source(self, number: int) -> None:
+    async def change_source(self) -> None:
         """Write the source of one namespace, and wait for the target that is rendered from it."""
-        name = self.shape.names[-1 - number]
-        await self.stand.apply(manifest_of("v1", "ConfigMap", "source", name) | {"data": {"where": "changed"}})
-        await self.until(name, "derived", "changed")
+        name, value = self._next_namespace(), f"changed at {perf_counter()}"
+        await self.stand.apply(manifest_of("v1", "ConfigMap", "source", name) | {"data": {"where": value}})
+        await self.run.until(name, "derived", value)
 
-    async def cost(self, process: Process, title: str, event: Callable[[int], Awaitable[None]]) -> None:
+    async def cost(self, process: Process, title: str, event: Callable[[], Awaitable[None]]) -> None:
         """Measure the CPU time that the controller and its workers spend on an event."""
         spent = []
-        await process.quiet()
-        for number in range(SAMPLES):
+        await self.run.meter.idle(process, 0.5)
+        for _ in range(SAMPLES):
             before = process.cpu()
-            await event(number)
+            await event()
             await process.quiet(0.15)
             spent.append(process.cpu() - before)
-        self.note(f"CPU for {title}, ms", 1000 * median(spent))
+        self.figures[f"CPU for {title}, ms"] = 1000 * median(spent)
+
+    async def costs(self, process: Process, when: str = "") -> None:
+        """Measure a new namespace and a repair."""
+        await self.cost(process, f"a new namespace{when}", self.new_namespace)
+        await self.cost(process, f"a repair{when}", self.repair)
+
+    async def during_rollout(self, process: Process) -> None:
+        """Measure the events while a rollout waits after a wave of half of the namespaces. Then let it finish."""
+        (parent,) = self.shape.parents(text="y")
+        await self.stand.apply(parent | {"spec": parent["spec"] | {"rollout": {"batchSize": "50%", "interval": "1h"}}})
+        await self.run.until(self.shape.names[0], f"settings-{self.shape.targets - 1}", "y" * 200, "text")
+        await self.run.meter.idle(process, 1)
+        await self.costs(process, " during a rollout")
+        rollout = (await self.stand.cluster.get(PARENTS, "", "bench") or {})["status"]["rollout"]
+        if not 0.4 < rollout["updated"] / rollout["total"] < 0.8:
+            raise SystemExit(f"the rollout has updated {rollout['updated']} of {rollout['total']} namespaces, and not half")
+        await self.run.fan_out([parent])
 
     @asynccontextmanager
     async def restarted(self) -> AsyncIterator[Process]:
         """Start a controller after a target was edited, and measure the time to its repair."""
-        name, started = await self.edit(SAMPLES), perf_counter()
+        name, started = await self.edit(), perf_counter()
         async with self.stand.manager() as process:
-            await self.until(name, "settings-0", name)
-            self.note("restart to first repair, s", perf_counter() - started)
+            await self.run.until(name, "settings-0", name)
+            self.figures["restart to first repair, s"] = perf_counter() - started
             await process.quiet()
-            self.say(f"  after the restart: {process.writes():.0f} writes, peak memory {process.peak():.0f} MB")
+            self.figures |= {"writes after the restart": process.writes(), "peak memory after the restart, MB": process.peak()}
             yield process
 
 
-@asynccontextmanager
-async def _prepared(shape: Shape, say: Say) -> AsyncIterator[Run]:
-    say(str(shape))
-    with RealServer(find()) as server:
-        run = Run(shape, server, say)
-        await shape.prepare(run.stand)
-        yield run
-        await run.stand.client.close()
+async def _events(shape: Shape, version: Version, note: Note) -> dict[str, float]:
+    async with prepared(version, shape) as run:
+        events = Events(run)
+        async with run.controller() as process:
+            empty = process.peak()
+            await run.fan_out(shape.parents())
+            await process.quiet(0.5)
+            process.check_tree(version.tree)
+            events.figures |= {MEMORY: process.peak(), EMPTY: empty}
+            await events.costs(process)
+            if shape.wide and version.has_rollouts:
+                await events.during_rollout(process)
+        async with events.restarted() as process:
+            await run.fan_out(shape.parents(READER, text="y" if shape.wide and version.has_rollouts else "x"))
+            await events.cost(process, "a source change", events.change_source)
+    note(f"Events: {shape}", events.figures)
+    return events.figures
 
 
-async def measure(shape: Shape, say: Say) -> dict[str, float]:
-    """Measure the fan-out. Without `protect`, which refuses edits, also measure events and a restart."""
-    async with _prepared(shape, say) as run:
-        async with run.stand.manager() as process:  # it installs the admission policies, which the bare loop must pass too
-            await process.quiet(2)
-            empty, bare = process.peak(), [await run.bare()]
-            own, server, written = process.cpu(), run.server_cpu(), process.written()
-            rate = shape.size / await run.fan_out(shape.parents())
-            await process.quiet()
-            own, server = (1000 * spent / shape.size for spent in (process.cpu() - own, run.server_cpu() - server))
-            say(f"  CPU for each target: controller and workers {own:.2f} ms, control plane {server:.2f} ms")
-            say(f"  writes: {dict(process.written() - written)}")
-            run.note(MEMORY, process.peak())
-            run.note(EMPTY, empty)
-            if not shape.protect:
-                await run.cost(process, "a new namespace", run.new_namespace)
-                await run.cost(process, "a repair", run.repair)
-        bare.append(await run.bare())
-        say(f"  rate to Ready: {rate:.0f}/s, bare loop {bare[0]:.0f}/s and {bare[1]:.0f}/s, ratio {rate / mean(bare):.2f}")
-        reconciled = [] if shape.wide else await run.parents(shape.parents()[0])
-        if not shape.protect:
-            async with run.restarted() as process:
-                await run.fan_out(shape.parents(READER))
-                await run.cost(process, "a source change", run.change_source)
-            if reconciled:
-                targets = [target(number, "bare") for number in range(shape.targets)]
-                limit = await replay(run.stand, reconciled[: BASELINE // 20], targets, protect=False)
-                say(f"  the same writes without a controller: {limit:.0f}/s, ratio {limit / mean(bare):.2f}")
-        return run.figures
-
-
-async def compare(small: Shape, large: Shape, say: Say) -> None:
-    """Measure two sizes of a shape, and print how each figure grows."""
-    before, after = await measure(small, say), await measure(large, say)
-    say("ten times the size")
-    noun, further = ("target", large.size - small.size) if small.wide else ("parent", large.tenants - small.tenants)
-    total, places = (1024 * (after.pop(name) - before[name]) / further for name in (MEMORY, EMPTY))
-    say(f"  memory for each further {noun}: {total:.1f} kB, of which {places:.1f} kB for Tenants and namespaces")
-    for name, value in after.items():
-        say(f"  {name.rpartition(',')[0]}: {value / before[name]:.2f} times")
-    for shape in (small, large):
-        await measure(replace(shape, protect=True), say)
+async def growth(large: Shape, version: Version, note: Note) -> None:
+    """Measure events and a restart at a tenth of the size and at the full size, and how each figure grows."""
+    namespaces = max(2, large.namespaces // 10)
+    small = replace(large, namespaces=namespaces, tenants=1 if large.wide else namespaces)
+    before, after = await _events(small, version, note), await _events(large, version, note)
+    noun, further = ("target", large.size - small.size) if large.wide else ("parent", large.tenants - small.tenants)
+    total, places = (1024 * (after[name] - before[name]) / further for name in (MEMORY, EMPTY))
+    figures = {f"{name.rpartition(',')[0]}, times": after[name] / before[name] for name in after if name.endswith((" ms", " s"))}
+    figures |= {f"memory for each further {noun}, kB": total, "of that for Tenants and namespaces, kB": places}
+    note(f"Growth from {small.namespaces} namespaces to: {large}", figures)
 
 
 @asynccontextmanager
-async def _probing(process: Process, title: str, bare: float, say: Say) -> AsyncIterator[None]:
-    """Print the slowest response of /healthz. The event loop serves it, so it shows the longest stall."""
+async def _probing(process: Process, title: str, bare: float, figures: dict[str, float]) -> AsyncIterator[None]:
+    """Note the slowest response of /healthz. The event loop serves it, so it shows the longest stall."""
     probe = await asyncio.create_subprocess_exec(sys.executable, "-m", "bench.probe", str(process.port), stdin=PIPE, stdout=PIPE)
     await asyncio.sleep(1)  # its start
     try:
         yield
     finally:
         output, _ = await probe.communicate(b"stop")
-    say(f"  longest stall during {title}: {1000 * float(output):.0f} ms, the time of {bare * float(output):.0f} applies")
+    figures |= {f"{title}, ms": 1000 * float(output), f"{title}, applies of the bare loop": bare * float(output)}
 
 
-async def stall(say: Say) -> None:
-    """Measure the longest stall of the event loop with 1,000 tenants, 3,000 namespaces and both kinds of parents."""
-    shape = Shape(wide=False, tenants=1000, namespaces=3000, targets=1)
-    async with _prepared(shape, say) as run, run.stand.manager() as process:
-        await process.quiet(2)
-        bare = await run.bare()
-        async with _probing(process, "the fan-out of the small parents", bare, say):
+async def stall(shape: Shape, version: Version, note: Note) -> None:
+    """Measure the longest stall of the event loop with both kinds of parents."""
+    async with prepared(version, shape) as run, run.controller() as process:
+        events, bare = Events(run), (await run.warm_bare()).creates
+        async with _probing(process, "fan-out of the small parents", bare, events.figures):
             await run.fan_out(shape.parents())
-        async with _probing(process, "the fan-out of a wide parent", bare, say):
+        async with _probing(process, "fan-out of a wide parent", bare, events.figures):
             await run.fan_out(replace(shape, wide=True).parents(prefix="wide"))
-        async with _probing(process, "new Tenants, new namespaces and repairs", bare, say):
+        async with _probing(process, "new Tenants, new namespaces and repairs", bare, events.figures):
             for number in range(SAMPLES):
                 await run.stand.apply(tenant(shape.tenants + number))
-                await run.new_namespace(number)
-                await run.repair(number)
+                await events.new_namespace()
+                await events.repair()
+    note(f"Longest stall: {shape}", events.figures)
 
 
-async def largest(shape: Shape, idle: float, say: Say) -> None:
+async def largest(shape: Shape, idle: float, version: Version, note: Note) -> None:
     """Measure one very wide parent: its memory, a namespace that is created during its fan-out, its silence and a restart."""
-    async with _prepared(shape, say) as run:
-        async with run.stand.manager() as process:
-            await process.quiet(2)
+    async with prepared(version, shape) as run:
+        events = Events(run)
+        figures = events.figures
+        async with run.controller() as process:
             fanning = asyncio.create_task(run.fan_out(shape.parents()))
             while process.written()["configmaps"] < shape.size / 10 and not fanning.done():
                 await asyncio.sleep(1)
             started = perf_counter()
-            await run.new_namespace(SAMPLES)
-            run.note(f"a new namespace {'after' if fanning.done() else 'during'} the fan-out, s", perf_counter() - started)
-            run.note("time to Ready, s", await fanning)
+            await events.new_namespace()
+            figures[f"a new namespace {'after' if fanning.done() else 'during'} the fan-out, s"] = perf_counter() - started
+            figures["time to Ready, s"] = await fanning
             await process.quiet()
             before = process.writes()
             await asyncio.sleep(idle)
-            run.note(f"writes in {idle:.0f} idle seconds, except Leases", process.writes() - before)
-            await run.cost(process, "a new namespace", run.new_namespace)
-            await run.cost(process, "a repair", run.repair)
-            run.note(MEMORY, process.peak())
-        async with run.restarted():
-            pass
+            figures[f"writes in {idle:.0f} idle seconds, except Leases"] = process.writes() - before
+            await events.costs(process)
+            figures[MEMORY] = process.peak()
+        async with events.restarted():
+            note(f"The largest parent: {shape}", figures)

@@ -2,29 +2,35 @@
 
 import asyncio
 import os
+import re
 import sys
-import tempfile
 import urllib.request
 from collections import Counter
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
 from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from time import clock_gettime, perf_counter
 from typing import Any
 
 import orjson
 import yaml
 
-from apis.crd import crd
 from apis.intent import Family, Identity
 from apis.kind import NATIVE, kinds
+from apis.problems import Problem
+from bench.counters import series
+from bench.versions import ROOT
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
 from manager.transport.client import Client
+from manager.transport.endpoint import Response
 from tests.realserver.access import Access
+from tests.realserver.server import free_ports
 from tests.support.controller import endpoint
-from tests.support.controller_rbac import ACCOUNT, FOLDER, NAMESPACE
+from tests.support.controller_rbac import ACCOUNT, NAMESPACE
+from tests.support.tether import tethered
 
 NAMESPACES = Resource("", "v1", "Namespace", "namespaces", namespaced=False)
 CONFIG_MAPS = Resource("", "v1", "ConfigMap", "configmaps", namespaced=True)
@@ -32,15 +38,14 @@ PARENTS = Resource("copyhold.dev", "v1alpha1", "GlobalTenantResource", "globalte
 RUNNER = Identity("platform", "runner")
 TENANT = "bench"
 WIDTH = 16  # concurrent requests of the bare loop
-READS = ('verb="GET"', 'verb="WATCH"', 'reviews"')  # a review is a question that is posted, and stores nothing
 
 
 @dataclass(frozen=True, slots=True)
 class Process:
-    """The manager under measurement."""
+    """The controller under measurement, or the peer, which has no port for metrics."""
 
     pid: int
-    port: int
+    port: int = 0
 
     def resident(self) -> float:
         """Megabytes that the manager process holds."""
@@ -51,13 +56,23 @@ class Process:
         """The controller and its render workers."""
         return [self.pid, *map(int, Path(f"/proc/{self.pid}/task/{self.pid}/children").read_text().split())]
 
+    def check_tree(self, tree: Path) -> None:
+        """Stop unless the controller and its render workers run the code in this folder.
+
+        The controller starts the PYTHONPATH of a worker with the folder from which it was imported itself.
+        """
+        paths = [re.search(rb"(?:^|\0)PYTHONPATH=([^:\0]*)", Path(f"/proc/{pid}/environ").read_bytes()) for pid in self.pids[1:]]
+        if (found := {path[1].decode() if path else "" for path in paths}) != {str(tree)}:
+            raise SystemExit(f"the render workers import from {sorted(found)}, and not from {tree}")
+
     def peak(self) -> float:
         """The highest resident memory of the controller and of its workers so far, in megabytes."""
         return sum(resident(pid, "VmHWM") for pid in self.pids)
 
     def cpu(self) -> float:
-        """The CPU seconds of the controller and its workers so far."""
-        return sum(map(cpu_seconds, self.pids))
+        """The CPU seconds of the controller and its workers so far, including the workers that have ended."""
+        ended = Path(f"/proc/{self.pid}/stat").read_text().rpartition(")")[2].split()[13:15]
+        return sum(map(cpu_seconds, self.pids)) + sum(map(int, ended)) / os.sysconf("SC_CLK_TCK")
 
     async def quiet(self, seconds: float = 1.0) -> None:
         """Wait until the controller has been nearly idle for this long."""
@@ -68,29 +83,27 @@ class Process:
 
     def writes(self) -> float:
         """Requests that write, but for Leases, since it started."""
-        counted = (line for line in self._metrics() if line.startswith("copyhold_requests_total{"))
-        return sum(float(line.rpartition(" ")[2]) for line in counted if _is_write(line))
+        return sum(count for resource, count in self.written().items() if resource != "leases")
 
     def written(self) -> Counter[str]:
-        """The same by resource, Leases too."""
+        """The same by resource, Leases too. A review is a question that is posted, and stores nothing."""
         found: Counter[str] = Counter()
-        for line in self._metrics():
-            if line.startswith("copyhold_requests_total{") and not any(word in line for word in READS):
-                found[line.partition('resource="')[2].partition('"')[0]] += int(float(line.rpartition(" ")[2]))
+        for labels, value in self._series("copyhold_requests_total"):
+            if labels["verb"] not in ("GET", "WATCH") and not labels["resource"].endswith("reviews"):
+                found[labels["resource"]] += int(value)
         return found
 
     def leases(self) -> int:
         """Shards that it holds."""
-        return sum(int(float(line.rpartition(" ")[2])) for line in self._metrics() if line.startswith("copyhold_leases_held "))
+        return sum(int(value) for _, value in self._series("copyhold_leases_held"))
 
-    def _metrics(self) -> list[str]:
+    def reconciles(self) -> int:
+        """The reconciles that have ended."""
+        return sum(int(value) for _, value in self._series("copyhold_reconcile_passes_total"))
+
+    def _series(self, name: str) -> Iterable[tuple[dict[str, str], float]]:
         with urllib.request.urlopen(f"http://127.0.0.1:{self.port}/metrics", timeout=10) as answer:
-            text: str = answer.read().decode()
-        return text.splitlines()
-
-
-def _is_write(line: str) -> bool:
-    return not any(word in line for word in (*READS, 'resource="leases"'))
+            return series(answer.read().decode(), name)
 
 
 def cpu_seconds(pid: int) -> float:
@@ -115,20 +128,34 @@ def resident(pid: int, field: str = "VmRSS") -> float:
     return next(int(line.split()[1]) / 1024 for line in status if line.startswith(field))
 
 
-class Stand:
-    """The administrator's hands on the server."""
+class CountingClient(Client):
+    """Counts the benchmark's own reads and writes of resources, so that they can be subtracted from the API server's count."""
 
     def __init__(self, access: Access) -> None:
-        self.access = access
-        self.client = Client(endpoint(access))
+        super().__init__(endpoint(access))
+        self.sent: Counter[str] = Counter()
+
+    async def request(self, method: str, path: str, **options: Any) -> Response:
+        """Count a request, and send it."""
+        if path.startswith("/api"):
+            self.sent["read" if method == "GET" else "write"] += 1
+        return await super().request(method, path, **options)
+
+
+class Stand:
+    """The administrator's hands on the server. `tree` is the folder with the version's code and `deploy/`."""
+
+    def __init__(self, access: Access, tree: Path = ROOT) -> None:
+        self.access, self.tree = access, tree
+        self.client = CountingClient(access)
         self.cluster = ApiCluster(self.client)
 
     async def prepare(self, namespaces: int) -> list[str]:
-        """Our kinds, the manager's rights, an account that may do everything, and namespaces of one tenant."""
-        for kind in kinds():
-            await self.apply(crd(kind))
-        for name in yaml.safe_load((FOLDER / "kustomization.yaml").read_text())["resources"]:
-            for manifest in yaml.safe_load_all((FOLDER / name).read_text()):
+        """The CRDs, the controller's permissions, a ServiceAccount that may do everything, and namespaces of one tenant."""
+        crds, folder = self.tree / "deploy/crds", self.tree / "deploy/manager"
+        listed = yaml.safe_load((folder / "kustomization.yaml").read_text())["resources"]
+        for file in (*sorted(crds.glob("*.yaml")), *(folder / name for name in listed)):
+            for manifest in yaml.load_all(file.read_text(), yaml.CSafeLoader):
                 await self.apply(manifest)
         await self.apply(manifest_of("v1", "Namespace", RUNNER.namespace))
         await self.apply(manifest_of("v1", "ServiceAccount", RUNNER.name, namespace=RUNNER.namespace))
@@ -146,15 +173,16 @@ class Stand:
 
     async def served(self, families: frozenset[Family] = NATIVE) -> None:
         """A kind is served a moment after its definition was taken."""
-        for _ in range(100):
+        for attempts_left in reversed(range(100)):
             try:
                 await self.cluster.discovery.refresh()
                 for kind in kinds(families):
                     await self.cluster.list(await self.cluster.resource(kind.api_version, kind.kind))
-            except Exception:
+                return
+            except Problem:
+                if not attempts_left:
+                    raise
                 await asyncio.sleep(0.1)
-                continue
-            return
 
     async def namespace(self, name: str) -> None:
         """A namespace of the tenant."""
@@ -173,20 +201,19 @@ class Stand:
     @asynccontextmanager
     async def manager(self, *options: str) -> AsyncIterator[Process]:
         """A manager process, ready; it may be killed meanwhile. `options` are further ones of `copyhold run`."""
-        folder = Path(tempfile.mkdtemp(prefix="copyhold-bench-"))
-        token = self.access.account_token(NAMESPACE, ACCOUNT, seconds=7200)
-        kubeconfig = self.access.kubeconfig(folder / "kubeconfig", token=token)
-        port = _free_port()
-        command = ["-m", "manager.cli", "run", "--kubeconfig", str(kubeconfig), "--listen", f"127.0.0.1:{port}", *options]
-        with (folder / "log").open("w") as log:
+        token, (port,) = self.access.account_token(NAMESPACE, ACCOUNT, seconds=7200), free_ports(1)
+        with TemporaryDirectory(prefix="copyhold-bench-") as folder, Path(folder, "log").open("w") as log:
+            kubeconfig = self.access.kubeconfig(Path(folder, "kubeconfig"), token=token)
+            command = ["-m", "manager.cli", "run", "--kubeconfig", str(kubeconfig), "--listen", f"127.0.0.1:{port}", *options]
+            environment = os.environ | {"PYTHONPATH": str(self.tree)}
             process = await asyncio.create_subprocess_exec(
-                sys.executable, *command, stdout=log, stderr=log, env={**os.environ, "PYTHONPATH": os.getcwd()}
+                *tethered(sys.executable, *command), stdout=log, stderr=log, env=environment, cwd=self.tree
             )
             try:
-                await _ready(port, process, folder / "log")
+                await _ready(port, process, Path(log.name))
                 yield Process(process.pid, port)
             finally:
-                with suppress(ProcessLookupError):
+                with suppress(ProcessLookupError):  # a measurement has killed it
                     process.terminate()
                 await process.wait()
 
@@ -224,11 +251,11 @@ class Stand:
                 await asyncio.sleep(0.01)
 
 
-def target(number: int, prefix: str = "settings") -> dict[str, Any]:
+def target(number: int, prefix: str = "settings", text: str = "x") -> dict[str, Any]:
     """One of the targets: a ConfigMap with a little templated content."""
     manifest = manifest_of("v1", "ConfigMap", f"{prefix}-{number}")
     manifest["metadata"]["labels"] = {"bench": "yes"}
-    manifest["data"] = {"where": "{{ namespace.metadata.name }}", "tenant": "{{ tenant.metadata.name }}", "text": "x" * 200}
+    manifest["data"] = {"where": "{{ namespace.metadata.name }}", "tenant": "{{ tenant.metadata.name }}", "text": text * 200}
     return manifest
 
 
@@ -236,14 +263,6 @@ def manifest_of(api_version: str, kind: str, name: str, namespace: str = "") -> 
     """An object without content."""
     metadata: dict[str, Any] = {"name": name} | ({"namespace": namespace} if namespace else {})
     return {"apiVersion": api_version, "kind": kind, "metadata": metadata}
-
-
-def _free_port() -> int:
-    import socket
-
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return int(probe.getsockname()[1])
 
 
 async def _ready(port: int, process: asyncio.subprocess.Process, log: Path) -> None:

@@ -1,0 +1,47 @@
+"""The order of the rounds, and the table of their figures. Nothing here measures."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from statistics import median
+from typing import TypeVar
+
+T = TypeVar("T")
+
+Samples = dict[str, dict[str, dict[str, list[float]]]]
+"""The value of each round, by section, figure and column."""
+
+
+def rotated(items: Sequence[T], rounds: int) -> Iterator[tuple[int, T]]:
+    """Each round, from 1, with its items. A round starts one item later than the one before, so two items run as ABBA."""
+    for turn in range(rounds):
+        for place in range(len(items)):
+            yield turn + 1, items[(turn + place) % len(items)]
+
+
+def number(value: float) -> str:
+    """Three significant digits, without an exponent."""
+    if abs(value) >= 100 or value == round(value):
+        return f"{value:,.0f}"
+    return f"{value:.{1 if abs(value) >= 10 else 2 if abs(value) >= 1 else 3}f}"
+
+
+def spread(values: Sequence[float]) -> str:
+    """The median, and the lowest and the highest value if they differ."""
+    lowest, highest = number(min(values)), number(max(values))
+    return number(median(values)) + ("" if lowest == highest else f" ({lowest} to {highest})")
+
+
+def ratio(first: Sequence[float], other: Sequence[float]) -> str:
+    """The first median divided by the other one, or "" if that is undefined."""
+    return f"{median(first) / median(other):.2f}" if first and other and median(other) else ""
+
+
+def table(title: str, figures: Mapping[str, Mapping[str, Sequence[float]]], columns: Sequence[str]) -> str:
+    """One section as a Markdown table. It has the columns with values, and then the ratio of the first to each other one."""
+    first, *others = [column for column in columns if any(column in values for values in figures.values())]
+    rows = [[title, first, *others, *(f"{first} / {other}" for other in others)]]
+    for name, values in figures.items():
+        spreads = [spread(values[column]) if column in values else "" for column in (first, *others)]
+        rows.append([name, *spreads, *(ratio(values.get(first, ()), values.get(other, ())) for other in others)])
+    widths = [max(map(len, cells)) for cells in zip(*rows, strict=True)]
+    rows.insert(1, ["-" * width for width in widths])
+    return "\n".join(f"| {' | '.join(map(str.ljust, row, widths))} |" for row in rows)

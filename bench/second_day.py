@@ -1,0 +1,138 @@
+"""Measures the second day of a wide parent: a spec edit, a resync, its deletion, and a rotated Secret."""
+
+import asyncio
+import base64
+from collections.abc import Callable
+from statistics import median
+from time import perf_counter
+
+import orjson
+
+from apis.meta import Manifest
+from bench.baseline import BareLoop, rendered
+from bench.meter import Cost
+from bench.run import Bare, Note, Run, rates, requests
+from bench.shapes import API
+from bench.stand import CONFIG_MAPS, PARENTS, RUNNER, Process, manifest_of, target
+from manager.kube.interfaces import Resource
+
+SECRETS = Resource("", "v1", "Secret", "secrets", namespaced=True)
+
+REPEATS = 3
+"""How often a change is measured, because it takes only seconds. The median counts."""
+
+RESYNC = 4
+"""The `resyncPeriod` in seconds. It is the only trigger of a resync that all versions have."""
+
+
+async def config_maps(run: Run, bare: list[Bare], note: Note) -> None:
+    """Measure a spec edit, a resync and the deletion of the Ready parent. `bare` is from its fan-out."""
+    shape, changed = run.shape, f"settings-{run.shape.targets - 1}"
+    loop = BareLoop(run.stand, CONFIG_MAPS, protect=shape.protect)
+    updates = await _bare_updates(run, loop, lambda text: rendered(shape.names, [target(0, "bare", text)]))
+    await loop.delete()
+    async with run.controller() as process:
+        edits = await _changes(run, process, CONFIG_MAPS, changed, lambda text: shape.parents(text=text)[0])
+        edits = rates(edits["targets per second"], [updates]) | edits
+        note(f"A spec edit changes one of {shape.targets} targets in {shape.namespaces} namespaces", edits)
+        note(f"A resync of {shape.size} unchanged targets", await _resync(run, process))
+        async with run.meter.measuring(process) as cost:
+            await _delete(run)
+        figures = rates(shape.size / cost.seconds, [one.deletes for one in bare]) | cost.each(shape.size)
+        figures |= {"peak memory since the restart, MB": process.peak()}
+        note(f"The deletion of a parent with {shape.size} targets", figures | requests(cost))
+    if left := (await run.stand.cluster.list(CONFIG_MAPS, labels="bench", metadata=True)).items:
+        raise SystemExit(f"the deleted parent left {len(left)} targets")
+
+
+async def secret(run: Run, note: Note) -> None:
+    """Measure the rotation of a pull Secret that a parent with the default policy copies into each namespace."""
+    names, loop = run.shape.names, BareLoop(run.stand, SECRETS, protect=True)
+    source = {"apiVersion": "v1", "kind": "Secret", "namespace": RUNNER.namespace, "name": "registry"}
+    spec = {"serviceAccount": {"name": RUNNER.name, "namespace": RUNNER.namespace}, "resources": [{"namespacedItems": [source]}]}
+    await run.stand.apply(_pull_secret("registry", RUNNER.namespace, "x"))
+    async with run.controller() as process:
+        await run.fan_out([manifest_of(API, "GlobalTenantResource", "registry") | {"spec": spec}])
+        figures = await _changes(run, process, SECRETS, "registry", lambda text: _pull_secret("registry", RUNNER.namespace, text))
+    bare = await _bare_updates(run, loop, lambda text: [_pull_secret("baseline", name, text) for name in names])
+    note(f"A rotated Secret in {len(names)} namespaces", rates(figures["targets per second"], [bare]) | figures)
+
+
+def _pull_secret(name: str, namespace: str, text: str) -> Manifest:
+    config = orjson.dumps({"auths": {"registry.example.com": {"username": "robot", "password": text * 200}}})
+    data = {".dockerconfigjson": base64.b64encode(config).decode()}
+    return manifest_of("v1", "Secret", name, namespace) | {"type": "kubernetes.io/dockerconfigjson", "data": data}
+
+
+async def _bare_updates(run: Run, loop: BareLoop, manifests: Callable[[str], list[Manifest]]) -> float:
+    """The median rate at which the bare loop changes objects that it has created."""
+    await loop.apply(manifests("x"))
+    found = []
+    for number in range(REPEATS):
+        await run.meter.level()
+        found.append(await loop.apply(manifests(str(number))))
+    return median(found)
+
+
+async def _changes(
+    run: Run, process: Process, resource: Resource, name: str, cause: Callable[[str], Manifest]
+) -> dict[str, float]:
+    """The median figures of applies of `cause`, each of which changes one target in every namespace."""
+    found = []
+    for number in range(REPEATS):
+        rate, cost = await _change(run, process, resource, name, cause(str(number)))
+        found.append({"targets per second": rate} | cost.each(run.shape.namespaces) | requests(cost))
+    return {key: median(figures.get(key, 0) for figures in found) for key in found[-1]}
+
+
+async def _change(run: Run, process: Process, resource: Resource, name: str, cause: Manifest) -> tuple[float, Cost]:
+    """The rate and the cost of one change.
+
+    A watch of all targets would slow the API server, so only the last namespace is watched. The resourceVersions show
+    afterwards how many targets had changed by then.
+    """
+    cluster, fields = run.stand.cluster, f"metadata.name={name}"
+    since = (await cluster.list(resource, run.shape.names[-1], fields=fields, metadata=True)).resource_version
+    last = asyncio.create_task(_first(run, resource, run.shape.names[-1], name, since, "MODIFIED"))
+    async with run.meter.measuring(process) as cost:
+        await run.stand.apply(cause)
+        version = int((await last)["metadata"]["resourceVersion"])
+    targets = (await cluster.list(resource, fields=f"{fields},metadata.namespace!={RUNNER.namespace}", metadata=True)).items
+    versions = [int(one["metadata"]["resourceVersion"]) for one in targets]
+    if (changed := sum(one > int(since) for one in versions)) != run.shape.namespaces:
+        raise SystemExit(f"the controller was idle after it had changed {changed} of {run.shape.namespaces} targets")
+    return sum(one <= version for one in versions) / cost.seconds, cost
+
+
+async def _first(run: Run, resource: Resource, namespace: str, name: str, since: str, kind: str) -> Manifest:
+    """The metadata of an object in its first watch event of this type."""
+    fields = f"metadata.name={name}"
+    async with asyncio.timeout(1800):
+        while True:
+            async for event in run.stand.cluster.watch(resource, namespace, fields=fields, since=since, metadata=True):
+                if event.type == kind:
+                    return event.object
+                since = event.object["metadata"]["resourceVersion"]
+
+
+async def _resync(run: Run, process: Process) -> dict[str, float]:
+    """The figures of one resync. The servers' CPU time includes the idle seconds before it."""
+    await _set_resync(run, process, f"{RESYNC}s")
+    before = process.reconciles()
+    async with run.meter.measuring(process) as cost:
+        await asyncio.sleep(RESYNC * 1.1)  # the controller adds up to a tenth
+    reconciles, ended = process.reconciles() - before, perf_counter()
+    await _set_resync(run, process, "10m")
+    await asyncio.sleep(ended + RESYNC * 1.1 - perf_counter())  # the next resync may still be queued
+    return {"reconciles, which must be 1": reconciles} | cost.each(run.shape.size) | requests(cost)
+
+
+async def _set_resync(run: Run, process: Process, period: str) -> None:
+    await run.stand.cluster.merge_patch(PARENTS, "", "bench", {"spec": {"resyncPeriod": period}}, manager="bench")
+    await run.meter.idle(process)
+
+
+async def _delete(run: Run) -> None:
+    metadata = (await run.stand.cluster.get(PARENTS, "", "bench") or {})["metadata"]
+    await run.stand.cluster.delete(PARENTS, "", "bench", uid=metadata["uid"], resource_version="")
+    await _first(run, PARENTS, "", "bench", metadata["resourceVersion"], "DELETED")
