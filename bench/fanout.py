@@ -31,6 +31,7 @@ async def fan_out(run: Run, note: Note) -> list[Bare]:
         await _check_bare_loop(run)
     figures = rates(shape.size / seconds, [one.creates for one in bare])
     figures |= {"bare loop, after divided by before": bare[1].creates / bare[0].creates, MEMORY: peak}
+    figures |= {"bare loop, CPU of kube-apiserver, ms per request": 1000 * mean(one.apiserver for one in bare)}
     note(title(shape), figures | cost.each(shape.size) | requests(cost))
     return bare
 

@@ -12,7 +12,7 @@ from apis.meta import Manifest
 from bench.baseline import BareLoop, rendered
 from bench.meter import Cost, Meter
 from bench.shapes import Shape, is_ready, until_ready
-from bench.stand import CONFIG_MAPS, WIDTH, Process, Stand, concurrently, manifest_of, target
+from bench.stand import CONFIG_MAPS, WIDTH, Process, Stand, concurrently, cpu_seconds, manifest_of, target
 from bench.versions import Version
 from tests.realserver.assets import find
 from tests.realserver.server import RealServer
@@ -33,6 +33,7 @@ class Bare:
 
     creates: float
     deletes: float
+    apiserver: float  # its CPU seconds for each create
 
 
 class Run:
@@ -57,9 +58,12 @@ class Run:
     async def bare(self, most: int = BASELINE) -> Bare:
         """Run the bare loop, which creates ConfigMaps and deletes them. No controller may be watching ConfigMaps."""
         loop = BareLoop(self.stand, CONFIG_MAPS, protect=self.shape.protect)
+        manifests = self.config_maps("bare", most)
         await self.meter.level()
-        creates = await loop.apply(self.config_maps("bare", most))
-        return Bare(creates, await loop.delete())
+        before = cpu_seconds(self.meter.apiserver)
+        creates = await loop.apply(manifests)
+        spent = cpu_seconds(self.meter.apiserver) - before
+        return Bare(creates, await loop.delete(), spent / len(manifests))
 
     async def warm_bare(self) -> Bare:
         """The first run of the bare loop. A shorter one precedes it, because a cold API server is slower."""
