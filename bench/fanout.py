@@ -49,10 +49,10 @@ async def measure(shape: Shape, version: Version, note: Note) -> None:
 async def _check_bare_loop(run: Run) -> None:
     """Stop if the bare loop no longer sends the labels and annotations that the controller sends."""
     live = await run.stand.cluster.get(CONFIG_MAPS, run.shape.names[0], "settings-0") or {}
-    theirs, ours = _keys(live), _keys(body(run.config_maps("bare", 10)[0], protect=run.shape.protect))
-    if theirs != ours:
+    stored, sent = _keys(live), _keys(body(run.config_maps("bare", 10)[0], protect=run.shape.protect))
+    if stored != sent:
         raise SystemExit(
-            f"the bare loop and the controller differ in {sorted(theirs ^ ours)}: correct `body` in bench/baseline.py"
+            f"the bare loop and the controller differ in {sorted(stored ^ sent)}: correct `body` in bench/baseline.py"
         )
 
 

@@ -118,8 +118,8 @@ async def _first(run: Run, resource: Resource, namespace: str, name: str, since:
 async def _resync(run: Run, process: Process) -> dict[str, float]:
     """The figures of one resync. The servers' CPU time includes the idle seconds before it."""
     await _set_resync(run, process, f"{RESYNC}s")
-    before = process.reconciles()
     async with run.meter.measuring(process) as cost:
+        before = process.reconciles()
         await asyncio.sleep(RESYNC * 1.1)  # the controller adds up to a tenth
     reconciles, ended = process.reconciles() - before, perf_counter()
     await _set_resync(run, process, "10m")

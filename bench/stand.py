@@ -1,4 +1,4 @@
-"""The stand on which is measured: a server with our kinds and rights, many namespaces, and a manager as a process of its own."""
+"""The test stand: a server with Copyhold's CRDs and RBAC, many namespaces, and a controller process."""
 
 import asyncio
 import os
