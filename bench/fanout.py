@@ -4,6 +4,7 @@ from statistics import mean
 
 from apis.meta import Manifest
 from bench.baseline import PARENT, body, replay
+from bench.meter import CLIENT
 from bench.run import BASELINE, Bare, Note, Run, prepared, rates, requests
 from bench.shapes import Shape
 from bench.stand import CONFIG_MAPS, target
@@ -31,7 +32,9 @@ async def fan_out(run: Run, note: Note) -> list[Bare]:
         await _check_bare_loop(run)
     figures = rates(shape.size / seconds, [one.creates for one in bare])
     figures |= {"bare loop, after divided by before": bare[1].creates / bare[0].creates, MEMORY: peak}
-    figures |= {"bare loop, CPU of kube-apiserver, ms per request": 1000 * mean(one.apiserver for one in bare)}
+    # The speed of a shared machine drifts by a quarter within minutes. These ratios do not.
+    for name, spent in {CLIENT: mean(one.client for one in bare), "kube-apiserver": mean(one.apiserver for one in bare)}.items():
+        figures[f"CPU of {name}, times that in the bare loop"] = cost.cpu[name] / shape.size / spent
     note(title(shape), figures | cost.each(shape.size) | requests(cost))
     return bare
 

@@ -6,7 +6,7 @@ from contextlib import asynccontextmanager
 from dataclasses import dataclass
 from functools import partial
 from statistics import mean
-from time import perf_counter
+from time import perf_counter, process_time
 
 from apis.meta import Manifest
 from bench.baseline import BareLoop, rendered
@@ -34,6 +34,7 @@ class Bare:
     creates: float
     deletes: float
     apiserver: float  # its CPU seconds for each create
+    client: float  # those of the loop itself, whose code is the same for every version
 
 
 class Run:
@@ -60,10 +61,10 @@ class Run:
         loop = BareLoop(self.stand, CONFIG_MAPS, protect=self.shape.protect)
         manifests = self.config_maps("bare", most)
         await self.meter.level()
-        before = cpu_seconds(self.meter.apiserver)
+        server, client = cpu_seconds(self.meter.apiserver), process_time()
         creates = await loop.apply(manifests)
-        spent = cpu_seconds(self.meter.apiserver) - before
-        return Bare(creates, await loop.delete(), spent / len(manifests))
+        server, client = cpu_seconds(self.meter.apiserver) - server, process_time() - client
+        return Bare(creates, await loop.delete(), server / len(manifests), client / len(manifests))
 
     async def warm_bare(self) -> Bare:
         """The first run of the bare loop. A shorter one precedes it, because a cold API server is slower."""

@@ -25,6 +25,7 @@ from bench.versions import ROOT
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
 from manager.transport.client import Client
+from manager.transport.connections import Connection
 from manager.transport.endpoint import Response
 from tests.realserver.access import Access
 from tests.realserver.server import free_ports
@@ -140,6 +141,11 @@ class CountingClient(Client):
         if path.startswith("/api"):
             self.sent["read" if method == "GET" else "write"] += 1
         return await super().request(method, path, **options)
+
+    def answered(self, connection: Connection, future: asyncio.Future[Response], response: Response) -> None:  # noqa: ARG002
+        """Deliver at once. Bursts would leave fewer requests at the server, and make the bare loop a little slower."""
+        if not future.done():
+            future.set_result(response)
 
 
 class Stand:
