@@ -11,12 +11,9 @@ from manager.transport.endpoint import Response
 LONGEST = 0.05
 """Seconds for which a response waits at most."""
 
-SHARE = 2
-"""A burst is delivered when it has this many responses for each request that is still unanswered."""
-
 
 class Bursts:
-    """A response waits for others, but no longer than its own request took. A request without concurrent ones never waits."""
+    """A response waits until half of the concurrent requests are answered, but no longer than its own request took."""
 
     def __init__(self) -> None:
         self._waiting: list[tuple[asyncio.Future[Response], Response]] = []
@@ -25,7 +22,7 @@ class Bursts:
     def add(self, future: asyncio.Future[Response], response: Response, seconds: float, unanswered: int) -> None:
         """Add the response to a request that took `seconds`."""
         self._waiting.append((future, response))
-        if len(self._waiting) >= SHARE * unanswered:
+        if len(self._waiting) >= unanswered:
             self.deliver()
         elif self._timer is None:
             self._timer = future.get_loop().call_later(min(seconds, LONGEST), self.deliver)

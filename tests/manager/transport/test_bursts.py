@@ -53,8 +53,8 @@ class Loop:
         self.reading = True
 
 
-@pytest.mark.parametrize(("concurrent", "burst"), [(1, 1), (2, 2), (3, 2), (24, 16)])
-def test_a_burst_has_two_thirds_of_the_concurrent_requests(concurrent, burst):
+@pytest.mark.parametrize(("concurrent", "burst"), [(1, 1), (2, 1), (3, 2), (24, 12)])
+def test_a_burst_has_half_of_the_concurrent_requests(concurrent, burst):
     """The others keep the server busy."""
     loop, bursts = Loop(), Bursts()
     futures = [loop.create_future() for _ in range(burst)]
