@@ -40,10 +40,10 @@ Save = Callable[[], Awaitable[None]]
 
 @dataclass(frozen=True, slots=True)
 class Turns:
-    """The locks that the concurrent batches of one parent share."""
+    """What the concurrent batches of one parent share. A batch takes over each writer as soon as another has no use for it."""
 
     recording: asyncio.Lock = field(default_factory=asyncio.Lock)
-    writing: asyncio.Lock = field(default_factory=asyncio.Lock)
+    writers: asyncio.Semaphore | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -130,12 +130,13 @@ async def _execute(
     stale: set[Key] = set()
     failed: dict[str, list[Problem]] = {}
     exists, holds = ctx.scheduler.plan_context(state.parent).exists, partial(ctx.scheduler.holds, state.parent.uid)
-    options = ExecuteOptions(ctx.cluster, ctx.clock.now, exists, holds, hooks.between, hooks.until, hooks.whole, ctx.width)
+    options = ExecuteOptions(
+        ctx.cluster, ctx.clock.now, exists, holds, hooks.between, hooks.until, hooks.whole, ctx.width, writers=hooks.turns.writers
+    )
     before = {decision.key: state.records.get(decision.key) for decision in plan.decisions}
     checks = HealthChecks(ctx, state, plan.owner)
-    await hooks.turns.writing.acquire()
+    state.in_flight.update(written := [decision.key for decision in plan.writes])
     try:
-        state.in_flight.update(decision.key for decision in plan.writes)
         async for outcome in execute(options, plan):
             decision = outcome.decision
             if (record := stamped(decision, outcome.record, plan)) is not outcome.record:
@@ -152,8 +153,7 @@ async def _execute(
             if outcome.wrote and is_repair(decision):
                 state.retries.repaired(decision.key, ctx.clock.monotonic())
     finally:
-        hooks.turns.writing.release()
-        state.in_flight.difference_update(decision.key for decision in plan.writes)
+        state.in_flight.difference_update(written)
     state.count_pruned(pruned, ctx.clock.now().timestamp())
     for unit, problem in await checks.run():
         failed.setdefault(unit, []).append(problem)

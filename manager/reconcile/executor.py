@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
+from contextlib import nullcontext
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 
@@ -77,6 +78,7 @@ class ExecuteOptions:
     whole: bool = False  # after a failure, skip the later ranks (for a permit: the permissions)
     width: int = MAX_CONCURRENT_WRITES
     denials: Denials = field(default_factory=Denials)
+    writers: asyncio.Semaphore | None = None  # limits the concurrent writes of several plans
 
 
 async def execute(options: ExecuteOptions, plan: Plan) -> AsyncIterator[Outcome]:
@@ -119,10 +121,11 @@ async def _work(
     options: ExecuteOptions, owner: Owner, waiting: Iterator[Decision], done: "asyncio.Queue[Outcome | BaseException]"
 ) -> None:
     try:
-        for decision in waiting:
-            if options.between is not None:
-                await options.between()
-            done.put_nowait(await execute_one(options, owner, decision))
+        async with options.writers or nullcontext():
+            for decision in waiting:
+                if options.between is not None:
+                    await options.between()
+                done.put_nowait(await execute_one(options, owner, decision))
     except Exception as error:  # a bug: raise it in the task that awaits the outcomes
         done.put_nowait(error)
 

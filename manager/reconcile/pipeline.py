@@ -8,7 +8,6 @@ import asyncio
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from functools import partial
-from itertools import islice
 
 from apis.intent import Family, Intent, ScopeKind
 from apis.meta import Key
@@ -24,7 +23,7 @@ from manager.reconcile.planner import Proposal, owner_of, plan_units
 from manager.reconcile.prune import prune
 from manager.reconcile.state import WHOLE, AllExcept, ParentState
 from policy.inventory import shard_order
-from policy.plan.batching import adds_target, batch_size, concerns_budget, is_independent
+from policy.plan.batching import adds_target, batch_size, concerns_budget, is_independent, next_batch
 from policy.plan.confirmations import confirmed_records
 from policy.plan.decide import PRUNES, Decision
 from policy.plan.departure import departures
@@ -79,7 +78,8 @@ class Pipeline:
         self._growing: set[str] = set()  # the units whose new targets wait for the check of the budget
         self._busy: set[str] = set()
         self._removals: dict[Key, Decision] = {}
-        self._attempts, self._turns, self._result = dict(state.retries.attempts), Turns(), Result()
+        self._attempts, self._result = dict(state.retries.attempts), Result()
+        self._turns = Turns(writers=asyncio.Semaphore(ctx.width))
         self._budgeted = self._interleaving = self._stopped = self._entangled = False
 
     def _divide(self, units: Units) -> frozenset[str]:
@@ -156,7 +156,7 @@ class Pipeline:
     async def _lane(self) -> None:
         try:
             while self._waiting and not self._stopped:
-                await self._batch(frozenset(islice(self._waiting, self._size)))
+                await self._batch(next_batch(self._waiting, self._size))
                 await self._interleave()
         except Exception:
             self._stopped = True

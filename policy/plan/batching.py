@@ -1,13 +1,14 @@
 """Decides how many units of a large parent are planned at a time, and whether their plan is independent of the other units."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import replace
+from itertools import islice, pairwise
 
 from apis.intent import Intent, ScopeKind
 from apis.meta import Key
 from apis.reasons import Reason
 from apis.record import SHARED
-from policy.inventory import Layout, ShardBy
+from policy.inventory import Layout, ShardBy, shard_order
 from policy.plan.decide import Decision
 from policy.plan.order import Plan
 from policy.plan.prune_budget import LimitedPlan
@@ -29,6 +30,20 @@ def batch_size(intent: Intent, records: RecordIndex, layout: Layout) -> int:
     targets = max(BATCH, len(records) // 4) if layout.by is ShardBy.NAME else BATCH
     declared = sum(len(group.targets) + len(group.copies) for group in intent.groups)
     return max(targets // max(FEWEST, declared, len(records) // max(len(records.units), 1)), 1)
+
+
+def next_batch(waiting: Iterable[str], size: int) -> frozenset[str]:
+    """About `size` of the first units, which are in `shard_order`. The batch ends where a TargetRecord ends, if one is near.
+
+    A TargetRecord is then rewritten for one batch, and not for two or three.
+    """
+    fewest, most = size - size // 3, size + size // 2
+    units = list(islice(waiting, most + 1))
+    if len(units) <= most:
+        return frozenset(units)
+    places = [int(shard_order(unit), 2) for unit in units[fewest - 1 :]]
+    gaps = [(before ^ after).bit_length() for before, after in pairwise(places)]  # shards differ in the highest bits
+    return frozenset(units[: fewest + gaps.index(max(gaps))])
 
 
 def is_independent(plan: Plan, scope: ScopeKind) -> bool:

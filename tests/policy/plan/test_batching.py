@@ -1,0 +1,33 @@
+"""How the units of a large parent are divided into batches."""
+
+from collections import Counter
+
+import pytest
+
+from apis.meta import Key
+from policy.inventory import Layout, shard_order
+from policy.plan.batching import next_batch
+
+UNITS = sorted((f"team-{number}" for number in range(1000)), key=shard_order)
+
+
+def batches(size):
+    """All batches, in their order."""
+    waiting = UNITS
+    while waiting:
+        yield (batch := next_batch(waiting, size))
+        assert batch == frozenset(waiting[: len(batch)])
+        waiting = waiting[len(batch) :]
+
+
+@pytest.mark.parametrize(("size", "fewest", "most"), [(1, 1, 1), (2, 2, 3), (50, 34, 75), (100, 67, 150)])
+def test_a_batch_has_about_its_size(size, fewest, most):
+    """Only the last one may be smaller."""
+    *full, last = map(len, batches(size))
+    assert (min(full) >= fewest, max(*full, last) <= most, sum(full) + last) == (True, True, len(UNITS))
+
+
+def test_most_target_records_belong_to_one_batch():
+    """Ten targets in each namespace make 16 TargetRecords. Batches of exactly 50 namespaces would touch one 35 times."""
+    touched = Counter(number for batch in batches(50) for number in {Layout(16).number(Key("", "", unit, "")) for unit in batch})
+    assert touched.total() <= 20
