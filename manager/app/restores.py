@@ -1,7 +1,7 @@
 """Keeps a replica from writing with a cache that a restore of etcd may have outdated."""
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Callable, Coroutine
 from time import monotonic
 from typing import Any
 
@@ -67,8 +67,12 @@ class GuardedClient(Client):
         super().__init__(endpoint, **options)
         self._restore_guard = guard
 
-    async def request(self, method: str, path: str, *, query: str = "", late: bool = False, **options: Any) -> Response:
-        """Like `Client.request`."""
-        if self._restore_guard.doubts() and method in ("PATCH", "DELETE") and not late and "dryRun=" not in query:
+    def request(self, method: str, path: str, **options: Any) -> Coroutine[Any, Any, Response]:
+        """Like `Client.request`. Without a doubt, it adds no coroutine to the path of each request."""
+        send = self._admitted if self._restore_guard.doubts() else super().request
+        return send(method, path, **options)
+
+    async def _admitted(self, method: str, path: str, *, query: str = "", late: bool = False, **options: Any) -> Response:
+        if method in ("PATCH", "DELETE") and not late and "dryRun=" not in query:
             await self._restore_guard.admit(f"{method} {path}")
         return await super().request(method, path, query=query, late=late, **options)

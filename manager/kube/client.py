@@ -295,7 +295,7 @@ class ApiCluster:
             request,
             object_path(resource, namespace, name),
             query=_patch_query(manager, "true" if force else "false", dry_run=dry_run),
-            headers=_APPLY + (_METADATA if metadata else _JSON) + self.acting(actor) + await self.proving(proof),
+            headers=_APPLY + (_METADATA if metadata else _JSON) + self.acting(actor) + (proof and await self.proving(proof)),
             body=body,
         )
         return Applied(response.status == 201, with_kind(resource, parse_object(request, response)))

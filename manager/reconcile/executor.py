@@ -209,11 +209,13 @@ def _failed(owner: Owner, decision: Decision, problem: Problem) -> Outcome:
     return Outcome(decision, settle(decision, owner, problem), problem)
 
 
-async def _apply(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
+def _apply(options: ExecuteOptions, owner: Owner, decision: Decision) -> Awaitable[Outcome]:
+    return _write(options, owner, decision) if options.until is None else _write_until(options.until, options, owner, decision)
+
+
+async def _write_until(until: datetime, options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
     """A permit's write is cut off at its end, so that a slow admission webhook cannot delay the revocation."""
-    if options.until is None:
-        return await _write(options, owner, decision)
-    if (seconds := (options.until - options.now()).total_seconds()) <= 0:
+    if (seconds := (until - options.now()).total_seconds()) <= 0:
         raise Blocked(Reason.WAITING, f"{decision.key}: the permit has ended, so it is not applied")
     try:
         async with asyncio.timeout(seconds):

@@ -1,5 +1,6 @@
 """Sends one server-side apply, including the reads, patches and second attempts that a target may require."""
 
+from collections.abc import Awaitable
 from dataclasses import replace
 from functools import lru_cache
 
@@ -83,7 +84,7 @@ async def write(cluster: Cluster, owner: Owner, decision: Decision) -> tuple[Dec
 
 async def _attempt(cluster: Cluster, owner: Owner, decision: Decision) -> tuple[Decision, Applied]:
     writing = await prepare(cluster, owner, decision)
-    return writing.decision, await send(cluster, owner, writing)
+    return writing.decision, await (send if writing.before else send_apply)(cluster, owner, writing)
 
 
 async def end_claims(cluster: Cluster, owner: Owner, decision: Decision, found: Manifest) -> Decision | None:
@@ -99,10 +100,10 @@ async def reclaim(cluster: Cluster, owner: Owner, decision: Decision) -> Decisio
 
     Returns the decision for the patched object, or None if no patch was needed.
     """
-    live, resource = decision.item.live, resource_for(decision)
+    live = decision.item.live
     if live is None or not (decision.former or live.unguarded):
         return None
-    found = _unreplaced(decision, await read_metadata(cluster, resource, decision.key, actor_for(owner)))
+    found = _unreplaced(decision, await read_metadata(cluster, resource_for(decision), decision.key, actor_for(owner)))
     check_unchanged(decision, found)
     if decision.former and not entries_of(found):
         found = await _track_fields(cluster, owner, decision, live)
@@ -256,12 +257,12 @@ async def send_apply(cluster: Cluster, owner: Owner, writing: PreparedApply, *, 
     return await _apply(cluster, owner, writing.decision, writing.body, force=True, dry_run=dry_run)
 
 
-async def _apply(
+def _apply(
     cluster: Cluster, owner: Owner, decision: Decision, body: Manifest, *, force: bool = False, dry_run: bool = False
-) -> Applied:
+) -> Awaitable[Applied]:
     desired = decision.item.desired
     assert desired is not None  # noqa: S101 - only desired targets are applied
-    return await cluster.apply(
+    return cluster.apply(
         resource_for(decision),
         desired.ref.namespace,
         desired.ref.name,

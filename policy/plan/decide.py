@@ -190,7 +190,7 @@ class Decision:
     @property
     def removes_remnants(self) -> bool:
         """Whether it also ends their other claims. An owner's earlier child keeps its labels and references."""
-        return self.source.policy.creation is Creation.TAKE_OVER and self.item.live is not None and not self.remark
+        return self.item.live is not None and self.source.policy.creation is Creation.TAKE_OVER and not self.remark
 
     @property
     def keeps_content(self) -> bool:
