@@ -99,7 +99,8 @@ def older(version: str, than: str) -> bool:
 class Model(BaseModel):
     """The base of all API models: camelCase in JSON, immutable in Python. Unknown fields are rejected."""
 
-    model_config = ConfigDict(alias_generator=to_camel, populate_by_name=True, frozen=True, extra="forbid")
+    # Most models are only parts of others. Building a validator for each of them would take 4 MB in every process.
+    model_config = ConfigDict(alias_generator=to_camel, populate_by_name=True, frozen=True, extra="forbid", defer_build=True)
 
 
 class Condition(Model):
