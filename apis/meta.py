@@ -59,7 +59,7 @@ class Ref:
     @property
     def key(self) -> Key:
         """The identity, without the version."""
-        return tuple.__new__(Key, (self.group, self.kind, self.namespace, self.name))  # twice as fast as `Key(...)`
+        return tuple.__new__(Key, (self.group, self.kind, self.namespace, self.name))  # `Key(...)` is one more Python call
 
     @property
     def api_version(self) -> str:
