@@ -1,7 +1,7 @@
 """Keeps a replica from writing with a cache that a restore of etcd may have outdated."""
 
 import asyncio
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable
 from time import monotonic
 from typing import Any
 
@@ -41,10 +41,6 @@ class RestoreGuard:
         """The controller has stopped, so no further write depends on its cache."""
         self.unconfirmed = None
 
-    def doubts(self) -> bool:
-        """Whether a write has to wait for `admit`."""
-        return self.unconfirmed is not None and (self.restored.done() or bool(self.unconfirmed()))
-
     async def admit(self, request: str) -> None:
         """Return when a write may be sent. Raises Unavailable."""
         urgent = URGENT.get()
@@ -67,12 +63,8 @@ class GuardedClient(Client):
         super().__init__(endpoint, **options)
         self._restore_guard = guard
 
-    def request(self, method: str, path: str, **options: Any) -> Coroutine[Any, Any, Response]:
-        """Like `Client.request`. Without a doubt, it adds no coroutine to the path of each request."""
-        send = self._admitted if self._restore_guard.doubts() else super().request
-        return send(method, path, **options)
-
-    async def _admitted(self, method: str, path: str, *, query: str = "", late: bool = False, **options: Any) -> Response:
+    async def request(self, method: str, path: str, *, query: str = "", late: bool = False, **options: Any) -> Response:
+        """Like `Client.request`."""
         if method in ("PATCH", "DELETE") and not late and "dryRun=" not in query:
             await self._restore_guard.admit(f"{method} {path}")
         return await super().request(method, path, query=query, late=late, **options)

@@ -2,6 +2,7 @@
 
 import asyncio
 import random
+import sys
 from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import dataclass, field, replace
 from datetime import datetime
@@ -43,7 +44,7 @@ class Turns:
     """What the concurrent batches of one parent share. A batch takes over each writer as soon as another has no use for it."""
 
     recording: asyncio.Lock = field(default_factory=asyncio.Lock)
-    writers: asyncio.Semaphore | None = None
+    writers: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(sys.maxsize))
 
 
 @dataclass(frozen=True, slots=True)

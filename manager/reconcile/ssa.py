@@ -84,7 +84,7 @@ async def write(cluster: Cluster, owner: Owner, decision: Decision) -> tuple[Dec
 
 async def _attempt(cluster: Cluster, owner: Owner, decision: Decision) -> tuple[Decision, Applied]:
     writing = await prepare(cluster, owner, decision)
-    return writing.decision, await (send if writing.before else send_apply)(cluster, owner, writing)
+    return writing.decision, await send(cluster, owner, writing)
 
 
 async def end_claims(cluster: Cluster, owner: Owner, decision: Decision, found: Manifest) -> Decision | None:
@@ -228,7 +228,7 @@ async def stored_entries(cluster: Cluster, owner: Owner, decision: Decision, fou
 
 async def send(cluster: Cluster, owner: Owner, writing: PreparedApply) -> Applied:
     """Send the preparatory patch, if any, and then the apply. Raises the problems of `Cluster.apply`."""
-    patched = await patch(cluster, owner, writing.decision, list(writing.before))
+    patched = await patch(cluster, owner, writing.decision, list(writing.before)) if writing.before else None
     if patched is not None and patched.item.live is not None:
         metadata = writing.body["metadata"] | {"resourceVersion": patched.item.live.version}
         writing = replace(writing, body=writing.body | {"metadata": metadata})

@@ -19,7 +19,6 @@ import re
 from collections import deque
 from collections.abc import AsyncIterator, Callable
 from contextvars import ContextVar, copy_context
-from functools import lru_cache
 from math import inf
 from types import TracebackType
 from typing import Self
@@ -498,14 +497,9 @@ class Stream:
             await wire.closed
 
 
-@lru_cache(maxsize=128)
-def _are_lines(headers: str) -> bool:
-    return _LINES.fullmatch(headers) is not None
-
-
 def _check(target: str, headers: str) -> None:
     """Nothing may end a header line early: a name with a line break in it would become a header of its own choosing."""
     if not target.isascii() or not target.isprintable() or " " in target:
         raise Invalid(Reason.INVALID, "a request path contains invalid characters")
-    if not _are_lines(headers):
+    if not _LINES.fullmatch(headers):
         raise Invalid(Reason.INVALID, "a request header contains invalid characters")

@@ -211,7 +211,7 @@ class Lines(asyncio.Protocol):
         self._held = 0
         self._paused = False
         self._ahead = 0.0  # see BUSY_LINES
-        self._resting: asyncio.Handle | None = None
+        self._resting = False
         self._silence = silence
         self._heard = loop.time()
         self._timer: asyncio.TimerHandle | None = None
@@ -236,12 +236,12 @@ class Lines(asyncio.Protocol):
         """The next line that waits."""
         line = self.lines.popleft()
         self._held -= len(line)
-        if self._paused and self._resting is None:
+        if self._paused and not self._resting:
             self._resume()
         return line
 
     def _resume(self) -> None:
-        self._resting = None
+        self._resting = False
         if self._held < HELD_BYTES // 2 and self.problem is None and not self.complete:
             self._paused = False
             self._heard = self._loop.time()
@@ -267,8 +267,10 @@ class Lines(asyncio.Protocol):
         self._ahead = min(max(self._ahead - (self._heard - before) * BUSY_RATE, 0) + len(self.lines) - lines, 2 * BUSY_LINES)
         rests = self._ahead > BUSY_LINES and len(data) < REST_BYTES and not self._partial
         if (rests or self._held > HELD_BYTES) and not self._paused and self.problem is None and not self.complete:
-            self._paused, self._resting = True, self._loop.call_later(REST, self._resume) if rests else None
+            self._paused, self._resting = True, rests
             self.transport.pause_reading()
+            if rests:
+                self._loop.call_later(REST, self._resume)
 
     def connection_lost(self, exc: Exception | None) -> None:  # noqa: ARG002 - the protocol's signature
         self._end(None if self.complete else Interrupted(f"{self.what}: the connection was cut"))

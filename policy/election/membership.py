@@ -5,7 +5,7 @@ from functools import lru_cache
 from hashlib import blake2b
 
 
-@lru_cache(maxsize=256)  # each write asks for the shards of its parent and of its namespace
+@lru_cache(maxsize=256)  # the same parent and namespace are hashed for many targets in a row
 def stable_hash(text: str) -> int:
     """A 64-bit hash that is the same in every process and version (the built-in `hash` of a string is salted per process)."""
     return int.from_bytes(blake2b(text.encode("utf-8", "surrogatepass"), digest_size=8).digest(), "big")

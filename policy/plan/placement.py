@@ -147,15 +147,13 @@ def _digested(manifest: Manifest, where: Place) -> Manifest:
     return manifest | {"data": None} if where.immutable and is_secret(manifest) else manifest
 
 
-_FURTHER = "nulls", "owner", "ignore", "salt", "mergeLists"
-
-
 def _further(where: Place, gone: tuple[tuple[str, ...], ...]) -> list[object]:
     """The inputs of the payload digest besides the manifest. The list is empty for most targets."""
     write_options = where.write_options
-    values = gone, write_options.owner, write_options.ignore, write_options.salt, where.policy.merge_lists
-    said = {name: value for name, value in zip(_FURTHER, values, strict=True) if value} if any(values) else None
-    return [*([where.until] if where.until else []), *([said] if said else [])]
+    inputs = {"nulls": gone, "owner": write_options.owner, "ignore": write_options.ignore, "salt": write_options.salt}
+    inputs["mergeLists"] = where.policy.merge_lists
+    used = {name: value for name, value in inputs.items() if value}
+    return [*([where.until] if where.until else []), *([used] if used else [])]
 
 
 def _check_merged(manifest: Manifest, policy: Policy, what: str) -> None:
