@@ -25,6 +25,7 @@ def main() -> int:
     parser.add_argument("--only", nargs="+", choices=comparison.PARTS, default=comparison.PARTS, metavar="PART", help=parts)
     parser.add_argument("--against", nargs="+", default=(), metavar="COMMIT", help="commits that alternate with the working tree")
     parser.add_argument("--rounds", type=int, help="measurements of each version; 3 with --against, otherwise 1")
+    parser.add_argument("--slice", type=float, default=0.5, help="seconds for which one version runs before the next one does")
     parser.add_argument("--size", type=int, default=1000, help="namespaces of the wide parent; half as many small parents")
     parser.add_argument("--namespaces", type=int, default=2000, help="namespaces of the largest parent")
     parser.add_argument("--targets", type=int, default=10, help="targets per namespace of the wide and the small parents")
@@ -41,6 +42,8 @@ def main() -> int:
     arguments = parser.parse_args()
     if arguments.size < 20 or arguments.targets < 1 or (arguments.rounds is not None and arguments.rounds < 1):
         parser.error("--size must be at least 20, and --targets and --rounds at least 1")
+    if not 0.05 <= arguments.slice <= 2:
+        parser.error("--slice must be between 0.05 and 2 seconds. A controller that is stopped for longer can lose its Leases.")
     if arguments.shared_console:
         with _runner() as runner:
             runner.run(shared_console.measure(_say))

@@ -18,14 +18,14 @@ MANAGER = f"copyhold.dev/globaltenantresource/{PARENT}"
 
 
 class BareLoop:
-    """Writes objects of one kind. Each method returns its requests per second. No controller may be watching that kind."""
+    """Writes objects of one kind. No controller may be watching that kind."""
 
     def __init__(self, stand: Stand, resource: Resource, *, protect: bool) -> None:
         self._cluster, self._resource, self._protect = stand.cluster, resource, protect
         self._live: dict[tuple[str, str], tuple[str, str]] = {}  # the UID and the resourceVersion, by namespace and name
 
-    async def apply(self, manifests: Iterable[Manifest]) -> float:
-        """Create these objects, or update those that the loop has created."""
+    def applying(self, manifests: Iterable[Manifest]) -> Callable[[], Awaitable[None]]:
+        """Prepare the requests that create these objects, or update those that the loop has created. The result sends them."""
         bodies = {}
         for manifest in manifests:
             place = manifest["metadata"]["namespace"], manifest["metadata"]["name"]
@@ -36,22 +36,16 @@ class BareLoop:
             applied = await self._cluster.apply(self._resource, *place, bodies[place], manager=MANAGER, actor=ACTOR)
             self._live[place] = applied.object["metadata"]["uid"], applied.object["metadata"]["resourceVersion"]
 
-        return await _rate(send, list(bodies))
+        return partial(concurrently, send, bodies)
 
-    async def delete(self) -> float:
+    async def delete(self) -> None:
         """Delete all objects of the loop."""
 
         async def send(place: tuple[str, str]) -> None:
             uid, version = self._live.pop(place)
             await self._cluster.delete(self._resource, *place, uid=uid, resource_version=version, actor=ACTOR)
 
-        return await _rate(send, list(self._live))
-
-
-async def _rate(send: Callable[[tuple[str, str]], Awaitable[None]], places: list[tuple[str, str]]) -> float:
-    started = perf_counter()
-    await concurrently(send, places)
-    return len(places) / (perf_counter() - started)
+        await concurrently(send, list(self._live))
 
 
 def rendered(names: Iterable[str], targets: list[Manifest]) -> list[Manifest]:
@@ -74,13 +68,15 @@ def body(manifest: Manifest, *, protect: bool, uid: str = "") -> Manifest:
 async def plain(stand: Stand, names: list[str], targets: list[Manifest], *, protect: bool) -> float:
     """The applies per second with which the loop creates these ConfigMaps in each namespace. It then deletes them."""
     loop = BareLoop(stand, CONFIG_MAPS, protect=protect)
-    rate = await loop.apply(rendered(names, targets))
+    send, started = loop.applying(rendered(names, targets)), perf_counter()
+    await send()
+    seconds = perf_counter() - started
     await loop.delete()
-    return rate
+    return len(names) * len(targets) / seconds
 
 
-async def replay(stand: Stand, parents: list[Manifest], targets: list[Manifest], *, protect: bool) -> float:
-    """Targets per second of a loop that creates copies of these Ready parents, and sends the controller's writes for them.
+async def replay(stand: Stand, parents: list[Manifest], targets: list[Manifest]) -> None:
+    """Create copies of these Ready parents, and send the controller's writes for them.
 
     It estimates the API server's limit. Its first status is a little larger than the controller's, and it writes no Event.
     """
@@ -94,10 +90,8 @@ async def replay(stand: Stand, parents: list[Manifest], targets: list[Manifest],
         await patch({"metadata": {"finalizers": [FINALIZER]}})
         await patch({"status": status | {"summary": "processing"}}, subresource="status")
         for manifest in rendered([namespace], targets):
-            name, data = manifest["metadata"]["name"], orjson.dumps(body(manifest, protect=protect))
+            name, data = manifest["metadata"]["name"], orjson.dumps(body(manifest, protect=False))
             await cluster.apply(CONFIG_MAPS, namespace, name, data, manager=f"copyhold.dev/tenantresource/{PARENT}", actor=ACTOR)
         await patch({"status": status}, subresource="status")
 
-    started = perf_counter()
     await concurrently(send, parents)
-    return len(parents) * len(targets) / (perf_counter() - started)

@@ -1,9 +1,9 @@
-"""Runs the parts of the controller's benchmark. The versions alternate within each part, and a table of all rounds follows."""
+"""Runs the parts of the controller's benchmark. In each round all versions run together, and a table of all rounds follows."""
 
 import argparse
 import shutil
 import sys
-from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping
+from collections.abc import Awaitable, Callable, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
 from time import perf_counter
@@ -12,12 +12,13 @@ from bench import fanout, peer, scale, second_day
 from bench.report import Samples, number, rotated, table
 from bench.run import Note, prepared
 from bench.shapes import Shape
+from bench.slices import Lane, together
 from bench.versions import Version, exported
 from tests.support.programs import Unavailable
 
 PARTS = {
     "wide": "the fan-out of one wide parent",
-    "peer": "the same ConfigMaps with Flux's ssa package",
+    "peer": "wide, and the same ConfigMaps with Flux's ssa package",
     "day2": "wide, then a spec edit, a resync and the deletion",
     "secret": "a rotated Secret",
     "small": "the fan-out of small parents",
@@ -29,7 +30,12 @@ PARTS = {
     "largest": "the largest parent",
 }
 
-Measurement = Callable[[Version, Note], Awaitable[None]]
+FAN_OUT = {"wide", "peer", "day2"}
+"""The parts that start with the fan-out of the wide parent."""
+
+BARE = "bare loop"
+
+Measurement = Callable[[Version, Note, Lane], Awaitable[None]]
 """It starts its own control plane."""
 
 
@@ -40,56 +46,74 @@ async def compare(arguments: argparse.Namespace) -> None:
         _progress("The bytes are left out: install iproute2, which has the program ss.")
     with exported(arguments.against) as versions:
         try:
-            for part, turns in _turns(arguments, versions, samples):
-                for turn, (column, measure) in rotated(list(turns.items()), arguments.rounds or (3 if arguments.against else 1)):
-                    _progress(f"== {part}, round {turn}: {column}")
+            for part, columns in _parts(arguments, versions, samples):
+                for turn, measurements in rotated(columns, arguments.rounds or (3 if arguments.against else 1)):
+                    _progress(f"== {part}, round {turn}")
                     started = perf_counter()
-                    await measure()
+                    await together(measurements, arguments.slice)
                     _progress(f"that took {perf_counter() - started:.0f} s")
         finally:
             for title, figures in samples.items():
-                print(f"\n{table(title, figures, [*(version.name for version in versions), *peer.CALLS])}", flush=True)
+                print(f"\n{table(title, figures, [*(version.name for version in versions), BARE, *peer.CALLS])}", flush=True)
 
 
-def _turns(
+def _parts(
     arguments: argparse.Namespace, versions: list[Version], samples: Samples
-) -> Iterator[tuple[str, dict[str, Callable[[], Awaitable[None]]]]]:
-    """Each selected part, with what alternates in it."""
+) -> Iterator[tuple[str, list[Callable[[Lane], Awaitable[None]]]]]:
+    """Each selected part, with the measurement of each of its columns."""
     only, size = set(arguments.only), arguments.size
     wide, small = Shape(True, 1, size, arguments.targets), Shape(False, size // 2, size // 2, arguments.targets)
     waves, largest = replace(wide, rollout=True), Shape(True, 1, arguments.namespaces, arguments.large)
 
-    def each(measure: Measurement, among: list[Version] = versions) -> dict[str, Callable[[], Awaitable[None]]]:
-        return {version.name: partial(measure, version, partial(_note, samples, version.name)) for version in among}
+    def column(name: str, measure: Measurement, version: Version = versions[0]) -> Callable[[Lane], Awaitable[None]]:
+        return partial(measure, version, partial(_note, samples, name))
 
-    turns = each(partial(_wide, wide, only)) if only & {"wide", "day2", "secret"} else {}
-    if "peer" in only and _has_peer():
-        turns["Flux"] = partial(peer.measure, wide, versions[0], {name: partial(_note, samples, name) for name in peer.CALLS})
-    yield "wide parent", turns
+    def each(measure: Measurement, among: list[Version] = versions) -> list[Callable[[Lane], Awaitable[None]]]:
+        return [column(version.name, measure, version) for version in among]
+
+    def fan_outs(shape: Shape, among: list[Version] = versions) -> list[Callable[[Lane], Awaitable[None]]]:
+        return [*each(partial(fanout.measure, shape), among), column(BARE, partial(fanout.measure_bare, shape))]
+
+    if only & {*FAN_OUT, "secret"}:
+        calls = peer.CALLS if "peer" in only and _has_peer() else {}
+        peers = [column(name, partial(peer.measure, wide, count)) for name, count in calls.items()]
+        yield "wide parent", [*each(partial(_wide, wide, only)), column(BARE, partial(_bare, wide, only)), *peers]
     with_rollouts = [version for version in versions if version.has_rollouts]
     further = [
-        ("small", each(partial(fanout.measure, small))),
+        ("small", fan_outs(small)),
         ("events", each(partial(scale.growth, wide))),
         ("small-events", each(partial(scale.growth, small))),
-        ("protect", each(partial(fanout.measure, replace(wide, protect=True)))),
-        ("protect", each(partial(fanout.measure, replace(small, protect=True)))),
-        ("rollout", each(partial(fanout.measure, waves), with_rollouts)),
+        ("protect", fan_outs(replace(wide, protect=True))),
+        ("protect", fan_outs(replace(small, protect=True))),
+        ("rollout", fan_outs(waves, with_rollouts)),
         ("rollout", each(partial(scale.growth, waves), with_rollouts)),
         ("stall", each(partial(scale.stall, Shape(False, size, 3 * size, targets=1)))),
-        ("largest", each(partial(scale.largest, largest, arguments.idle)) if arguments.large else {}),
+        ("largest", each(partial(scale.largest, largest, arguments.idle)) if arguments.large else []),
     ]
-    yield from ((part, turns) for part, turns in further if part in only)
+    yield from ((part, columns) for part, columns in further if part in only)
 
 
-async def _wide(shape: Shape, only: Collection[str], version: Version, note: Note) -> None:
-    """The parts that share a control plane. Each has a new controller process and its own runs of the bare loop."""
-    async with prepared(version, shape) as run:
-        if "wide" in only or "day2" in only:
-            bare = await fanout.fan_out(run, note)
-            if "day2" in only:
-                await second_day.config_maps(run, bare, note)
+async def _wide(shape: Shape, only: set[str], version: Version, note: Note, lane: Lane) -> None:
+    """The parts that share a control plane. Each has a new controller process."""
+    async with prepared(version, shape, lane) as run:
+        if only & FAN_OUT:
+            await fanout.fan_out(run, note)
+        if "day2" in only:
+            await second_day.config_maps(run, note)
         if "secret" in only:
             await second_day.secret(run, note)
+
+
+async def _bare(shape: Shape, only: set[str], version: Version, note: Note, lane: Lane) -> None:
+    """The bare loop beside `_wide`."""
+    async with prepared(version, shape, lane) as run:
+        await run.install_policies()
+        if only & FAN_OUT:
+            loop = await fanout.bare_fan_out(run, note)
+            if "day2" in only:
+                await second_day.bare_config_maps(run, loop, note)
+        if "secret" in only:
+            await second_day.bare_secret(run, note)
 
 
 def _has_peer() -> bool:

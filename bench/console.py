@@ -8,7 +8,8 @@ import httpx
 
 from apis.copyhold.globaltenantresource import KIND
 from apis.kind import Parent
-from bench.scale import SAMPLES, Say
+from bench.report import Say
+from bench.scale import SAMPLES
 from bench.shapes import Shape, until_ready
 from bench.stand import PARENTS, Stand
 from manager.cli.console.server import serving

@@ -1,16 +1,20 @@
 """Measures the first day: the time from new parents until they are Ready, and what that costs."""
 
-from statistics import mean
-
 from apis.meta import Manifest
-from bench.baseline import PARENT, body, replay
-from bench.meter import CLIENT
-from bench.run import BASELINE, Bare, Note, Run, prepared, rates, requests
+from bench.baseline import PARENT, BareLoop, body, replay
+from bench.run import RATE, Note, Run, prepared, requests
 from bench.shapes import Shape
+from bench.slices import Lane
 from bench.stand import CONFIG_MAPS, target
 from bench.versions import WORKING_TREE, Version
 
 MEMORY = "peak memory with workers, MB"
+REPLAY = "The same writes for small parents, without a controller and without Events"
+REPLAYED = 200
+"""The maximum number of parents whose writes are sent again."""
+
+SMALL_SHARE = 1 / 3
+"""The bare loop's share of a slice beside small parents, which take about three times as long."""
 
 
 def title(shape: Shape) -> str:
@@ -18,41 +22,58 @@ def title(shape: Shape) -> str:
     return f"Fan-out: {shape}"
 
 
-async def fan_out(run: Run, note: Note) -> list[Bare]:
-    """Measure the fan-out between two runs of the bare loop, and return those. The parents stay."""
+async def fan_out(run: Run, note: Note) -> None:
+    """Measure the fan-out of a controller. The parents stay."""
     shape = run.shape
     async with run.controller() as process:
-        bare = [await run.warm_bare()]
+        await run.warm_up()
         async with run.meter.measuring(process) as cost:
             seconds = await run.fan_out(shape.parents())
         process.check_tree(run.version.tree)
         peak = process.peak()
-    bare.append(await run.bare())
     if run.version.name == WORKING_TREE:
         await _check_bare_loop(run)
-    figures = rates(shape.size / seconds, [one.creates for one in bare])
-    figures |= {"bare loop, after divided by before": bare[1].creates / bare[0].creates, MEMORY: peak}
-    # The speed of a shared machine drifts by a quarter within minutes. These ratios do not.
-    for name, spent in {CLIENT: mean(one.client for one in bare), "kube-apiserver": mean(one.apiserver for one in bare)}.items():
-        figures[f"CPU of {name}, times that in the bare loop"] = cost.cpu[name] / shape.size / spent
-    note(title(shape), figures | cost.each(shape.size) | requests(cost))
-    return bare
+    note(title(shape), {RATE: shape.size / seconds, MEMORY: peak} | cost.each(shape.size) | requests(cost))
 
 
-async def measure(shape: Shape, version: Version, note: Note) -> None:
+async def bare_fan_out(run: Run, note: Note) -> BareLoop:
+    """Measure the bare loop with as many ConfigMaps as the fan-out has. They stay."""
+    shape = run.shape
+    await run.warm_up()
+    loop = BareLoop(run.stand, CONFIG_MAPS, protect=shape.protect)
+    send = loop.applying(run.config_maps("bare"))
+    note(title(shape), await run.bare(send, shape.size, 1 if shape.wide else SMALL_SHARE))
+    return loop
+
+
+async def measure(shape: Shape, version: Version, note: Note, lane: Lane) -> None:
     """Measure only the fan-out. For the working tree's small parents, also estimate the API server's limit."""
-    async with prepared(version, shape) as run:
-        bare = mean(one.creates for one in await fan_out(run, note))
-        if version.name == WORKING_TREE and not shape.wide and not shape.protect:
-            parents = (await run.parents(shape.parents()[0]))[: BASELINE // 20]
-            limit = await replay(run.stand, parents, [target(number, "bare") for number in range(shape.targets)], protect=False)
-            note(title(shape), {"ratio of the same writes without a controller": limit / bare})
+    async with prepared(version, shape, lane) as run:
+        await fan_out(run, note)
+        if version.name == WORKING_TREE and _is_replayed(shape):
+            parents = (await run.parents(shape.parents()[0]))[:REPLAYED]
+            targets = [target(number, "bare") for number in range(shape.targets)]
+            note(REPLAY, await run.bare(lambda: replay(run.stand, parents, targets), len(parents) * shape.targets))
+
+
+async def measure_bare(shape: Shape, version: Version, note: Note, lane: Lane) -> None:
+    """The bare loop beside `measure`."""
+    async with prepared(version, shape, lane) as run:
+        await run.install_policies()
+        loop = await bare_fan_out(run, note)
+        if _is_replayed(shape):
+            manifests = run.config_maps("again", REPLAYED * shape.targets)
+            note(REPLAY, await run.bare(loop.applying(manifests), len(manifests), SMALL_SHARE))
+
+
+def _is_replayed(shape: Shape) -> bool:
+    return not shape.wide and not shape.protect
 
 
 async def _check_bare_loop(run: Run) -> None:
     """Stop if the bare loop no longer sends the labels and annotations that the controller sends."""
     live = await run.stand.cluster.get(CONFIG_MAPS, run.shape.names[0], "settings-0") or {}
-    stored, sent = _keys(live), _keys(body(run.config_maps("bare", 10)[0], protect=run.shape.protect))
+    stored, sent = _keys(live), _keys(body(run.config_maps("bare", 1)[0], protect=run.shape.protect))
     if stored != sent:
         raise SystemExit(
             f"the bare loop and the controller differ in {sorted(stored ^ sent)}: correct `body` in bench/baseline.py"

@@ -6,13 +6,13 @@ import shutil
 import subprocess
 from collections import Counter
 from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass, field
-from pathlib import Path
-from time import perf_counter, process_time
+from functools import partial
 from urllib.parse import urlsplit
 
 from bench import counters
+from bench.slices import Lane
 from bench.stand import Process, Stand, cpu_seconds
 from tests.realserver.server import RealServer
 
@@ -28,26 +28,28 @@ class Cost:
 
     seconds: float = 0.0
     cpu: dict[str, float] = field(default_factory=dict)
-    others: float = 0.0  # the cores that all other processes used, including kube-controller-manager
     requests: Counter[tuple[str, str]] = field(default_factory=Counter)
     totals: Counter[str] = field(default_factory=Counter)  # reads and writes, without those of the benchmark
     transferred: tuple[int, int] | None = None
 
+    def cpu_each(self, count: int) -> dict[str, float]:
+        """The CPU time for each of this many targets."""
+        return {f"CPU of {name}, ms per target": 1000 * seconds / count for name, seconds in self.cpu.items()}
+
     def each(self, count: int) -> dict[str, float]:
-        """The figures for each of this many targets."""
-        figures = {f"CPU of {name}, ms per target": 1000 * seconds / count for name, seconds in self.cpu.items()}
-        figures |= {f"{kind}s per target": self.totals[kind] / count for kind in ("read", "write")}
+        """All figures for each of this many targets."""
+        figures = self.cpu_each(count) | {f"{kind}s per target": self.totals[kind] / count for kind in ("read", "write")}
         if self.transferred:
             sent, received = self.transferred
             figures |= {"bytes sent per target": sent / count, "bytes received per target": received / count}
-        return figures | {"load of other processes, cores": self.others}
+        return figures
 
 
 class Meter:
     """The counters of one control plane."""
 
-    def __init__(self, server: RealServer, stand: Stand) -> None:
-        self.stand = stand
+    def __init__(self, server: RealServer, stand: Stand, lane: Lane) -> None:
+        self.stand, self._server, self._lane = stand, server, lane
         self.etcd, self.apiserver = server.pids
 
     def cpu(self, client: Process | None = None) -> dict[str, float]:
@@ -60,34 +62,42 @@ class Meter:
         async with asyncio.timeout(600):
             while True:
                 before = sum(self.cpu(client).values())
-                await asyncio.sleep(seconds)
+                await self._lane.sleep(seconds)
                 if sum(self.cpu(client).values()) - before < IDLE * seconds:
                     return
 
-    async def level(self, client: Process | None = None) -> None:
-        """Give each measurement the same start: the API server has just collected its garbage, and is idle."""
-        await self._get("/debug/pprof/heap", "gc=1")
-        await self.idle(client)
+    @asynccontextmanager
+    async def measuring(self, client: Process | None = None, share: float = 1.0) -> AsyncIterator[Cost]:
+        """Measure the block, in turns with the other lanes. The cost is complete after it."""
+        async with self._lane.timed(partial(self._signal, client), share), self.counting(client) as cost:
+            yield cost
 
     @asynccontextmanager
-    async def measuring(self, client: Process) -> AsyncIterator[Cost]:
-        """Measure the block. The cost is complete after it."""
+    async def counting(self, client: Process | None) -> AsyncIterator[Cost]:
+        """Like `measuring`, but without pauses. It suits a block that waits for a timer of the controller."""
         await self.idle(client)
         requests, own = await self._requests(), self.stand.client.sent.copy()
-        await self.level(client)
+        await self._get("/debug/pprof/heap", "gc=1")  # each measurement starts just after a garbage collection
+        await self.idle(client)
         cost, sockets = Cost(), self._sockets(client)
-        cpu, machine, started = self.cpu(client), _machine_cpu() - process_time(), perf_counter()
+        cpu, started = self.cpu(client), self._lane.now()
         yield cost
-        cost.seconds = perf_counter() - started
+        cost.seconds = self._lane.now() - started
         await self.idle(client, 0.5)
         cost.cpu = {name: seconds - cpu[name] for name, seconds in self.cpu(client).items()}
-        cost.others = max(0, _machine_cpu() - process_time() - machine - sum(cost.cpu.values())) / (perf_counter() - started)
         if sockets is not None:
             cost.transferred = counters.transferred(sockets, self._sockets(client) or {})
         cost.requests = await self._requests() - requests
         for (kind, _), count in cost.requests.items():
             cost.totals[kind] += count
         cost.totals -= self.stand.client.sent - own
+
+    def _signal(self, client: Process | None, number: int) -> None:
+        for name in ("etcd", "kube-apiserver", "kube-controller-manager"):
+            self._server.signal(name, number)
+        for pid in client.pids if client else ():
+            with suppress(ProcessLookupError):  # a render worker has just ended
+                os.kill(pid, number)
 
     async def _requests(self) -> Counter[tuple[str, str]]:
         return counters.requests((await self._get("/metrics")).decode())
@@ -98,14 +108,8 @@ class Meter:
             raise SystemExit(f"the API server responded to {path} with status {response.status}")
         return response.body
 
-    def _sockets(self, client: Process) -> counters.Sockets | None:
-        if not shutil.which("ss"):
+    def _sockets(self, client: Process | None) -> counters.Sockets | None:
+        if client is None or not shutil.which("ss"):
             return None
         command = ["ss", "-HOtinp", "dport", "=", f":{urlsplit(self.stand.access.url).port}"]
         return counters.sockets(subprocess.run(command, capture_output=True, text=True, check=True).stdout, client.pid)
-
-
-def _machine_cpu() -> float:
-    """The seconds for which the cores were busy, or were taken by the hypervisor."""
-    user, nice, system, _, _, irq, softirq, steal = map(int, Path("/proc/stat").read_text().split()[1:9])
-    return (user + nice + system + irq + softirq + steal) / os.sysconf("SC_CLK_TCK")

@@ -9,8 +9,9 @@ import orjson
 
 from bench.fanout import MEMORY, title
 from bench.meter import Cost
-from bench.run import Note, Run, prepared, rates
+from bench.run import RATE, Note, Run, prepared
 from bench.shapes import Shape
+from bench.slices import Lane
 from bench.stand import RUNNER, WIDTH, Process
 from bench.versions import Version
 from tests.support.programs import Programs
@@ -23,6 +24,9 @@ kustomize-controller makes one call for a Kustomization. That call sends its rea
 one after another. Several calls are the fastest use of the package, and correspond to as many Kustomizations.
 """
 
+OBJECTS = 4000
+"""The maximum number of objects. Flux needs about as long for these as the controller needs for 10,000."""
+
 
 def find() -> Path:
     """Return the program, built if need be, or raise `Unavailable`."""
@@ -30,21 +34,18 @@ def find() -> Path:
     return Programs("Flux ssa", module, package, ("fluxssa",), minutes="1 to 3", sources=("fluxssa/main.go",)).find() / "fluxssa"
 
 
-async def measure(shape: Shape, version: Version, notes: dict[str, Note]) -> None:
-    """Measure each column between two runs of the bare loop, with this version's admission policies."""
-    async with prepared(version, shape) as run:
-        async with run.controller():
-            bare = [await run.warm_bare()]
-        found = {column: await _apply(run, calls) for column, calls in CALLS.items()}
-        bare.append(await run.bare())
-    for column, (count, cost, peak) in found.items():
-        figures = rates(count / cost.seconds, [one.creates for one in bare])
-        notes[column](title(shape), figures | {MEMORY: peak} | cost.each(count))
+async def measure(shape: Shape, calls: int, version: Version, note: Note, lane: Lane) -> None:
+    """Measure this many concurrent calls, with this version's admission policies."""
+    async with prepared(version, shape, lane) as run:
+        await run.install_policies()
+        await run.warm_up()
+        count, cost, peak = await _apply(run, calls)
+    note(title(shape), {RATE: count / cost.seconds, MEMORY: peak} | cost.each(count))
 
 
 async def _apply(run: Run, calls: int) -> tuple[int, Cost, float]:
     """The number of objects, their cost, and the program's peak memory."""
-    manifests = run.config_maps(f"flux-{calls}")
+    manifests = run.config_maps("flux", OBJECTS)
     with TemporaryDirectory(prefix="copyhold-peer-") as temporary:
         kubeconfig, file = run.stand.access.kubeconfig(Path(temporary, "config"), as_user=RUNNER.user), Path(temporary, "objects")
         file.write_bytes(b"\n".join(map(orjson.dumps, manifests)))

@@ -1,20 +1,23 @@
 """The order of the rounds, and the table of their figures. Nothing here measures."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from statistics import median
 from typing import TypeVar
 
 T = TypeVar("T")
 
+Say = Callable[[str], None]
+"""Prints one line of a report."""
+
 Samples = dict[str, dict[str, dict[str, list[float]]]]
 """The value of each round, by section, figure and column."""
 
 
-def rotated(items: Sequence[T], rounds: int) -> Iterator[tuple[int, T]]:
-    """Each round, from 1, with its items. A round starts one item later than the one before, so two items run as ABBA."""
-    for turn in range(rounds):
-        for place in range(len(items)):
-            yield turn + 1, items[(turn + place) % len(items)]
+def rotated(items: Sequence[T], rounds: int) -> Iterator[tuple[int, list[T]]]:
+    """Each round, from 1, with its items. A round starts one item later than the one before."""
+    for turn in range(rounds if items else 0):
+        first = turn % len(items)
+        yield turn + 1, [*items[first:], *items[:first]]
 
 
 def number(value: float) -> str:
@@ -31,8 +34,9 @@ def spread(values: Sequence[float]) -> str:
 
 
 def ratio(first: Sequence[float], other: Sequence[float]) -> str:
-    """The first median divided by the other one, or "" if that is undefined."""
-    return f"{median(first) / median(other):.2f}" if first and other and median(other) else ""
+    """The spread of the ratios within each round, or "" if there are none."""
+    ratios = [one / divisor for one, divisor in zip(first, other, strict=False) if divisor]
+    return spread(ratios) if ratios else ""
 
 
 def table(title: str, figures: Mapping[str, Mapping[str, Sequence[float]]], columns: Sequence[str]) -> str:

@@ -1,18 +1,16 @@
 """One version and one shape on a new control plane, and the steps that all measurements of the controller share."""
 
 import asyncio
-from collections.abc import AsyncIterator, Callable, Mapping
+from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
 from contextlib import asynccontextmanager
-from dataclasses import dataclass
 from functools import partial
-from statistics import mean
-from time import perf_counter, process_time
 
 from apis.meta import Manifest
 from bench.baseline import BareLoop, rendered
 from bench.meter import Cost, Meter
 from bench.shapes import Shape, is_ready, until_ready
-from bench.stand import CONFIG_MAPS, WIDTH, Process, Stand, concurrently, cpu_seconds, manifest_of, target
+from bench.slices import Lane
+from bench.stand import CONFIG_MAPS, WIDTH, Process, Stand, concurrently, manifest_of, target
 from bench.versions import Version
 from tests.realserver.assets import find
 from tests.realserver.server import RealServer
@@ -20,30 +18,19 @@ from tests.realserver.server import RealServer
 Note = Callable[[str, Mapping[str, float]], None]
 """Takes the title of a section, and figures for it."""
 
-BASELINE = 4000
-"""The maximum number of objects in one run of the bare loop."""
+RATE = "targets per second"
 
 WARM_UP = 1000
 """The maximum number of objects that are created and deleted before the first measurement."""
 
 
-@dataclass(frozen=True, slots=True)
-class Bare:
-    """The requests per second of one run of the bare loop."""
-
-    creates: float
-    deletes: float
-    apiserver: float  # its CPU seconds for each create
-    client: float  # those of the loop itself, whose code is the same for every version
-
-
 class Run:
     """A prepared control plane."""
 
-    def __init__(self, version: Version, shape: Shape, server: RealServer) -> None:
-        self.version, self.shape = version, shape
+    def __init__(self, version: Version, shape: Shape, server: RealServer, lane: Lane) -> None:
+        self.version, self.shape, self.lane = version, shape, lane
         self.stand = Stand(server.access, version.tree)
-        self.meter = Meter(server, self.stand)
+        self.meter = Meter(server, self.stand, lane)
 
     @asynccontextmanager
     async def controller(self) -> AsyncIterator[Process]:
@@ -52,24 +39,26 @@ class Run:
             await self.meter.idle(process, 1)
             yield process
 
-    def config_maps(self, prefix: str, most: int = BASELINE) -> list[Manifest]:
-        """Ten rendered ConfigMaps for each of the first namespaces."""
-        return rendered(self.shape.names[: most // 10], [target(number, prefix) for number in range(10)])
+    async def install_policies(self) -> None:
+        """Install the admission policies, for a measurement without a controller."""
+        async with self.controller():
+            pass
 
-    async def bare(self, most: int = BASELINE) -> Bare:
-        """Run the bare loop, which creates ConfigMaps and deletes them. No controller may be watching ConfigMaps."""
+    def config_maps(self, prefix: str, most: int | None = None) -> list[Manifest]:
+        """As many rendered ConfigMaps as the shape has targets, or the first of them."""
+        return rendered(self.shape.names, [target(number, prefix) for number in range(self.shape.targets)])[:most]
+
+    async def warm_up(self) -> None:
+        """Create and delete some ConfigMaps, because a cold API server is slower. No controller may be watching ConfigMaps."""
         loop = BareLoop(self.stand, CONFIG_MAPS, protect=self.shape.protect)
-        manifests = self.config_maps("bare", most)
-        await self.meter.level()
-        server, client = cpu_seconds(self.meter.apiserver), process_time()
-        creates = await loop.apply(manifests)
-        server, client = cpu_seconds(self.meter.apiserver) - server, process_time() - client
-        return Bare(creates, await loop.delete(), server / len(manifests), client / len(manifests))
+        await loop.applying(self.config_maps("warm", WARM_UP))()
+        await loop.delete()
 
-    async def warm_bare(self) -> Bare:
-        """The first run of the bare loop. A shorter one precedes it, because a cold API server is slower."""
-        await self.bare(WARM_UP)
-        return await self.bare()
+    async def bare(self, send: Callable[[], Awaitable[None]], count: int, share: float = 1.0) -> dict[str, float]:
+        """The figures of a loop that writes this many targets."""
+        async with self.meter.measuring(share=share) as cost:
+            await send()
+        return {RATE: count / cost.seconds} | cost.cpu_each(count)
 
     async def parents(self, like: Manifest) -> list[Manifest]:
         """The stored parents of this one's kind."""
@@ -77,11 +66,11 @@ class Run:
 
     async def fan_out(self, parents: list[Manifest]) -> float:
         """Apply the parents, and return the seconds until all are Ready."""
-        started = perf_counter()
+        started = self.lane.now()
         await concurrently(self.stand.apply, parents)
         while parents:
             await concurrently(partial(until_ready, self.stand), parents[-WIDTH:])
-            seconds = perf_counter() - started
+            seconds = self.lane.now() - started
             parents = [one for one in await self.parents(parents[0]) if not is_ready(one)]
         return seconds
 
@@ -93,10 +82,10 @@ class Run:
 
 
 @asynccontextmanager
-async def prepared(version: Version, shape: Shape) -> AsyncIterator[Run]:
+async def prepared(version: Version, shape: Shape, lane: Lane) -> AsyncIterator[Run]:
     """A new, idle control plane with the version's CRDs and RBAC, and everything of the shape except its parents."""
     with RealServer(find()) as server:
-        run = Run(version, shape, server)
+        run = Run(version, shape, server, lane)
         try:
             await shape.prepare(run.stand)
             # Otherwise the garbage collector would discover the CRDs up to 30 seconds later, during a measurement.
@@ -109,11 +98,6 @@ async def prepared(version: Version, shape: Shape) -> AsyncIterator[Run]:
             yield run
         finally:
             await run.stand.client.close()
-
-
-def rates(rate: float, bare: list[float]) -> dict[str, float]:
-    """The figures of a rate, beside the runs of the bare loop."""
-    return {"targets per second": rate, "bare loop, requests per second": mean(bare), "ratio to the bare loop": rate / mean(bare)}
 
 
 def requests(cost: Cost) -> dict[str, float]:

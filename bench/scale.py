@@ -10,13 +10,13 @@ from statistics import median
 from subprocess import PIPE
 from time import perf_counter
 
+from bench.baseline import plain
 from bench.fanout import MEMORY
 from bench.run import Note, Run, prepared
 from bench.shapes import READER, Shape, tenant
-from bench.stand import CONFIG_MAPS, PARENTS, Process, manifest_of
+from bench.slices import Lane
+from bench.stand import CONFIG_MAPS, PARENTS, Process, manifest_of, target
 from bench.versions import Version
-
-Say = Callable[[str], None]
 
 SAMPLES = 7
 """How often each event is measured. The median counts."""
@@ -98,8 +98,8 @@ class Events:
             yield process
 
 
-async def _events(shape: Shape, version: Version, note: Note) -> dict[str, float]:
-    async with prepared(version, shape) as run:
+async def _events(shape: Shape, version: Version, note: Note, lane: Lane) -> dict[str, float]:
+    async with prepared(version, shape, lane) as run:
         events = Events(run)
         async with run.controller() as process:
             empty = process.peak()
@@ -117,11 +117,11 @@ async def _events(shape: Shape, version: Version, note: Note) -> dict[str, float
     return events.figures
 
 
-async def growth(large: Shape, version: Version, note: Note) -> None:
+async def growth(large: Shape, version: Version, note: Note, lane: Lane) -> None:
     """Measure events and a restart at a tenth of the size and at the full size, and how each figure grows."""
     namespaces = max(2, large.namespaces // 10)
     small = replace(large, namespaces=namespaces, tenants=1 if large.wide else namespaces)
-    before, after = await _events(small, version, note), await _events(large, version, note)
+    before, after = await _events(small, version, note, lane), await _events(large, version, note, lane)
     noun, further = ("target", large.size - small.size) if large.wide else ("parent", large.tenants - small.tenants)
     total, places = (1024 * (after[name] - before[name]) / further for name in (MEMORY, EMPTY))
     figures = {f"{name.rpartition(',')[0]}, times": after[name] / before[name] for name in after if name.endswith((" ms", " s"))}
@@ -141,10 +141,11 @@ async def _probing(process: Process, title: str, bare: float, figures: dict[str,
     figures |= {f"{title}, ms": 1000 * float(output), f"{title}, applies of the bare loop": bare * float(output)}
 
 
-async def stall(shape: Shape, version: Version, note: Note) -> None:
+async def stall(shape: Shape, version: Version, note: Note, lane: Lane) -> None:
     """Measure the longest stall of the event loop with both kinds of parents."""
-    async with prepared(version, shape) as run, run.controller() as process:
-        events, bare = Events(run), (await run.warm_bare()).creates
+    async with prepared(version, shape, lane) as run, run.controller() as process:
+        await run.warm_up()
+        events, bare = Events(run), await plain(run.stand, shape.names, [target(0, "bare")], protect=False)
         async with _probing(process, "fan-out of the small parents", bare, events.figures):
             await run.fan_out(shape.parents())
         async with _probing(process, "fan-out of a wide parent", bare, events.figures):
@@ -157,9 +158,9 @@ async def stall(shape: Shape, version: Version, note: Note) -> None:
     note(f"Longest stall: {shape}", events.figures)
 
 
-async def largest(shape: Shape, idle: float, version: Version, note: Note) -> None:
+async def largest(shape: Shape, idle: float, version: Version, note: Note, lane: Lane) -> None:
     """Measure one very wide parent: its memory, a namespace that is created during its fan-out, its silence and a restart."""
-    async with prepared(version, shape) as run:
+    async with prepared(version, shape, lane) as run:
         events = Events(run)
         figures = events.figures
         async with run.controller() as process:

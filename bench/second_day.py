@@ -1,4 +1,7 @@
-"""Measures the second day of a wide parent: a spec edit, a resync, its deletion, and a rotated Secret."""
+"""Measures the second day of a wide parent: a spec edit, a resync, its deletion, and a rotated Secret.
+
+Each measurement has a counterpart for the bare loop, with the same sequence of timed blocks.
+"""
 
 import asyncio
 import base64
@@ -11,8 +14,8 @@ import orjson
 from apis.meta import Manifest
 from bench.baseline import BareLoop, rendered
 from bench.meter import Cost
-from bench.run import Bare, Note, Run, rates, requests
-from bench.shapes import API
+from bench.run import RATE, Note, Run, requests
+from bench.shapes import API, Shape
 from bench.stand import CONFIG_MAPS, PARENTS, RUNNER, Process, manifest_of, target
 from manager.kube.interfaces import Resource
 
@@ -25,37 +28,59 @@ RESYNC = 4
 """The `resyncPeriod` in seconds. It is the only trigger of a resync that all versions have."""
 
 
-async def config_maps(run: Run, bare: list[Bare], note: Note) -> None:
-    """Measure a spec edit, a resync and the deletion of the Ready parent. `bare` is from its fan-out."""
+def _edit(shape: Shape) -> str:
+    return f"A spec edit changes one of {shape.targets} targets in {shape.namespaces} namespaces"
+
+
+def _deletion(shape: Shape) -> str:
+    return f"The deletion of a parent with {shape.size} targets"
+
+
+def _rotation(shape: Shape) -> str:
+    return f"A rotated Secret in {shape.namespaces} namespaces"
+
+
+async def config_maps(run: Run, note: Note) -> None:
+    """Measure a spec edit, a resync and the deletion of the Ready parent."""
     shape, changed = run.shape, f"settings-{run.shape.targets - 1}"
-    loop = BareLoop(run.stand, CONFIG_MAPS, protect=shape.protect)
-    updates = await _bare_updates(run, loop, lambda text: rendered(shape.names, [target(0, "bare", text)]))
-    await loop.delete()
     async with run.controller() as process:
-        edits = await _changes(run, process, CONFIG_MAPS, changed, lambda text: shape.parents(text=text)[0])
-        edits = rates(edits["targets per second"], [updates]) | edits
-        note(f"A spec edit changes one of {shape.targets} targets in {shape.namespaces} namespaces", edits)
+        note(_edit(shape), await _changes(run, process, CONFIG_MAPS, changed, lambda text: shape.parents(text=text)[0]))
         note(f"A resync of {shape.size} unchanged targets", await _resync(run, process))
         async with run.meter.measuring(process) as cost:
             await _delete(run)
-        figures = rates(shape.size / cost.seconds, [one.deletes for one in bare]) | cost.each(shape.size)
-        figures |= {"peak memory since the restart, MB": process.peak()}
-        note(f"The deletion of a parent with {shape.size} targets", figures | requests(cost))
+        figures = {RATE: shape.size / cost.seconds, "peak memory since the restart, MB": process.peak()}
+        note(_deletion(shape), figures | cost.each(shape.size) | requests(cost))
     if left := (await run.stand.cluster.list(CONFIG_MAPS, labels="bench", metadata=True)).items:
         raise SystemExit(f"the deleted parent left {len(left)} targets")
 
 
+async def bare_config_maps(run: Run, loop: BareLoop, note: Note) -> None:
+    """Measure updates and deletes of the ConfigMaps that the loop has created."""
+    shape = run.shape
+    note(_edit(shape), await _bare_updates(run, loop, lambda text: rendered(shape.names, [target(0, "bare", text)])))
+    note(_deletion(shape), await run.bare(loop.delete, shape.size))
+
+
 async def secret(run: Run, note: Note) -> None:
     """Measure the rotation of a pull Secret that a parent with the default policy copies into each namespace."""
-    names, loop = run.shape.names, BareLoop(run.stand, SECRETS, protect=True)
     source = {"apiVersion": "v1", "kind": "Secret", "namespace": RUNNER.namespace, "name": "registry"}
     spec = {"serviceAccount": {"name": RUNNER.name, "namespace": RUNNER.namespace}, "resources": [{"namespacedItems": [source]}]}
     await run.stand.apply(_pull_secret("registry", RUNNER.namespace, "x"))
     async with run.controller() as process:
         await run.fan_out([manifest_of(API, "GlobalTenantResource", "registry") | {"spec": spec}])
         figures = await _changes(run, process, SECRETS, "registry", lambda text: _pull_secret("registry", RUNNER.namespace, text))
-    bare = await _bare_updates(run, loop, lambda text: [_pull_secret("baseline", name, text) for name in names])
-    note(f"A rotated Secret in {len(names)} namespaces", rates(figures["targets per second"], [bare]) | figures)
+    note(_rotation(run.shape), figures)
+
+
+async def bare_secret(run: Run, note: Note) -> None:
+    """Measure updates of the same protected Secrets."""
+
+    def copies(text: str) -> list[Manifest]:
+        return [_pull_secret("baseline", name, text) for name in run.shape.names]
+
+    loop = BareLoop(run.stand, SECRETS, protect=True)
+    await loop.applying(copies("x"))()
+    note(_rotation(run.shape), await _bare_updates(run, loop, copies))
 
 
 def _pull_secret(name: str, namespace: str, text: str) -> Manifest:
@@ -64,14 +89,9 @@ def _pull_secret(name: str, namespace: str, text: str) -> Manifest:
     return manifest_of("v1", "Secret", name, namespace) | {"type": "kubernetes.io/dockerconfigjson", "data": data}
 
 
-async def _bare_updates(run: Run, loop: BareLoop, manifests: Callable[[str], list[Manifest]]) -> float:
-    """The median rate at which the bare loop changes objects that it has created."""
-    await loop.apply(manifests("x"))
-    found = []
-    for number in range(REPEATS):
-        await run.meter.level()
-        found.append(await loop.apply(manifests(str(number))))
-    return median(found)
+async def _bare_updates(run: Run, loop: BareLoop, manifests: Callable[[str], list[Manifest]]) -> dict[str, float]:
+    """The median figures of changes of objects that the loop has created, one in each namespace."""
+    return _medians([await run.bare(loop.applying(manifests(str(number))), run.shape.namespaces) for number in range(REPEATS)])
 
 
 async def _changes(
@@ -81,7 +101,11 @@ async def _changes(
     found = []
     for number in range(REPEATS):
         rate, cost = await _change(run, process, resource, name, cause(str(number)))
-        found.append({"targets per second": rate} | cost.each(run.shape.namespaces) | requests(cost))
+        found.append({RATE: rate} | cost.each(run.shape.namespaces) | requests(cost))
+    return _medians(found)
+
+
+def _medians(found: list[dict[str, float]]) -> dict[str, float]:
     return {key: median(figures.get(key, 0) for figures in found) for key in found[-1]}
 
 
@@ -118,7 +142,7 @@ async def _first(run: Run, resource: Resource, namespace: str, name: str, since:
 async def _resync(run: Run, process: Process) -> dict[str, float]:
     """The figures of one resync. The servers' CPU time includes the idle seconds before it."""
     await _set_resync(run, process, f"{RESYNC}s")
-    async with run.meter.measuring(process) as cost:
+    async with run.meter.counting(process) as cost:
         before = process.reconciles()
         await asyncio.sleep(RESYNC * 1.1)  # the controller adds up to a tenth
     reconciles, ended = process.reconciles() - before, perf_counter()

@@ -16,7 +16,7 @@ from time import perf_counter
 import httpx
 
 from apis.meta import Manifest
-from bench.scale import Say
+from bench.report import Say
 from bench.stand import cpu_seconds, resident
 from manager.cli.console.viewer import IDLE_SECONDS
 from tests.oidcprovider.assets import find as find_provider

@@ -10,7 +10,7 @@ from bench.report import ratio, rotated, spread, table
 )
 def test_each_round_starts_with_the_next_version(items: str, rounds: int, order: str) -> None:
     """No version always runs first."""
-    assert "".join(item for _, item in rotated(items, rounds)) == order
+    assert "".join("".join(turn) for _, turn in rotated(items, rounds)) == order
 
 
 @pytest.mark.parametrize(
@@ -27,9 +27,11 @@ def test_a_figure_is_the_median_with_its_spread(values: list[float], text: str) 
     assert spread(values) == text
 
 
-@pytest.mark.parametrize(("first", "other", "text"), [([1, 3, 90], [2], "1.50"), ([1], [0], ""), ([], [1], ""), ([1], [], "")])
-def test_a_ratio_compares_medians(first: list[float], other: list[float], text: str) -> None:
-    """It is empty if a version lacks the figure, or if the divisor is zero."""
+@pytest.mark.parametrize(
+    ("first", "other", "text"), [([3, 30, 8], [2, 20, 5], "1.50 (1.50 to 1.60)"), ([1], [0], ""), ([], [1], ""), ([1], [], "")]
+)
+def test_a_ratio_compares_within_each_round(first: list[float], other: list[float], text: str) -> None:
+    """A slow round does not widen the spread. It is empty if a version lacks the figure, or if the divisor is zero."""
     assert ratio(first, other) == text
 
 
