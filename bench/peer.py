@@ -50,7 +50,9 @@ async def _apply(run: Run, calls: int) -> tuple[int, Cost, float]:
         kubeconfig, file = run.stand.access.kubeconfig(Path(temporary, "config"), as_user=RUNNER.user), Path(temporary, "objects")
         file.write_bytes(b"\n".join(map(orjson.dumps, manifests)))
         flags = f"-kubeconfig={kubeconfig}", f"-manifests={file}", f"-workers={WIDTH}", f"-calls={calls}"
-        program = await asyncio.create_subprocess_exec(*tethered(str(find()), *flags), stdin=PIPE, stdout=PIPE)
+        program = await asyncio.create_subprocess_exec(
+            *tethered(str(find()), *flags), stdin=PIPE, stdout=PIPE, start_new_session=True
+        )
         assert program.stdin
         try:
             await _expect(program, b"ready\n")

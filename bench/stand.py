@@ -212,8 +212,14 @@ class Stand:
             kubeconfig = self.access.kubeconfig(Path(folder, "kubeconfig"), token=token)
             command = ["-m", "manager.cli", "run", "--kubeconfig", str(kubeconfig), "--listen", f"127.0.0.1:{port}", *options]
             environment = os.environ | {"PYTHONPATH": str(self.tree)}
+            # In its own session, because a stopped process gets SIGHUP when the shell of its process group exits.
             process = await asyncio.create_subprocess_exec(
-                *tethered(sys.executable, *command), stdout=log, stderr=log, env=environment, cwd=self.tree
+                *tethered(sys.executable, *command),
+                stdout=log,
+                stderr=log,
+                env=environment,
+                cwd=self.tree,
+                start_new_session=True,
             )
             try:
                 await _ready(port, process, Path(log.name))
