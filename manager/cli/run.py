@@ -5,6 +5,8 @@ from __future__ import annotations
 import os
 import re
 import socket
+import sys
+from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
 import click
@@ -240,6 +242,7 @@ def run(
       1  an error
       2  wrong usage
     """
+    _import_structlog()
     from apis.kind import NATIVE
     from manager.app.replica import run as work
     from manager.app.settings import Settings
@@ -269,3 +272,13 @@ def run(
         raise click.UsageError("ENABLE_WEBHOOKS needs the Service of the webhooks: add --admission-service")
     configure(log_level, log_json)
     return in_loop(work(settings))
+
+
+def _import_structlog() -> None:
+    """Hide rich meanwhile. structlog would load it for tracebacks that the controller never prints, which costs 3 MB."""
+    if "rich" not in sys.modules:
+        sys.modules["rich"] = None  # type: ignore[assignment]
+        try:
+            import_module("structlog")
+        finally:
+            del sys.modules["rich"]

@@ -61,6 +61,23 @@ print([name for name in ("pydantic", "apis.meta", "yaml", "rich", "asyncio") if 
     assert subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout == "[]\n"
 
 
+def test_the_controller_does_not_load_rich() -> None:
+    """That saves memory. An error can still import it."""
+    code = """
+import sys
+from manager.cli import run
+from manager.cli.commands import main
+run.in_loop = lambda work: work.close() or 0
+try:
+    main(["run", "--single-replica"])
+finally:
+    print([name in sys.modules for name in ("manager.app.replica", "structlog", "rich")])
+    import rich.console
+"""
+    result = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
+    assert result.stdout == "[True, True, False]\n"
+
+
 def test_the_choices_are_those_of_the_models() -> None:
     """They are written out, so that `--help` needs no model."""
     assert (tuple(sorted(EVERY - NATIVE)), tuple(Phase)) == (FAMILIES, PHASES)
