@@ -28,7 +28,7 @@ def _programs() -> Programs:
         module=MODULE,
         package=KUBERNETES,
         names=PROGRAMS,
-        minutes="4 to 8",
+        minutes="4 to 13",
         stamps={f"k8s.io/component-base/version.{name}": value for name, value in stamps.items()},
         built_as={"server": "etcd"},
         remedy=f", or set KUBEBUILDER_ASSETS to a folder with {', '.join(PROGRAMS)}",
