@@ -346,7 +346,7 @@ def runs(pid: int) -> bool:
     """True while there is a process with this number that is no zombie."""
     try:
         return _state(pid) != "Z"
-    except FileNotFoundError:
+    except (FileNotFoundError, ProcessLookupError):  # the second, if the process is reaped between open and read
         return False
 
 
