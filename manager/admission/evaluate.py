@@ -10,12 +10,11 @@ from collections.abc import Sequence
 from apis.meta import Manifest
 from apis.problems import Blocked, Gone, Unavailable
 from manager.admission import policies
-from manager.embedded.meta.attributes import AuthDecision, RequestAttributes, User
-from manager.embedded.policies.matching import labels
-from manager.embedded.policies.policies import CODES, UNPROCESSABLE
-from manager.embedded.policies.policy import Denial, Subject, compile_policy
-from manager.embedded.policies.request import AdmissionRequest, Operation, VersionedKind, VersionedResource
-from manager.embedded.policies.variables import questions, values
+from manager.apimachinery.meta.attributes import AuthDecision, RequestAttributes, User
+from manager.apimachinery.policies.matching import labels
+from manager.apimachinery.policies.policy import CODES, UNPROCESSABLE, Denial, Subject, compile_policy
+from manager.apimachinery.policies.request import AdmissionRequest, Operation, VersionedKind, VersionedResource
+from manager.apimachinery.policies.variables import questions, values
 from manager.kube.interfaces import Cluster
 from manager.kube.interfaces import Resource as Served
 from manager.kube.resources import CRDS

@@ -19,12 +19,12 @@ from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.selector import Requirement, Selector
 from apis.suggest import did_you_mean_kind
+from manager.apimachinery.kinds.openapi import openapi_document
+from manager.apimachinery.meta import selectors
+from manager.apimachinery.meta.status import StatusError
 from manager.dryrun.builtin_kinds import VERBS, well_known
 from manager.dryrun.manifests import Found as Found
 from manager.dryrun.manifests import read as read
-from manager.embedded.kinds.openapi import openapi_document
-from manager.embedded.meta import selectors
-from manager.embedded.meta.status import StatusError
 from manager.kube.interfaces import Actor, Listing, Resource
 from policy.ssa.payload import normalise
 from policy.tenancy import labels_of

@@ -13,15 +13,15 @@ from apis.meta import Manifest, Ref, text_at
 from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.suggest import did_you_mean
+from manager.apimachinery.crd.definitions import served_of
+from manager.apimachinery.kinds import openapi
+from manager.apimachinery.kinds.reading import At, GoType, Reading, Undecodable, json_path
+from manager.apimachinery.meta import causes
+from manager.apimachinery.meta.schema import Schema
+from manager.apimachinery.meta.status import Cause
+from manager.apimachinery.strategy import Strategy, strategy
 from manager.dryrun.folder import Folder
 from manager.dryrun.preview import APPLIES, Preview, Previewer
-from manager.embedded.apiserver.strategy import Strategy, strategy
-from manager.embedded.crd.definitions import served_of
-from manager.embedded.kinds import openapi
-from manager.embedded.kinds.reading import At, GoType, Reading, Undecodable, json_path
-from manager.embedded.meta import causes
-from manager.embedded.meta.schema import Schema
-from manager.embedded.meta.status import Cause
 from policy.plan.decide import Decision, Owner, Verb
 
 SHOWN = 5

@@ -9,12 +9,11 @@ Everything between the body of a request and its response is synchronous, so eac
 | `apiserver/` | the request path above, discovery, lists and watches |
 | `auth/` | authentication, impersonation and RBAC |
 | `policies/`, `webhooks/` | ValidatingAdmissionPolicies, and admission webhooks that have a URL |
-| `kinds/`, `crd/` | schemas, defaults and validation of built-in kinds and of custom resources |
 | `fieldmanager/`, `patch/` | server-side apply, and the other patch types |
 | `storage/` | objects and revisions, in memory and in SQLite |
 | `controllers/` | control plane controllers, such as the garbage collector |
-| `meta/` | shared types: requests, statuses, schemas and selectors |
-| `data/` | schemas, Go types and default roles, recorded from a real server by `make facts` |
+| `meta/` | HTTP requests and replies |
 
+The schemas, defaults and validation of the kinds are in `manager.apimachinery`.
 Any difference from a real API server is a bug, unless docs/reference/embedded-cluster.md lists it.
 """

@@ -14,6 +14,7 @@ from typing import Self
 
 import orjson
 
+from manager.apimachinery.meta.attributes import MASTERS, User
 from manager.embedded import kubeconfig
 from manager.embedded.apiserver.assembly import assemble
 from manager.embedded.apiserver.bootstrap import bootstrap
@@ -21,7 +22,6 @@ from manager.embedded.apiserver.http import HOST, HttpServer, Intercept
 from manager.embedded.apiserver.server import ApiServer
 from manager.embedded.apiserver.tls import Authority, new_authority, server_context
 from manager.embedded.controllers import Controllers
-from manager.embedded.meta.attributes import MASTERS, User
 from manager.embedded.storage.journal import Journal
 from manager.embedded.storage.store import WINDOW, Store
 

@@ -27,12 +27,12 @@ from functools import partial
 from pathlib import Path
 from typing import Self
 
+from manager.apimachinery.meta.status import StatusError, expired
 from manager.embedded.apiserver.http import Cut, Fault, Intercept
 from manager.embedded.apiserver.server import Answer, failure
 from manager.embedded.apiserver.watching import Watch, error_line
 from manager.embedded.cluster import Embedded
 from manager.embedded.meta.request import Reply, Request, place
-from manager.embedded.meta.status import StatusError, expired
 
 _REASONS = {
     410: ("Expired", "The resourceVersion for the provided request is too old."),

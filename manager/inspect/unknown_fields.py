@@ -7,9 +7,9 @@ from apis.crd import crd
 from apis.intent import Family
 from apis.kind import Kind, Parent, find
 from apis.meta import Manifest, Ref
+from manager.apimachinery.crd.structural import from_crd_version, prune
+from manager.apimachinery.meta.schema import Schema
 from manager.controller.cache import Cache
-from manager.embedded.crd.structural import from_crd_version, prune
-from manager.embedded.meta.schema import Schema
 
 
 def unknown_fields(parent: Parent) -> Iterator[str]:

@@ -6,14 +6,14 @@ from typing import Any
 
 import pytest
 
+from manager.apimachinery.meta.attributes import AUTHENTICATED, MASTERS, User
+from manager.apimachinery.meta.served import Served
+from manager.apimachinery.meta.status import StatusError
+from manager.apimachinery.policies.checks import check_binding, check_policy
+from manager.apimachinery.policies.request import Operation, VersionedKind, VersionedResource
 from manager.embedded.auth.rbac import RbacAuthorizer
-from manager.embedded.meta.attributes import AUTHENTICATED, MASTERS, User
-from manager.embedded.meta.served import Served
-from manager.embedded.meta.status import StatusError
 from manager.embedded.policies import AdmissionRequest, Policies
-from manager.embedded.policies.checks import check_binding, check_policy
 from manager.embedded.policies.policies import BINDINGS, POLICIES
-from manager.embedded.policies.request import Operation, VersionedKind, VersionedResource
 from manager.embedded.storage.store import Store, StoreKey
 from tests.support.api import Api, Manifest, Reply, eventually, ref
 from tests.support.names import fresh

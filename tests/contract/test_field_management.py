@@ -9,12 +9,12 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from manager.embedded.crd.structural import from_crd_version
-from manager.embedded.fieldmanager.fields import FieldSet
+from manager.apimachinery.crd.structural import from_crd_version
+from manager.apimachinery.kinds.openapi import definition as builtin_definition
+from manager.apimachinery.meta.fields import FieldSet
+from manager.apimachinery.meta.schema import Schema
+from manager.apimachinery.meta.status import StatusError
 from manager.embedded.fieldmanager.managed import apply, manager_of, update
-from manager.embedded.kinds.openapi import definition as builtin_definition
-from manager.embedded.meta.schema import Schema
-from manager.embedded.meta.status import StatusError
 from tests.contract.bodies import BODIES, kind_of, rounds
 from tests.contract.sequences import (
     APPLY,

@@ -7,12 +7,12 @@ from typing import Any
 
 import pytest
 
+from manager.apimachinery.meta.attributes import AUTHENTICATED, RequestAttributes, User
+from manager.apimachinery.meta.status import StatusError
 from manager.embedded.auth.escalation import check_escalation
 from manager.embedded.auth.impersonation import Impersonation
 from manager.embedded.auth.rbac import GROUP, RbacAuthorizer
 from manager.embedded.auth.reviews import user_info
-from manager.embedded.meta.attributes import AUTHENTICATED, RequestAttributes, User
-from manager.embedded.meta.status import StatusError
 from manager.embedded.storage.store import Store, StoreKey
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, Reply, eventually, ref

@@ -11,8 +11,8 @@ from typing import Any
 
 import pytest
 
+from manager.apimachinery.meta.status import StatusError
 from manager.embedded.apiserver.tls import new_authority, server_context
-from manager.embedded.meta.status import StatusError
 from manager.embedded.webhooks.hook import Hook
 from manager.embedded.webhooks.review import judge, read
 from tests.support.api import Api, Manifest, eventually, ref

@@ -10,8 +10,8 @@ from typing import Any
 import pytest
 import yaml
 
-from manager.embedded.crd import rules
-from manager.embedded.policies import policy
+from manager.apimachinery.crd import rules
+from manager.apimachinery.policies import policy
 from policy import cel
 from policy.cel import regex, types
 from policy.cel.environment import LIMITS, default

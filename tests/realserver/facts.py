@@ -1,6 +1,6 @@
-"""`python -m tests.realserver.facts`: takes into manager/embedded/data what the embedded control plane has to know.
+"""`python -m tests.realserver.facts`: takes into manager/apimachinery/data what the embedded control plane has to know.
 
-Facts only: descriptions stay behind. The files are named by `manager.embedded.kinds.openapi`, which reads them; written twice,
+Descriptions are omitted. The files are named by `manager.apimachinery.kinds.openapi`, which reads them; written twice,
 they are the same bytes.
 """
 
@@ -13,8 +13,8 @@ from typing import Any
 import httpx
 
 from apis.meta import Manifest, split_api_version
-from manager.embedded.crd import published
-from manager.embedded.kinds import openapi
+from manager.apimachinery.crd import published
+from manager.apimachinery.kinds import openapi
 from tests.realserver.access import Access, client
 from tests.realserver.assets import Unavailable, find
 from tests.realserver.server import NotReady, RealServer
@@ -169,7 +169,7 @@ def main() -> int:
     except (Unavailable, NotReady) as error:
         print(error, file=sys.stderr)
         return 1
-    print(f"{write(facts)} bytes in {len(facts)} files under manager/embedded/data")
+    print(f"{write(facts)} bytes in {len(facts)} files under manager/apimachinery/data")
     return 0
 
 

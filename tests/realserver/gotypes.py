@@ -10,8 +10,8 @@ import sys
 from argparse import ArgumentParser
 from pathlib import Path
 
-from manager.embedded.kinds import openapi
-from manager.embedded.kinds.types import FILE, pack
+from manager.apimachinery.kinds import openapi
+from manager.apimachinery.kinds.types import FILE, pack
 
 MODULE = Path(__file__).parent
 

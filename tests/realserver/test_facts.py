@@ -2,7 +2,7 @@
 
 import json
 
-from manager.embedded.kinds import openapi
+from manager.apimachinery.kinds import openapi
 from tests.realserver import facts
 from tests.realserver.access import Access
 

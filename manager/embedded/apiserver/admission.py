@@ -13,8 +13,8 @@ from dataclasses import dataclass
 from typing import Protocol
 
 from apis.meta import Manifest
-from manager.embedded.meta.attributes import User
-from manager.embedded.meta.status import Cause, ObjectName, forbidden, not_found
+from manager.apimachinery.meta.attributes import User
+from manager.apimachinery.meta.status import Cause, ObjectName, forbidden, not_found
 from manager.embedded.storage.store import Store, StoreKey
 from manager.embedded.storage.target import Target
 

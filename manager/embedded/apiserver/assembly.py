@@ -4,23 +4,23 @@ from collections.abc import Callable, Collection, Iterable, Mapping
 from datetime import datetime
 
 from apis.meta import Manifest
+from manager.apimachinery.crd.published import openapi_of
+from manager.apimachinery.kinds import openapi
+from manager.apimachinery.meta.attributes import RequestAttributes, User
+from manager.apimachinery.meta.served import Served
+from manager.apimachinery.policies.request import Operation, VersionedKind, VersionedResource
+from manager.apimachinery.strategy import Strategy
 from manager.embedded.apiserver.admission import CREATE, Admission, Attempt
 from manager.embedded.apiserver.defining import strategy_of
 from manager.embedded.apiserver.discovery import DiscoveryDocuments
 from manager.embedded.apiserver.server import ApiServer
-from manager.embedded.apiserver.strategy import Strategy
 from manager.embedded.apiserver.subresources import scale_of
 from manager.embedded.auth.authenticate import Authenticator
 from manager.embedded.auth.escalation import check_escalation
 from manager.embedded.auth.rbac import RbacAuthorizer
 from manager.embedded.auth.reviews import Reviews
 from manager.embedded.auth.tokens import Tokens
-from manager.embedded.crd.published import openapi_of
-from manager.embedded.kinds import openapi
-from manager.embedded.meta.attributes import RequestAttributes, User
-from manager.embedded.meta.served import Served
 from manager.embedded.policies import AdmissionRequest, Policies
-from manager.embedded.policies.request import Operation, VersionedKind, VersionedResource
 from manager.embedded.storage.registry import Registry
 from manager.embedded.storage.store import Store, StoreKey
 from manager.embedded.storage.target import Target

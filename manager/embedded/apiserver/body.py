@@ -11,12 +11,12 @@ import yaml
 import yaml.scanner
 
 from apis.meta import Manifest, split_api_version
+from manager.apimachinery.kinds.types import facts
+from manager.apimachinery.meta.served import Served
+from manager.apimachinery.meta.status import Cause, ObjectName, StatusError, bad_request, invalid, too_large, unsupported
 from manager.embedded.apiserver import protobuf
-from manager.embedded.kinds.types import facts
 from manager.embedded.meta.gojson import fault
 from manager.embedded.meta.request import JSON
-from manager.embedded.meta.served import Served
-from manager.embedded.meta.status import Cause, ObjectName, StatusError, bad_request, invalid, too_large, unsupported
 from manager.embedded.storage.target import APPLY
 
 LIMIT = 3 * 1024 * 1024

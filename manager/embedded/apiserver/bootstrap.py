@@ -4,9 +4,9 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from apis.meta import Manifest
+from manager.apimachinery.kinds import openapi
+from manager.apimachinery.meta.attributes import MASTERS, User
 from manager.embedded.apiserver.server import ApiServer
-from manager.embedded.kinds import openapi
-from manager.embedded.meta.attributes import MASTERS, User
 from manager.embedded.storage.target import RequestOptions, Target
 
 SERVER = User("system:apiserver", groups=(MASTERS,))

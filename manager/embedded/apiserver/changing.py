@@ -5,9 +5,9 @@ from typing import Any
 import orjson
 
 from apis.meta import Manifest
+from manager.apimachinery.meta.served import Served
+from manager.apimachinery.meta.status import bad_request
 from manager.embedded.apiserver.body import JSON_PATCH, MERGE, STRATEGIC
-from manager.embedded.meta.served import Served
-from manager.embedded.meta.status import bad_request
 from manager.embedded.patch import jsonpatch
 
 

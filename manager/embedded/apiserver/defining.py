@@ -3,11 +3,11 @@
 from datetime import datetime
 
 from apis.meta import Manifest
-from manager.embedded.apiserver.strategy import Strategy, strategy
-from manager.embedded.crd import definitions
-from manager.embedded.meta.served import Served
-from manager.embedded.meta.status import Cause
-from manager.embedded.policies.checks import check_binding, check_policy
+from manager.apimachinery.crd import definitions
+from manager.apimachinery.meta.served import Served
+from manager.apimachinery.meta.status import Cause
+from manager.apimachinery.policies.checks import check_binding, check_policy
+from manager.apimachinery.strategy import Strategy, strategy
 from manager.embedded.policies.policies import BINDINGS, POLICIES
 
 CRDS = "customresourcedefinitions.apiextensions.k8s.io"

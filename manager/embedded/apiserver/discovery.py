@@ -9,9 +9,9 @@ from urllib.parse import quote
 import orjson
 
 from apis.meta import Manifest
-from manager.embedded.kinds import openapi
+from manager.apimachinery.kinds import openapi
+from manager.apimachinery.meta.served import Served
 from manager.embedded.meta.request import Reply
-from manager.embedded.meta.served import Served
 from manager.embedded.storage.registry import Registry
 
 AGGREGATED = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"

@@ -18,11 +18,11 @@ from http import HTTPStatus
 from typing import Any, Final, cast
 from urllib.parse import unquote
 
+from manager.apimachinery.meta.status import StatusError, internal
 from manager.embedded.apiserver.body import LIMIT
 from manager.embedded.apiserver.server import Answer, ApiServer, failure
 from manager.embedded.apiserver.watching import Watch
 from manager.embedded.meta.request import Reply, Request
-from manager.embedded.meta.status import StatusError, internal
 from manager.embedded.storage.journal import Journal
 from manager.embedded.storage.store import Store, StoreChange
 from manager.embedded.webhooks import Unanswered, answered, ask

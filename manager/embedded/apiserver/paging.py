@@ -9,11 +9,11 @@ from dataclasses import dataclass
 
 import orjson
 
+from manager.apimachinery.meta.selectors import everything, fields, labels
+from manager.apimachinery.meta.status import Cause, ObjectName, StatusError, bad_request, expired, invalid
 from manager.embedded.apiserver.presenting import Page
 from manager.embedded.apiserver.watching import ObjectFilter
 from manager.embedded.meta.request import Request
-from manager.embedded.meta.selectors import everything, fields, labels
-from manager.embedded.meta.status import Cause, ObjectName, StatusError, bad_request, expired, invalid
 from manager.embedded.storage.store import Store, Stored
 from manager.embedded.storage.target import Target, bad_number
 

@@ -13,10 +13,10 @@ from typing import Any, Protocol
 import orjson
 
 from apis.meta import Manifest
-from manager.embedded.meta import convert
+from manager.apimachinery.meta import convert
+from manager.apimachinery.meta.served import Served, TableColumn
+from manager.apimachinery.meta.status import StatusError, not_acceptable
 from manager.embedded.meta.request import JSON
-from manager.embedded.meta.served import Served, TableColumn
-from manager.embedded.meta.status import StatusError, not_acceptable
 from manager.embedded.storage.store import Stored
 from manager.yaml_writer import compact_yaml
 

@@ -18,7 +18,7 @@ from typing import Any
 import orjson
 
 from apis.meta import Manifest
-from manager.embedded.kinds.types import facts
+from manager.apimachinery.kinds.types import facts
 
 MEDIA = "application/vnd.kubernetes.protobuf"
 FILE = Path(__file__).parent.with_name("data") / "wire.z"

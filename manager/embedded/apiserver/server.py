@@ -13,6 +13,10 @@ from typing import Any
 import orjson
 
 from apis.meta import Manifest
+from manager.apimachinery.meta.attributes import RequestAttributes, User
+from manager.apimachinery.meta.selectors import fields
+from manager.apimachinery.meta.served import Served
+from manager.apimachinery.meta.status import StatusError, bad_request, no_such_path, not_found
 from manager.embedded.apiserver import body, paging, subresources
 from manager.embedded.apiserver.admission import Admission
 from manager.embedded.apiserver.discovery import AGGREGATED, DiscoveryDocuments, openapi_v2, version
@@ -23,11 +27,7 @@ from manager.embedded.auth.authenticate import Authenticator
 from manager.embedded.auth.impersonation import Impersonation
 from manager.embedded.auth.rbac import RbacAuthorizer
 from manager.embedded.auth.reviews import Reviews
-from manager.embedded.meta.attributes import RequestAttributes, User
 from manager.embedded.meta.request import Reply, Request, Route, place
-from manager.embedded.meta.selectors import fields
-from manager.embedded.meta.served import Served
-from manager.embedded.meta.status import StatusError, bad_request, no_such_path, not_found
 from manager.embedded.storage import target
 from manager.embedded.storage.registry import Registry
 from manager.embedded.storage.store import Store

@@ -4,12 +4,12 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from apis.meta import Manifest
+from manager.apimachinery.kinds import namespaces
+from manager.apimachinery.meta.served import Served
+from manager.apimachinery.meta.status import Cause, ObjectName, bad_request, conflict, invalid
 from manager.embedded.apiserver.admission import CREATE, Attempt
 from manager.embedded.apiserver.body import JSON_PATCH, check_kind
 from manager.embedded.apiserver.verbs import Done, Verbs
-from manager.embedded.kinds import namespaces
-from manager.embedded.meta.served import Served
-from manager.embedded.meta.status import Cause, ObjectName, bad_request, conflict, invalid
 from manager.embedded.patch import jsonpatch
 from manager.embedded.storage.target import DeleteOptions, RequestOptions, Target
 

@@ -13,21 +13,21 @@ from typing import Any
 import orjson
 
 from apis.meta import Manifest
+from manager.apimachinery.crd import structural
+from manager.apimachinery.crd.notices import notices
+from manager.apimachinery.kinds import customs
+from manager.apimachinery.meta import convert
+from manager.apimachinery.meta.fields import FieldSet
+from manager.apimachinery.meta.served import Served
+from manager.apimachinery.meta.status import Cause, StatusError, already_exists, bad_request, conflict, invalid, not_found
+from manager.apimachinery.strategy import Strategy
 from manager.embedded.apiserver.admission import CREATE, DELETE, UPDATE, Admission, Attempt
 from manager.embedded.apiserver.body import STRATEGIC, check_kind, registered
 from manager.embedded.apiserver.changing import go_json, go_text, patched, with_metadata
 from manager.embedded.apiserver.presenting import in_version
-from manager.embedded.apiserver.strategy import Strategy
-from manager.embedded.crd import structural
-from manager.embedded.crd.notices import notices
 from manager.embedded.fieldmanager import managed
 from manager.embedded.fieldmanager.entries import keep_times
-from manager.embedded.fieldmanager.fields import FieldSet
-from manager.embedded.kinds import customs
-from manager.embedded.meta import convert
 from manager.embedded.meta.rounds import NAMES
-from manager.embedded.meta.served import Served
-from manager.embedded.meta.status import Cause, StatusError, already_exists, bad_request, conflict, invalid, not_found
 from manager.embedded.patch import jsonpatch
 from manager.embedded.storage.lifecycle import (
     CLEANUP,

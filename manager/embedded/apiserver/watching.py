@@ -10,9 +10,9 @@ from dataclasses import dataclass, field
 import orjson
 
 from apis.meta import Manifest
+from manager.apimachinery.meta.selectors import FieldTerm, Test, everything, matches
+from manager.apimachinery.meta.status import StatusError
 from manager.embedded.apiserver.presenting import Presenter
-from manager.embedded.meta.selectors import FieldTerm, Test, everything, matches
-from manager.embedded.meta.status import StatusError
 from manager.embedded.storage.store import ChangeType, Store, StoreChange, Stored
 
 BEHIND = 20_000

@@ -4,9 +4,9 @@ import hashlib
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
+from manager.apimachinery.meta.attributes import AUTHENTICATED, User
+from manager.apimachinery.meta.status import unauthorized
 from manager.embedded.auth.tokens import AUDIENCE, BadToken, Tokens
-from manager.embedded.meta.attributes import AUTHENTICATED, User
-from manager.embedded.meta.status import unauthorized
 
 
 class Authenticator:

@@ -8,12 +8,12 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from apis.meta import Manifest
+from manager.apimachinery.meta.attributes import MASTERS, RequestAttributes
+from manager.apimachinery.meta.causes import quote
+from manager.apimachinery.meta.status import ObjectName, StatusError, forbidden, not_found
 from manager.embedded.auth.rbac import GROUP, RbacAuthorizer
 from manager.embedded.auth.refusal import quoted_list
 from manager.embedded.auth.rule import ALL, RbacRule
-from manager.embedded.meta.attributes import MASTERS, RequestAttributes
-from manager.embedded.meta.causes import quote
-from manager.embedded.meta.status import ObjectName, StatusError, forbidden, not_found
 
 KINDS = frozenset({"roles", "clusterroles", "rolebindings", "clusterrolebindings"})
 EVERYTHING = (RbacRule((ALL,), (ALL,), (ALL,)), RbacRule((ALL,), urls=(ALL,)))

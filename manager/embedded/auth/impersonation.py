@@ -12,11 +12,11 @@ from dataclasses import dataclass, replace
 from functools import lru_cache
 from urllib.parse import unquote
 
-from manager.embedded.auth.rbac import ACCOUNT_PREFIX, RbacAuthorizer
+from manager.apimachinery.meta.attributes import ACCOUNT_PREFIX, AUTHENTICATED, MASTERS, RequestAttributes, User
+from manager.apimachinery.meta.causes import quote
+from manager.apimachinery.meta.status import StatusError, bad_request
+from manager.embedded.auth.rbac import RbacAuthorizer
 from manager.embedded.auth.refusal import refusal
-from manager.embedded.meta.attributes import AUTHENTICATED, MASTERS, RequestAttributes, User
-from manager.embedded.meta.causes import quote
-from manager.embedded.meta.status import StatusError, bad_request
 
 Headers = Iterable[tuple[str, str]]
 """The headers of a request; a name may come several times, in any case."""

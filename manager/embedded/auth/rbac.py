@@ -5,12 +5,12 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from apis.meta import Manifest
+from manager.apimachinery.meta.attributes import ACCOUNT_PREFIX, MASTERS, AuthDecision, RequestAttributes, User
+from manager.apimachinery.meta.causes import quote
+from manager.apimachinery.meta.status import StatusError
 from manager.embedded.auth.objects import Objects
 from manager.embedded.auth.refusal import refusal
 from manager.embedded.auth.rule import RbacRule
-from manager.embedded.meta.attributes import MASTERS, AuthDecision, RequestAttributes, User
-from manager.embedded.meta.causes import quote
-from manager.embedded.meta.status import StatusError
 from manager.embedded.storage.store import StoreKey
 
 GROUP = "rbac.authorization.k8s.io"
@@ -20,7 +20,6 @@ ROLE_BINDINGS = f"rolebindings.{GROUP}"
 CLUSTER_ROLE_BINDINGS = f"clusterrolebindings.{GROUP}"
 RESOURCES = (ROLES, CLUSTER_ROLES, ROLE_BINDINGS, CLUSTER_ROLE_BINDINGS)
 
-ACCOUNT_PREFIX = "system:serviceaccount:"
 KEPT = 20_000
 """Questions whose answers are kept until a role or a binding changes."""
 

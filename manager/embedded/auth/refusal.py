@@ -3,9 +3,9 @@
 from collections.abc import Iterable
 
 from apis.meta import Manifest
-from manager.embedded.meta.attributes import RequestAttributes
-from manager.embedded.meta.causes import quote
-from manager.embedded.meta.status import ObjectName, StatusError
+from manager.apimachinery.meta.attributes import RequestAttributes
+from manager.apimachinery.meta.causes import quote
+from manager.apimachinery.meta.status import ObjectName, StatusError
 
 _MARKUP = str.maketrans({"&": "&amp;", "<": "&lt;", ">": "&gt;"})
 

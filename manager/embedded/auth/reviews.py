@@ -10,14 +10,14 @@ from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 
 from apis.meta import Manifest, split_api_version
+from manager.apimachinery.meta.attributes import RequestAttributes, User, user_info
+from manager.apimachinery.meta.causes import quote
+from manager.apimachinery.meta.status import Cause, ObjectName, bad_request, conflict, invalid, not_found
 from manager.embedded.auth.authenticate import Authenticator
 from manager.embedded.auth.objects import Objects
 from manager.embedded.auth.rbac import RbacAuthorizer
 from manager.embedded.auth.rule import RbacRule
 from manager.embedded.auth.tokens import AUDIENCE, BadToken, BoundObject, Tokens
-from manager.embedded.meta.attributes import RequestAttributes, User
-from manager.embedded.meta.causes import quote
-from manager.embedded.meta.status import Cause, ObjectName, bad_request, conflict, invalid, not_found
 from manager.embedded.storage.store import StoreKey
 
 ACCESS = "authorization.k8s.io"
@@ -147,13 +147,6 @@ class Reviews:
                 " The object might have been deleted and then recreated",
             )
         return BoundObject(resource, name, uid)
-
-
-def user_info(user: User) -> Manifest:
-    """A user as reviews and admission requests show him."""
-    shown: Manifest = {"username": user.name, "uid": user.uid, "groups": list(user.groups)}
-    shown["extra"] = {key: list(values) for key, values in user.extra.items()}
-    return {key: value for key, value in shown.items() if value}
 
 
 def _subject(body: Manifest) -> User:

@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from itertools import product
 
 from apis.meta import Manifest
+from manager.apimachinery.meta.attributes import RequestAttributes
 from manager.embedded.auth.refusal import quoted_list
-from manager.embedded.meta.attributes import RequestAttributes
 
 ALL = "*"
 

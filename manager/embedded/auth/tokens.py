@@ -17,10 +17,9 @@ from typing import Any
 import orjson
 
 from apis.meta import Manifest
+from manager.apimachinery.meta.attributes import ACCOUNT_PREFIX, AUTHENTICATED, User
 from manager.embedded.auth.objects import Objects
-from manager.embedded.auth.rbac import ACCOUNT_PREFIX
 from manager.embedded.auth.refusal import quoted_list
-from manager.embedded.meta.attributes import AUTHENTICATED, User
 from manager.embedded.storage.store import StoreKey
 
 ISSUER = "https://kubernetes.default.svc"

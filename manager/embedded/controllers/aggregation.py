@@ -4,9 +4,9 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from apis.meta import Manifest
+from manager.apimachinery.meta.label_selector import selects
 from manager.embedded.apiserver.server import ApiServer
 from manager.embedded.controllers.work import acting
-from manager.embedded.meta.label_selector import selects
 from manager.embedded.storage.store import StoreChange, StoreKey
 from manager.embedded.storage.target import Target
 

@@ -2,6 +2,7 @@
 
 import asyncio
 
+from manager.apimachinery.meta.status import StatusError
 from manager.embedded.apiserver.server import ApiServer
 from manager.embedded.controllers.aggregation import Aggregation
 from manager.embedded.controllers.collector import Collector
@@ -9,7 +10,6 @@ from manager.embedded.controllers.definitions import CrdController
 from manager.embedded.controllers.namespaces import Namespaces
 from manager.embedded.controllers.slices import Slices
 from manager.embedded.controllers.work import ControlLoop
-from manager.embedded.meta.status import StatusError
 from manager.embedded.storage.store import ChangeType, StoreChange, StoreKey
 
 AT_ONCE = 50

@@ -3,11 +3,11 @@
 from collections.abc import Callable, Iterable
 
 from apis.meta import Manifest
+from manager.apimachinery.crd import definitions
+from manager.apimachinery.meta.attributes import MASTERS, User
+from manager.apimachinery.meta.status import StatusError
 from manager.embedded.apiserver.server import ApiServer
 from manager.embedded.controllers.conditions import holds, with_condition
-from manager.embedded.crd import definitions
-from manager.embedded.meta.attributes import MASTERS, User
-from manager.embedded.meta.status import StatusError
 from manager.embedded.storage.lifecycle import is_ending, stamp
 from manager.embedded.storage.store import StoreChange, StoreKey
 from manager.embedded.storage.target import DeleteOptions, RequestOptions, Target

@@ -4,11 +4,11 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 
 from apis.meta import Manifest
+from manager.apimachinery.meta.served import Served
+from manager.apimachinery.meta.status import StatusError
 from manager.embedded.apiserver.server import ApiServer
 from manager.embedded.controllers.conditions import with_condition
 from manager.embedded.controllers.work import acting, deleting
-from manager.embedded.meta.served import Served
-from manager.embedded.meta.status import StatusError
 from manager.embedded.storage.lifecycle import stamp
 from manager.embedded.storage.registry import place_of
 from manager.embedded.storage.store import ChangeType, StoreChange, StoreKey

@@ -3,9 +3,9 @@
 from collections.abc import Iterable
 
 from apis.meta import Manifest
+from manager.apimachinery.meta.served import Served
 from manager.embedded.apiserver.server import ApiServer
 from manager.embedded.controllers.work import acting
-from manager.embedded.meta.served import Served
 from manager.embedded.storage.store import StoreChange, StoreKey
 from manager.embedded.storage.target import Target
 

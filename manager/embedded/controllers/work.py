@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 from typing import Protocol
 
-from manager.embedded.meta.attributes import AUTHENTICATED, User
+from manager.apimachinery.meta.attributes import AUTHENTICATED, User
 from manager.embedded.storage.store import StoreChange, StoreKey
 from manager.embedded.storage.target import DeleteOptions, RequestOptions
 

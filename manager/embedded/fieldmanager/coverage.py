@@ -3,9 +3,9 @@
 from collections.abc import Callable
 from typing import Any
 
-from manager.embedded.fieldmanager.fields import HERE, LEAF, FieldSet, Tree
+from manager.apimachinery.meta.fields import HERE, LEAF, FieldSet, Tree
+from manager.apimachinery.meta.schema import ListType
 from manager.embedded.fieldmanager.typed import ABSENT, DEDUCED, MergeType, element_of, grouped, part_of
-from manager.embedded.meta.schema import ListType
 
 
 def field_set(value: Any, of: MergeType) -> Tree:

@@ -9,7 +9,7 @@ from typing import Any
 import orjson
 
 from apis.meta import Manifest
-from manager.embedded.fieldmanager.fields import FieldSet
+from manager.apimachinery.meta.fields import FieldSet
 from manager.embedded.fieldmanager.typed import same
 
 APPLY, UPDATE = "Apply", "Update"

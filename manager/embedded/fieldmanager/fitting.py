@@ -3,9 +3,9 @@
 from collections.abc import Iterator
 from typing import Any
 
-from manager.embedded.fieldmanager.fields import quoted, readable
+from manager.apimachinery.meta.fields import quoted, readable
+from manager.apimachinery.meta.schema import ListType
 from manager.embedded.fieldmanager.typed import BOOLEAN, NUMERIC, STRING, UNTYPED, MergeType, NoKey, element_of, part_of
-from manager.embedded.meta.schema import ListType
 
 
 def fits(value: Any, of: MergeType, *, duplicates: bool) -> bool:

@@ -3,10 +3,10 @@
 import orjson
 
 from apis.meta import Manifest
+from manager.apimachinery.meta.fields import Tree, difference, json_text
 from manager.embedded.fieldmanager.comparison import compare
 from manager.embedded.fieldmanager.coverage import field_set
 from manager.embedded.fieldmanager.entries import metadata_of
-from manager.embedded.fieldmanager.fields import Tree, difference, json_text
 from manager.embedded.fieldmanager.fitting import validate
 from manager.embedded.fieldmanager.typed import MergeType
 

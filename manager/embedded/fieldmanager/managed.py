@@ -22,6 +22,11 @@ from functools import cache
 from typing import Any
 
 from apis.meta import Manifest, split_api_version
+from manager.apimachinery.kinds.codec import codec
+from manager.apimachinery.kinds.types import facts
+from manager.apimachinery.meta.fields import FieldSet, Tree, difference, intersection, paths, union, within, without
+from manager.apimachinery.meta.schema import Schema
+from manager.apimachinery.meta.status import Cause, StatusError, bad_request
 from manager.embedded.fieldmanager.comparison import SAME, Difference, compare
 from manager.embedded.fieldmanager.coverage import field_set, named, reconcile, remove
 from manager.embedded.fieldmanager.entries import (
@@ -39,15 +44,10 @@ from manager.embedded.fieldmanager.entries import (
     stamp,
     with_entries,
 )
-from manager.embedded.fieldmanager.fields import FieldSet, Tree, difference, intersection, paths, union, within, without
 from manager.embedded.fieldmanager.fitting import fits, validate
 from manager.embedded.fieldmanager.lastapplied import applied_before, kept_up
 from manager.embedded.fieldmanager.merging import merge
 from manager.embedded.fieldmanager.typed import MergeType, same, type_of
-from manager.embedded.kinds.codec import codec
-from manager.embedded.kinds.types import facts
-from manager.embedded.meta.schema import Schema
-from manager.embedded.meta.status import Cause, StatusError, bad_request
 
 __all__ = ["NOTHING", "apply", "keep_times", "manager_of", "update"]
 

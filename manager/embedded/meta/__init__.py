@@ -1,1 +1,1 @@
-"""Types that all parts of the embedded cluster share: requests, statuses, schemas and selectors."""
+"""Types that all parts of the embedded cluster share: HTTP requests and replies, and Go's errors for malformed JSON."""

@@ -6,9 +6,9 @@ from copy import deepcopy
 from typing import Any, TypeAlias
 
 from apis.meta import Manifest
-from manager.embedded.crd.correlation import same
-from manager.embedded.meta import causes
-from manager.embedded.meta.status import ObjectName, StatusError, bad_request, invalid, too_large
+from manager.apimachinery.crd.correlation import same
+from manager.apimachinery.meta import causes
+from manager.apimachinery.meta.status import ObjectName, StatusError, bad_request, invalid, too_large
 from manager.embedded.patch.strategic import strategic_merge_patch
 
 __all__ = ["json_patch", "merge_patch", "strategic_merge_patch", "undecodable"]

@@ -9,9 +9,9 @@ from functools import cmp_to_key
 from typing import Any
 
 from apis.meta import Manifest
-from manager.embedded.meta.causes import printed
-from manager.embedded.meta.schema import ANYTHING, Schema
-from manager.embedded.meta.status import StatusError, bad_request
+from manager.apimachinery.meta.causes import printed
+from manager.apimachinery.meta.schema import ANYTHING, Schema
+from manager.apimachinery.meta.status import StatusError, bad_request
 
 DIRECTIVE = "$patch"
 RETAIN_KEYS = "$retainKeys"

@@ -4,10 +4,10 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from apis.meta import Manifest, split_api_version
+from manager.apimachinery.meta.served import Served
+from manager.apimachinery.policies.matching import labels, selector
+from manager.apimachinery.policies.request import VersionedKind
 from manager.embedded.auth.objects import Objects
-from manager.embedded.meta.served import Served
-from manager.embedded.policies.matching import labels, selector
-from manager.embedded.policies.request import VersionedKind
 from manager.embedded.storage.registry import place_of
 from manager.embedded.storage.store import StoreKey
 

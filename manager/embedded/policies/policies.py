@@ -4,14 +4,14 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from apis.meta import Manifest
+from manager.apimachinery.meta.status import Cause, ObjectName, StatusError, forbidden, not_found
+from manager.apimachinery.policies.matching import Constraints, Labels, Matched, NamespaceLabels, labels
+from manager.apimachinery.policies.policy import CODES, UNPROCESSABLE, CompiledPolicy, Denial, Subject, compile_policy
+from manager.apimachinery.policies.request import AdmissionRequest
+from manager.apimachinery.policies.variables import questions, values
 from manager.embedded.auth.objects import Objects
 from manager.embedded.auth.rbac import RbacAuthorizer
-from manager.embedded.meta.status import Cause, ObjectName, StatusError, forbidden, not_found
-from manager.embedded.policies.matching import Constraints, Labels, Matched, NamespaceLabels, labels
 from manager.embedded.policies.params import Kinds, Misconfigured, Params
-from manager.embedded.policies.policy import CompiledPolicy, Denial, Subject, compile_policy
-from manager.embedded.policies.request import AdmissionRequest
-from manager.embedded.policies.variables import questions, values
 from manager.embedded.storage.store import StoreKey
 
 GROUP = "admissionregistration.k8s.io"
@@ -33,9 +33,6 @@ _REVIEWS = {
 }
 UNSEEN = frozenset((group, plural) for group, plurals in _REVIEWS.items() for plural in plurals)
 """Resources that no policy sees, because clusters stop working without them."""
-
-CODES = {"Forbidden": 403, "Unauthorized": 401, "RequestEntityTooLarge": 413}
-UNPROCESSABLE = 422
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,7 +6,7 @@ from datetime import datetime
 import orjson
 
 from apis.meta import Manifest
-from manager.embedded.meta.status import ObjectName, bad_request, conflict
+from manager.apimachinery.meta.status import ObjectName, bad_request, conflict
 from manager.embedded.storage.target import BACKGROUND, FOREGROUND, ORPHAN, DeleteOptions, Target
 
 ORPHANING, FOREGROUND_DELETION = "orphan", "foregroundDeletion"

@@ -3,8 +3,8 @@
 import re
 from collections.abc import Iterable, Iterator, Sequence
 
-from manager.embedded.meta.convert import STORED
-from manager.embedded.meta.served import Served
+from manager.apimachinery.meta.convert import STORED
+from manager.apimachinery.meta.served import Served
 
 
 class Registry:

@@ -18,7 +18,7 @@ from typing import NamedTuple
 import orjson
 
 from apis.meta import Manifest
-from manager.embedded.meta.status import expired
+from manager.apimachinery.meta.status import expired
 
 WINDOW = 10_000
 """Changes that are kept for watches and for pages of lists."""

@@ -4,10 +4,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 
 from apis.meta import Manifest
-from manager.embedded.meta.attributes import User
+from manager.apimachinery.meta.attributes import User
+from manager.apimachinery.meta.served import Served
+from manager.apimachinery.meta.status import Cause, ObjectName, StatusError, bad_request, invalid
 from manager.embedded.meta.request import Request
-from manager.embedded.meta.served import Served
-from manager.embedded.meta.status import Cause, ObjectName, StatusError, bad_request, invalid
 from manager.embedded.storage.registry import place_of
 from manager.embedded.storage.store import StoreKey
 

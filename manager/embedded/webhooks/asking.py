@@ -8,9 +8,9 @@ from typing import TypeVar
 from urllib.parse import urlsplit
 
 from apis.problems import Problem
-from manager.embedded.meta.causes import quote
+from manager.apimachinery.meta.causes import quote
+from manager.apimachinery.meta.status import StatusError
 from manager.embedded.meta.rounds import NAMES
-from manager.embedded.meta.status import StatusError
 from manager.embedded.webhooks.hook import Hook
 from manager.embedded.webhooks.review import CallResult, WebhookCall, read
 from manager.embedded.webhooks.webhooks import OUTCOMES, Unanswered

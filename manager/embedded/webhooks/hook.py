@@ -6,11 +6,11 @@ from dataclasses import dataclass
 from typing import Any
 
 from apis.meta import Manifest
-from manager.embedded.policies.expression import CelExpression, compiled
-from manager.embedded.policies.matching import Constraints, Matched, NamespaceLabels
-from manager.embedded.policies.policy import holds
-from manager.embedded.policies.request import AdmissionRequest
-from manager.embedded.policies.variables import declared
+from manager.apimachinery.policies.expression import CelExpression, compiled
+from manager.apimachinery.policies.matching import Constraints, Matched, NamespaceLabels
+from manager.apimachinery.policies.policy import holds
+from manager.apimachinery.policies.request import AdmissionRequest
+from manager.apimachinery.policies.variables import declared
 from policy.cel.types import BOOL
 
 TIMEOUT = 10

@@ -9,12 +9,12 @@ from typing import Any
 import orjson
 
 from apis.meta import Manifest
-from manager.embedded.meta.causes import quote
-from manager.embedded.meta.status import Cause, ObjectName, StatusError
+from manager.apimachinery.meta.causes import quote
+from manager.apimachinery.meta.status import Cause, ObjectName, StatusError
+from manager.apimachinery.policies.matching import Matched
+from manager.apimachinery.policies.request import AdmissionRequest
+from manager.apimachinery.policies.variables import in_version
 from manager.embedded.patch import jsonpatch
-from manager.embedded.policies.matching import Matched
-from manager.embedded.policies.request import AdmissionRequest
-from manager.embedded.policies.variables import in_version
 from manager.embedded.webhooks.hook import Hook
 
 API_VERSION = "admission.k8s.io/v1"

@@ -5,15 +5,15 @@ from contextvars import ContextVar
 from dataclasses import replace
 
 from apis.meta import Manifest
+from manager.apimachinery.meta.causes import quote
+from manager.apimachinery.meta.status import ObjectName, bad_request, forbidden, not_found
+from manager.apimachinery.policies.expression import NoResult
+from manager.apimachinery.policies.matching import Labels, labels
+from manager.apimachinery.policies.request import AdmissionRequest
+from manager.apimachinery.policies.variables import questions, values
 from manager.embedded.auth.objects import Objects
 from manager.embedded.auth.rbac import RbacAuthorizer
-from manager.embedded.meta.causes import quote
-from manager.embedded.meta.status import ObjectName, bad_request, forbidden, not_found
 from manager.embedded.policies import policies
-from manager.embedded.policies.expression import NoResult
-from manager.embedded.policies.matching import Labels, labels
-from manager.embedded.policies.request import AdmissionRequest
-from manager.embedded.policies.variables import questions, values
 from manager.embedded.storage.store import StoreKey
 from manager.embedded.webhooks.hook import Hook
 from manager.embedded.webhooks.review import CallResult, WebhookCall, call, changed, judge

@@ -11,11 +11,11 @@ from typing import Any
 from apis.meta import Manifest
 from apis.problems import Invalid
 from apis.reasons import Reason
-from manager.embedded.crd import definition_schema, rules, structural
-from manager.embedded.kinds.customs import whole_numbers
-from manager.embedded.meta.causes import NOWHERE, TYPE_INVALID, invalid
-from manager.embedded.meta.schema import Schema
-from manager.embedded.meta.status import Cause
+from manager.apimachinery.crd import definition_schema, rules, structural
+from manager.apimachinery.kinds.customs import whole_numbers
+from manager.apimachinery.meta.causes import NOWHERE, TYPE_INVALID, invalid
+from manager.apimachinery.meta.schema import Schema
+from manager.apimachinery.meta.status import Cause
 from manager.permits.validation import schema_keywords
 
 FIELD = "params"

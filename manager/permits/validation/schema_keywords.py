@@ -7,8 +7,8 @@ import re
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
-from manager.embedded.meta.causes import FORBIDDEN, REQUIRED, child, index, key
-from manager.embedded.meta.status import Cause
+from manager.apimachinery.meta.causes import FORBIDDEN, REQUIRED, child, index, key
+from manager.apimachinery.meta.status import Cause
 from manager.permits.validation.forms import FORM, problem
 
 DEEPEST = 24

@@ -9,15 +9,15 @@ from apis.meta import Manifest
 from manager.admission.evaluate import Reviewer
 from manager.admission.policies import AdmissionPolicy
 from manager.admission.webhooks import Url, standing
+from manager.apimachinery.meta.served import Served
+from manager.apimachinery.meta.status import StatusError
+from manager.apimachinery.policies.matching import Matched, labels
+from manager.apimachinery.policies.policy import compile_policy, holds
+from manager.apimachinery.policies.variables import questions, values
 from manager.embedded.auth.rbac import CLUSTER_ROLE_BINDINGS, CLUSTER_ROLES, RbacAuthorizer
 from manager.embedded.auth.reviews import Reviews
-from manager.embedded.meta.served import Served
-from manager.embedded.meta.status import StatusError
 from manager.embedded.policies import AdmissionRequest, Policies
-from manager.embedded.policies.matching import Matched, labels
 from manager.embedded.policies.policies import BINDINGS, POLICIES
-from manager.embedded.policies.policy import compile_policy, holds
-from manager.embedded.policies.variables import questions, values
 from manager.embedded.storage.store import StoreKey
 from manager.embedded.webhooks.hook import Hook
 from manager.embedded.webhooks.review import call

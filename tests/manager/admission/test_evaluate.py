@@ -26,9 +26,9 @@ from manager.admission.evaluate import QUESTIONS, KnownPermissions, NeedsAuthori
 from manager.admission.match_conditions import NAMESPACE_CONTROLLER, REFUSED, conditions
 from manager.admission.policies import AdmissionPolicy
 from manager.admission.protection import protection
-from manager.embedded.meta.attributes import RequestAttributes, User
+from manager.apimachinery.meta.attributes import RequestAttributes, User
+from manager.apimachinery.policies.request import Operation, VersionedKind, VersionedResource
 from manager.embedded.policies import AdmissionRequest
-from manager.embedded.policies.request import Operation, VersionedKind, VersionedResource
 from manager.kube.interfaces import Cluster
 from tests.manager.admission.comparison import TENANTS, Comparison, Stored
 

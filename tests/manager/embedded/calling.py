@@ -9,12 +9,12 @@ from urllib.parse import urlencode
 
 import orjson
 
+from manager.apimachinery.meta.attributes import MASTERS, User
 from manager.embedded.apiserver.assembly import assemble
 from manager.embedded.apiserver.bootstrap import bootstrap
 from manager.embedded.apiserver.server import ApiServer
 from manager.embedded.apiserver.watching import Watch
 from manager.embedded.controllers import Controllers
-from manager.embedded.meta.attributes import MASTERS, User
 from manager.embedded.meta.request import Reply, Request
 from manager.embedded.storage.store import Store
 

@@ -10,13 +10,13 @@ import pytest
 
 from apis.meta import ACCOUNT_PREFIX, MANAGED, PARENT_EXTRA, PARENT_PREFIX, PROTECTED, TARGET_PREFIX, Manifest
 from manager.admission import sync
+from manager.apimachinery.meta.attributes import AUTHENTICATED, MASTERS, User
+from manager.apimachinery.meta.served import Served
+from manager.apimachinery.meta.status import StatusError
+from manager.apimachinery.policies.checks import check_binding, check_policy
+from manager.apimachinery.policies.request import Operation, VersionedKind, VersionedResource
 from manager.embedded.auth.rbac import RbacAuthorizer
-from manager.embedded.meta.attributes import AUTHENTICATED, MASTERS, User
-from manager.embedded.meta.served import Served
-from manager.embedded.meta.status import StatusError
 from manager.embedded.policies import AdmissionRequest, Policies
-from manager.embedded.policies.checks import check_binding, check_policy
-from manager.embedded.policies.request import Operation, VersionedKind, VersionedResource
 from manager.embedded.storage.store import Store
 from tests.manager.embedded.auth.stored import ALICE, binding, drop, named, put, role, rule
 

@@ -10,12 +10,12 @@ from typing import Any
 import pytest
 
 from apis.meta import Manifest
+from manager.apimachinery.meta.attributes import MASTERS, User
+from manager.apimachinery.meta.status import StatusError
+from manager.apimachinery.policies.request import Operation, VersionedKind, VersionedResource
 from manager.embedded.apiserver.tls import Authority, new_authority, server_context
 from manager.embedded.auth.rbac import RbacAuthorizer
-from manager.embedded.meta.attributes import MASTERS, User
-from manager.embedded.meta.status import StatusError
 from manager.embedded.policies import AdmissionRequest
-from manager.embedded.policies.request import Operation, VersionedKind, VersionedResource
 from manager.embedded.storage.store import Store, StoreKey
 from manager.embedded.webhooks import Unanswered, Webhooks, answered, ask
 from manager.embedded.webhooks.review import CallResult, WebhookCall

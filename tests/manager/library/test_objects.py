@@ -16,7 +16,7 @@ from pydantic import BaseModel, ConfigDict, Field, RootModel, SecretBytes, Secre
 
 import copyhold
 from apis.meta import Manifest, Ref
-from manager.embedded.kinds.types import facts
+from manager.apimachinery.kinds.types import facts
 from manager.library.objects import GivenOwner, given_owner, is_object, manifest_of
 
 PLACE = ("groups", 0, "targets", 1)

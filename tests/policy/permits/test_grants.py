@@ -8,8 +8,8 @@ from hypothesis import strategies as st
 
 from apis.copyhold.permitstatus import Grant
 from apis.meta import Manifest
+from manager.apimachinery.meta.attributes import RequestAttributes, User
 from manager.embedded.auth.rule import RbacRule
-from manager.embedded.meta.attributes import RequestAttributes, User
 from policy.cel import Budget, CelError, Environment, Exhausted, prepare
 from policy.cel.environment import vocabulary
 from policy.cel.ext import LIBRARIES

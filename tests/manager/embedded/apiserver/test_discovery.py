@@ -5,9 +5,9 @@ from dataclasses import replace
 import orjson
 import pytest
 
+from manager.apimachinery.kinds import openapi
+from manager.apimachinery.meta.served import Served
 from manager.embedded.apiserver.discovery import AGGREGATED, DiscoveryDocuments
-from manager.embedded.kinds import openapi
-from manager.embedded.meta.served import Served
 from manager.embedded.storage.registry import Registry, priority
 from tests.manager.embedded.calling import Caller
 

@@ -7,13 +7,13 @@ from typing import Any
 import pytest
 
 from apis.meta import Manifest
-from manager.embedded.apiserver.strategy import Strategy, strategy
-from manager.embedded.kinds.customs import whole_numbers
-from manager.embedded.kinds.openapi import builtin
-from manager.embedded.kinds.table import KINDS
-from manager.embedded.meta.schema import Schema
-from manager.embedded.meta.served import Served, TableColumn
-from manager.embedded.meta.status import StatusError
+from manager.apimachinery.kinds.customs import whole_numbers
+from manager.apimachinery.kinds.openapi import builtin
+from manager.apimachinery.kinds.table import KINDS
+from manager.apimachinery.meta.schema import Schema
+from manager.apimachinery.meta.served import Served, TableColumn
+from manager.apimachinery.meta.status import StatusError
+from manager.apimachinery.strategy import Strategy, strategy
 
 NOW = datetime(2026, 1, 2, 3, 4, 5, tzinfo=UTC)
 

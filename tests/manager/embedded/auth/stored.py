@@ -4,8 +4,8 @@ from datetime import UTC, datetime, timedelta
 from typing import Any
 
 from apis.meta import Manifest
+from manager.apimachinery.meta.attributes import AUTHENTICATED, RequestAttributes, User
 from manager.embedded.auth.rbac import CLUSTER_ROLE_BINDINGS, CLUSTER_ROLES, GROUP, ROLE_BINDINGS, ROLES
-from manager.embedded.meta.attributes import AUTHENTICATED, RequestAttributes, User
 from manager.embedded.storage.store import Store, StoreKey
 
 RBAC = f"{GROUP}/v1"

@@ -2,10 +2,10 @@
 
 import pytest
 
+from manager.apimachinery.meta.attributes import AUTHENTICATED, MASTERS, User
+from manager.apimachinery.meta.status import StatusError
 from manager.embedded.auth.authenticate import Authenticator
 from manager.embedded.auth.tokens import BadToken, BoundObject, Tokens
-from manager.embedded.meta.attributes import AUTHENTICATED, MASTERS, User
-from manager.embedded.meta.status import StatusError
 from manager.embedded.storage.store import Store, StoreKey
 from tests.manager.embedded.auth.stored import Clock, drop, named, put
 

@@ -2,10 +2,10 @@
 
 import pytest
 
+from manager.apimachinery.meta.attributes import AUTHENTICATED, RequestAttributes, User
+from manager.apimachinery.meta.status import StatusError
 from manager.embedded.auth.impersonation import Impersonation
 from manager.embedded.auth.rbac import RbacAuthorizer
-from manager.embedded.meta.attributes import AUTHENTICATED, RequestAttributes, User
-from manager.embedded.meta.status import StatusError
 from manager.embedded.storage.store import Store
 from tests.manager.embedded.auth.stored import ALICE, asks, binding, put, role, rule
 

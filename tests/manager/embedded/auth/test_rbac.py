@@ -2,9 +2,9 @@
 
 import pytest
 
+from manager.apimachinery.meta.attributes import MASTERS, RequestAttributes, User
+from manager.apimachinery.meta.status import StatusError
 from manager.embedded.auth.rbac import RbacAuthorizer
-from manager.embedded.meta.attributes import MASTERS, RequestAttributes, User
-from manager.embedded.meta.status import StatusError
 from manager.embedded.storage.store import Store
 from tests.manager.embedded.auth.stored import ALICE, asks, binding, drop, put, role, rule
 

@@ -3,12 +3,12 @@
 import pytest
 
 from apis.meta import Manifest
+from manager.apimachinery.meta.attributes import AUTHENTICATED, MASTERS, User
+from manager.apimachinery.meta.status import StatusError
 from manager.embedded.auth.authenticate import Authenticator
 from manager.embedded.auth.rbac import RbacAuthorizer
 from manager.embedded.auth.reviews import Reviews
 from manager.embedded.auth.tokens import Tokens
-from manager.embedded.meta.attributes import AUTHENTICATED, MASTERS, User
-from manager.embedded.meta.status import StatusError
 from manager.embedded.storage.store import Store
 from tests.manager.embedded.auth.stored import ALICE, Clock, binding, named, put, role, rule
 

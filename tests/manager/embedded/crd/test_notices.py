@@ -5,9 +5,9 @@ from typing import Any
 
 import pytest
 
-from manager.embedded.crd.definitions import served_of
-from manager.embedded.crd.notices import notices
-from manager.embedded.kinds import openapi
+from manager.apimachinery.crd.definitions import served_of
+from manager.apimachinery.crd.notices import notices
+from manager.apimachinery.kinds import openapi
 from tests.manager.embedded import definitions as hostile
 from tests.manager.embedded import gadgets
 from tests.support.api import Api, Reply

@@ -4,9 +4,9 @@ from typing import Any
 
 import pytest
 
-from manager.embedded.crd.declared import declared
-from manager.embedded.crd.structural import read
-from manager.embedded.crd.views import escaped, view
+from manager.apimachinery.crd.declared import declared
+from manager.apimachinery.crd.structural import read
+from manager.apimachinery.crd.views import escaped, view
 from policy import cel
 from policy.cel.types import DYN
 

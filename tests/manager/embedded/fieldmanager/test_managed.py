@@ -6,13 +6,13 @@ from typing import Any
 
 import pytest
 
+from manager.apimachinery.kinds.openapi import definition
+from manager.apimachinery.meta.fields import FieldSet
+from manager.apimachinery.meta.schema import ListType, Schema
+from manager.apimachinery.meta.status import StatusError
 from manager.embedded.fieldmanager.entries import APPLY, UPDATE, decode, encode, keep_times
-from manager.embedded.fieldmanager.fields import FieldSet
 from manager.embedded.fieldmanager.lastapplied import LAST_APPLIED
 from manager.embedded.fieldmanager.managed import apply, manager_of, update
-from manager.embedded.kinds.openapi import definition
-from manager.embedded.meta.schema import ListType, Schema
-from manager.embedded.meta.status import StatusError
 
 Manifest = dict[str, Any]
 

@@ -6,13 +6,13 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from manager.apimachinery.meta.fields import FieldSet
+from manager.apimachinery.meta.schema import ANYTHING, ListType, Schema
 from manager.embedded.fieldmanager.comparison import compare, whole
 from manager.embedded.fieldmanager.coverage import extract, field_set, named, reconcile, remove
-from manager.embedded.fieldmanager.fields import FieldSet
 from manager.embedded.fieldmanager.fitting import fits, validate
 from manager.embedded.fieldmanager.merging import merge
 from manager.embedded.fieldmanager.typed import ABSENT, type_of
-from manager.embedded.meta.schema import ANYTHING, ListType, Schema
 
 Fields = dict[str, Any]
 

@@ -7,8 +7,8 @@ from itertools import pairwise
 
 import pytest
 
-from manager.embedded.kinds import openapi
-from manager.embedded.meta.schema import ListType, Schema
+from manager.apimachinery.kinds import openapi
+from manager.apimachinery.meta.schema import ListType, Schema
 
 KINDS = {served.resource: served for served in openapi.builtin()}
 
@@ -135,7 +135,7 @@ def test_facts_are_packed_json(name: str) -> None:
 def test_discovery_reads_no_schema() -> None:
     """A server starts with all kinds and uses few of them."""
     code = (
-        "from manager.embedded.kinds import openapi\n"
+        "from manager.apimachinery.kinds import openapi\n"
         "openapi.builtin()\n"
         "assert not openapi._nodes\n"
         "assert not openapi._definitions.cache_info().currsize\n"

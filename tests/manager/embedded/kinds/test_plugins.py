@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 
 from apis.meta import Manifest
-from manager.embedded.kinds.plugins import admit
-from manager.embedded.meta.status import StatusError
+from manager.apimachinery.kinds.plugins import admit
+from manager.apimachinery.meta.status import StatusError
 
 LIMITS = {
     "metadata": {"name": "l", "namespace": "n"},

@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 
 from apis.meta import Manifest
-from manager.embedded.kinds.pod_row import pod as row
-from manager.embedded.kinds.pods import make, quality
+from manager.apimachinery.kinds.pod_row import pod as row
+from manager.apimachinery.kinds.pods import make, quality
 
 NOW = datetime(2026, 1, 2, tzinfo=UTC)
 

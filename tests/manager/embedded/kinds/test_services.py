@@ -7,8 +7,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from apis.meta import Manifest
-from manager.embedded.kinds import services
-from manager.embedded.meta.status import StatusError
+from manager.apimachinery.kinds import services
+from manager.apimachinery.meta.status import StatusError
 
 
 def service(name: str = "web", **spec: Any) -> Manifest:

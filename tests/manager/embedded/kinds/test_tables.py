@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
-from manager.embedded.kinds.tables import age, custom, duration
-from manager.embedded.meta.served import TableColumn
+from manager.apimachinery.kinds.tables import age, custom, duration
+from manager.apimachinery.meta.served import TableColumn
 
 NOW = datetime(2026, 1, 1, tzinfo=UTC)
 

@@ -3,7 +3,7 @@
 import pytest
 
 from apis.meta import Manifest
-from manager.embedded.kinds.warnings import warnings
+from manager.apimachinery.kinds.warnings import warnings
 
 
 def pod(name: str = "x", **spec: object) -> Manifest:

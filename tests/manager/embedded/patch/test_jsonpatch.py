@@ -9,9 +9,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from manager.embedded.kinds import openapi
-from manager.embedded.meta.schema import ANYTHING
-from manager.embedded.meta.status import StatusError
+from manager.apimachinery.kinds import openapi
+from manager.apimachinery.meta.schema import ANYTHING
+from manager.apimachinery.meta.status import StatusError
 from manager.embedded.patch import jsonpatch
 from tests.manager.embedded import patches
 from tests.support.api import Api, Reply

@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from manager.embedded.meta.status import StatusError
+from manager.apimachinery.meta.status import StatusError
 from manager.embedded.storage.store import FIRST, ChangeType, Store, StoreChange, StoreKey
 
 Put = tuple[str, str]

@@ -1,0 +1,1 @@
+"""Types that all rules share: users, statuses, schemas, selectors and field sets."""

@@ -1,0 +1,50 @@
+"""The user and the request attributes that authorization and admission evaluate."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+from apis.meta import Manifest
+
+ACCOUNT_PREFIX = "system:serviceaccount:"
+AUTHENTICATED = "system:authenticated"
+MASTERS = "system:masters"
+
+
+@dataclass(frozen=True, slots=True)
+class User:
+    """Somebody whom the server knows (after impersonation: whom he acts as)."""
+
+    name: str
+    uid: str = ""
+    groups: tuple[str, ...] = ()
+    extra: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+
+
+def user_info(user: User) -> Manifest:
+    """The `userInfo` of a review or an admission request."""
+    shown: Manifest = {"username": user.name, "uid": user.uid, "groups": list(user.groups)}
+    shown["extra"] = {key: list(values) for key, values in user.extra.items()}
+    return {key: value for key, value in shown.items() if value}
+
+
+@dataclass(frozen=True, slots=True)
+class RequestAttributes:
+    """A request, as RBAC sees it. `path` alone is set when it is about no resource (`/healthz`, `/apis`)."""
+
+    user: User
+    verb: str  # get, list, watch, create, update, patch, delete, deletecollection; also bind, escalate, impersonate, assign ...
+    group: str = ""
+    version: str = ""
+    resource: str = ""  # the plural
+    subresource: str = ""
+    namespace: str = ""
+    name: str = ""
+    path: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class AuthDecision:
+    """The answer of an authorizer; `reason` names the binding that allowed it."""
+
+    allowed: bool
+    reason: str = ""

@@ -1,0 +1,1 @@
+"""Compiles, validates and evaluates one ValidatingAdmissionPolicy."""
