@@ -27,28 +27,28 @@ from manager.kube.interfaces import Cluster
 from manager.transport.pki import BACKDATED, Pair, authority, issue, serving
 
 NAME = "copyhold-admission"
-"""The Secret, in the manager's namespace."""
+"""The name of the Secret in the controller's namespace."""
 
 CA_LIFETIME = timedelta(days=3650)
 CA_RENEWED = timedelta(days=365)
-"""So long before its end a CA gets its successor."""
+"""A new CA is created this long before the current one expires."""
 
 LIFETIME = timedelta(days=90)
 RENEWED = timedelta(days=30)
-"""So long before its end a serving certificate is replaced."""
+"""The serving certificate is replaced this long before it expires."""
 
 SETTLED = timedelta(days=1)
-"""So long a new CA signs nothing."""
+"""A new CA signs no certificate for this long."""
 
 MAX_ATTEMPTS = 5
-"""How often a race with another replica over the Secret is run again."""
+"""The number of attempts if another replica writes the Secret at the same time."""
 
 Clock = Callable[[], datetime]
 
 
 @dataclass(frozen=True, slots=True)
 class CertificateData:
-    """All that is kept, as PEM. `bundle` holds the CAs to be trusted, the newest first; `ca_key` is that one's."""
+    """The content of the Secret, as PEM. `bundle` has the trusted CAs, newest first. `ca_key` is the key of the newest CA."""
 
     bundle: str
     ca_key: str = field(repr=False)
@@ -56,12 +56,9 @@ class CertificateData:
     key: str = field(repr=False)
 
 
-# Pure: what has to be renewed.
-
-
 def renew(held: CertificateData | None, hosts: Sequence[str], now: datetime) -> CertificateData:
-    """What should be held from now on: the same value when nothing is due. What cannot be read is made anew."""
-    read = _read(held) if held is not None else None
+    """Renew the certificates that are due or unreadable. Returns `held` itself if there are none."""
+    read = _parse(held) if held is not None else None
     if held is None or read is None:
         ca = _new_ca(now)
         return CertificateData(ca.certificate, ca.key, *_issue(ca, hosts, now))
@@ -71,7 +68,7 @@ def renew(held: CertificateData | None, hosts: Sequence[str], now: datetime) -> 
         return renew(None, hosts, now)
     ca, chain, key = Pair("".join(map(_pem, living)), held.ca_key), held.chain, held.key
     young = now - (living[0].not_valid_before_utc + BACKDATED) < SETTLED
-    if not _useful(leaf, living, hosts, now) or (leaf.not_valid_after_utc - now <= RENEWED and not young):
+    if not _is_valid(leaf, living, hosts, now) or (leaf.not_valid_after_utc - now <= RENEWED and not young):
         chain, key = _issue(ca, hosts, now)
     if living[0].not_valid_after_utc - now <= CA_RENEWED:
         new = _new_ca(now)
@@ -80,21 +77,21 @@ def renew(held: CertificateData | None, hosts: Sequence[str], now: datetime) -> 
     return held if wanted == held else wanted
 
 
-def _useful(leaf: x509.Certificate, trusted: Sequence[x509.Certificate], hosts: Sequence[str], now: datetime) -> bool:
-    """Would an API server with these CAs believe it, now, for these names?"""
-    return leaf.not_valid_after_utc > now and _hosts(leaf) == set(hosts) and any(_signed(leaf, ca) for ca in trusted)
+def _is_valid(leaf: x509.Certificate, trusted: Sequence[x509.Certificate], hosts: Sequence[str], now: datetime) -> bool:
+    """Whether an API server that trusts these CAs would accept the certificate for these hosts now."""
+    return leaf.not_valid_after_utc > now and _hosts(leaf) == set(hosts) and any(_is_signed_by(leaf, ca) for ca in trusted)
 
 
-def _signed(leaf: x509.Certificate, ca: x509.Certificate) -> bool:
+def _is_signed_by(leaf: x509.Certificate, ca: x509.Certificate) -> bool:
     try:
         leaf.verify_directly_issued_by(ca)
-    except Exception:  # the library raises ValueError, TypeError and InvalidSignature, and all mean no
+    except Exception:  # each of ValueError, TypeError and InvalidSignature means "not signed by this CA"
         return False
     return True
 
 
-def _read(held: CertificateData) -> tuple[list[x509.Certificate], x509.Certificate] | None:
-    """The CAs and the serving certificate, if all of it can be read and the keys belong to them."""
+def _parse(held: CertificateData) -> tuple[list[x509.Certificate], x509.Certificate] | None:
+    """Return the CAs and the serving certificate, or None if they are unreadable or do not match their keys."""
     try:
         cas = x509.load_pem_x509_certificates(held.bundle.encode())
         leaf = x509.load_pem_x509_certificates(held.chain.encode())[0]
@@ -143,11 +140,11 @@ def split_bundle(bundle: str) -> frozenset[str]:
 
 def _anchors(bundle: str, chain: str) -> list[x509.Certificate]:
     """The CAs of the bundle to which the chain leads."""
-    return [ca for ca in _certificates(bundle) if any(each == ca or _signed(each, ca) for each in _certificates(chain))]
+    return [ca for ca in _certificates(bundle) if any(each == ca or _is_signed_by(each, ca) for each in _certificates(chain))]
 
 
 def _new_ca(now: datetime) -> Pair:
-    # A name of its own: in a bundle, whoever checks finds the right one by it.
+    # A unique name lets a client find the issuer in a bundle.
     return authority(f"copyhold-admission-{token_hex(4)}", now, CA_LIFETIME)
 
 
@@ -156,28 +153,25 @@ def _issue(ca: Pair, hosts: Sequence[str], now: datetime) -> tuple[str, str]:
     return pair.certificate, pair.key
 
 
-# Where they are kept.
-
-
 class Certificates(ABC):
-    """What a server shows. `refresh` is called before the first use, and now and then."""
+    """The server's certificate. Call `refresh` before the first use, and then periodically."""
 
     def __init__(self) -> None:
         self._context: ssl.SSLContext | None = None
-        self._shown: tuple[str, str] = ("", "")
+        self._active: tuple[str, str] = ("", "")
         self.bundle = ""
         self.expires: datetime | None = None  # the end of the served certificate or of its CA
         self.announce: Callable[[str], Awaitable[None]] | None = None  # awaited with a changed bundle before it is used
 
     @abstractmethod
     async def refresh(self) -> None:
-        """Read, or renew, what is in force; afterwards `bundle` is what a client has to trust, as PEM.
+        """Read or renew the certificate, and set `bundle` to the CAs that clients must trust, as PEM.
 
-        Raises Invalid when it is unusable, and the problems of the cluster; what was in force stays so then.
+        Raises Invalid if the certificate is unusable, or an API error. The previous certificate is then still served.
         """
 
     def front(self) -> ssl.SSLContext:
-        """A context that shows, at each handshake, the certificate that is in force by then."""
+        """A TLS context that selects the current certificate at each handshake."""
         front = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         front.minimum_version = ssl.TLSVersion.TLSv1_2
 
@@ -185,31 +179,31 @@ class Certificates(ABC):
             if self._context is not None:
                 connection.context = self._context
 
-        # Called at each handshake, also without a name. A certificate that is loaded into a context over another one of
-        # another kind of key would not replace it.
+        # The callback also runs without SNI. Reloading one context would not work: a certificate with another key type is added
+        # beside the old one.
         front.sni_callback = choose
         return front
 
     def defects(self, host: str) -> list[str]:
         """Why an API server that calls this host would refuse the served certificate."""
-        chain, found = self._shown[0], []
+        chain, found = self._active[0], []
         if not any(fnmatchcase(host, name) for leaf in _certificates(chain)[:1] for name in _hosts(leaf)):
             found.append(f"the webhook certificate is not valid for {host}: issue it for that name")
         if self.bundle and not _anchors(self.bundle, chain):
             found.append("the webhook certificate is not signed by a CA in ca.crt: add its CA to that file")
         return found
 
-    async def _show(self, bundle: str, chain: str, key: str) -> None:
-        context = self._context if (chain, key) == self._shown else serving(chain, key)
+    async def _activate(self, bundle: str, chain: str, key: str) -> None:
+        context = self._context if (chain, key) == self._active else serving(chain, key)
         end = x509.load_pem_x509_certificate(chain.encode()).not_valid_after_utc
         if self.announce is not None and bundle != self.bundle:
             await self.announce(bundle)
-        self._context, self._shown, self.bundle = context, (chain, key), bundle
+        self._context, self._active, self.bundle = context, (chain, key), bundle
         self.expires = min(end, max((ca.not_valid_after_utc for ca in _anchors(bundle, chain)), default=end))
 
 
 class LocalCertificates(Certificates):
-    """Made in this process, and gone with it: for one replica, outside the cluster, whose URL is registered."""
+    """Certificates in memory, for a single replica that runs outside the cluster and registers its URL."""
 
     def __init__(self, hosts: Sequence[str], now: Clock) -> None:
         super().__init__()
@@ -218,13 +212,13 @@ class LocalCertificates(Certificates):
         self._held: CertificateData | None = None
 
     async def refresh(self) -> None:
-        """Renew what is due."""
+        """Renew the certificates that are due."""
         self._held = renew(self._held, self._hosts, self._now())
-        await self._show(self._held.bundle, self._held.chain, self._held.key)
+        await self._activate(self._held.bundle, self._held.chain, self._held.key)
 
 
 class SecretCertificates(Certificates):
-    """Kept in a Secret of the manager's namespace, for all replicas. Whoever is first makes it, and renews it."""
+    """Certificates in a Secret that all replicas share. Any replica may create or renew it."""
 
     def __init__(self, cluster: Cluster, namespace: str, hosts: Sequence[str], now: Clock) -> None:
         super().__init__()
@@ -235,20 +229,20 @@ class SecretCertificates(Certificates):
         self._held: CertificateData | None = None
 
     async def refresh(self) -> None:
-        """Read the Secret; write it when it is missing or something is due. A Secret that was deleted is put back as it was."""
+        """Read the Secret, and write it if a renewal is due. A deleted Secret is recreated with its previous content."""
         for _ in range(MAX_ATTEMPTS):
             try:
-                self._held = await self._settled()
+                self._held = await self._sync_secret()
             except Stale as problem:
                 if isinstance(problem, Gone) and problem.what == "namespace":
                     remedy = f"create namespace {self._namespace}, or name another one with --namespace"
                     raise Invalid(Reason.INVALID, f"Secret {self._namespace}/{NAME} cannot be created: {remedy}") from problem
-                continue  # another replica was first: what it wrote is as good
-            await self._show(self._held.bundle, self._held.chain, self._held.key)
+                continue  # another replica wrote it first, so read it again
+            await self._activate(self._held.bundle, self._held.chain, self._held.key)
             return
         raise Unavailable(f"Secret {self._namespace}/{NAME}: it keeps changing: find the other writer")
 
-    async def _settled(self) -> CertificateData:
+    async def _sync_secret(self) -> CertificateData:
         resource = await self._cluster.resource("v1", "Secret")
         live = await self._cluster.get(resource, self._namespace, NAME)
         held = _held(live) if live is not None else self._held
@@ -262,7 +256,7 @@ class SecretCertificates(Certificates):
 
 
 class FileCertificates(Certificates):
-    """Given by others, as cert-manager mounts them: a folder with `tls.crt`, `tls.key` and `ca.crt`."""
+    """Certificates in a folder with `tls.crt`, `tls.key` and `ca.crt`, as cert-manager mounts them."""
 
     def __init__(self, folder: Path) -> None:
         super().__init__()
@@ -277,7 +271,7 @@ class FileCertificates(Certificates):
             remedy = "pass a folder with tls.crt, tls.key and ca.crt with --admission-certificate"
             raise Invalid(Reason.INVALID, f"{self._folder}: no certificate can be read ({why}): {remedy}") from error
         try:
-            await self._show(bundle, chain, key)
+            await self._activate(bundle, chain, key)
         except (ssl.SSLError, ValueError) as error:
             remedy = "tls.key must be the key of the first certificate in tls.crt, both as PEM and without a passphrase"
             raise Invalid(Reason.INVALID, f"{self._folder}: the certificate cannot be used: {remedy}") from error

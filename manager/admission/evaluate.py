@@ -1,4 +1,4 @@
-"""Evaluates one of Copyhold's ValidatingAdmissionPolicies as the API server would, with the embedded cluster's policy engine.
+"""Evaluates one of Copyhold's ValidatingAdmissionPolicies as the API server would.
 
 The namespace and the Tenants are read live. When an expression reaches an authorization check, the evaluation stops, a
 SubjectAccessReview is sent, and the evaluation restarts with the result. An evaluation therefore never waits, and only the checks
@@ -20,14 +20,14 @@ from manager.kube.interfaces import Resource as Served
 from manager.kube.resources import CRDS
 
 QUESTIONS = 32
-"""Rights that one review may ask about. Every further one would keep the user waiting for another answer of the API server."""
+"""The maximum number of permission checks for one admission request. The user waits for each of them."""
 
 REVIEWS = Served("authorization.k8s.io", "v1", "SubjectAccessReview", "subjectaccessreviews", namespaced=False)
 NAMESPACES = Served("", "v1", "Namespace", "namespaces", namespaced=False)
 
 
 class NeedsAuthorization(Exception):
-    """An evaluation that cannot go on before somebody's right is known."""
+    """Interrupts an evaluation that needs the result of a permission check."""
 
     def __init__(self, asked: RequestAttributes) -> None:
         super().__init__(f"may {asked.user.name} {asked.verb} {asked.resource}?")
@@ -35,21 +35,21 @@ class NeedsAuthorization(Exception):
 
 
 class KnownPermissions:
-    """What is known of rights by now. An evaluation that asks for more is broken off by Unanswered."""
+    """The results of the permission checks that were made for one admission request."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self._known: dict[tuple[str, ...], AuthDecision] = {}
 
     def decide(self, asked: RequestAttributes) -> AuthDecision:
-        """The answer, when it is known. Raises Unanswered."""
+        """Return the result of a check. Raises NeedsAuthorization if the check has not been made yet."""
         known = self._known.get(_key(asked))
         if known is None:
             raise NeedsAuthorization(asked)
         return known
 
     async def ask(self, asked: RequestAttributes) -> None:
-        """Ask the API server. Raises its problems, and Unavailable when too much was asked already."""
+        """Send a SubjectAccessReview and store its result. Raises API errors, and Unavailable after `QUESTIONS` checks."""
         if len(self._known) >= QUESTIONS:
             raise Unavailable(f"the request needs more than {QUESTIONS} permission checks: change fewer labels at once")
         review = {"apiVersion": REVIEWS.api_version, "kind": REVIEWS.kind, "spec": _spec(asked)}
@@ -58,7 +58,7 @@ class KnownPermissions:
 
 
 class Reviewer:
-    """Answers reviews by one policy, which is compiled once."""
+    """Answers AdmissionReviews with one compiled policy."""
 
     def __init__(self, cluster: Cluster, policy: policies.AdmissionPolicy) -> None:
         self._cluster = cluster
@@ -66,7 +66,7 @@ class Reviewer:
         self._policy = compile_policy(policy.manifests()[0])
 
     async def review(self, request: Manifest) -> Manifest:
-        """The `response` to a review's `request`. Raises the problems of the cluster."""
+        """Return the `response` to a review's `request`. Raises API errors."""
         denial = await self._denial(admission_request(request))
         if denial is None:
             return {"allowed": True}
@@ -74,7 +74,7 @@ class Reviewer:
         return {"allowed": False, "status": {"code": code, "reason": denial.reason, "message": denial.message}}
 
     async def _denial(self, request: AdmissionRequest) -> Denial | None:
-        """What the policy says first against the request."""
+        """Return the policy's first denial of the request, if any."""
         namespace = await self._cluster.get(NAMESPACES, "", request.home, metadata=True) if request.home else None
         matched = self._policy.constraints.match(request, lambda _name: labels(namespace or {}))
         if matched is None:
@@ -95,7 +95,7 @@ class Reviewer:
                 await rights.ask(question.asked)
 
     async def _params(self) -> Sequence[Manifest | None]:
-        """All objects of the kind that the policy names, as its binding says; [None] for a policy without parameters."""
+        """Return all objects of the policy's `paramKind`, or [None] if it has no parameters."""
         named = self._policy.param_kind
         if named is None:
             return [None]
@@ -108,7 +108,7 @@ class Reviewer:
 
 
 def admission_request(request: Manifest) -> AdmissionRequest:
-    """A review's `request` as policies see it."""
+    """Convert the `request` of an AdmissionReview."""
     return AdmissionRequest(
         operation=Operation(request["operation"]),
         kind=VersionedKind(**request["kind"]),

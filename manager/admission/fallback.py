@@ -7,11 +7,11 @@ from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Cluster, Resource
 
 OLDEST = (1, 29)
-"""The first version whose webhooks have all that `conditions.py` writes."""
+"""The first version whose webhooks support the conditions of `match_conditions.py`."""
 
 
 async def kind_of(cluster: Cluster, kind: str) -> Resource | None:
-    """A kind of admission, or None where it is not served. Raises the problems of the cluster."""
+    """Return the resource of an admissionregistration kind, or None if it is not served. Raises API errors."""
     try:
         return await cluster.resource(API_VERSION, kind)
     except Blocked as problem:
@@ -21,12 +21,12 @@ async def kind_of(cluster: Cluster, kind: str) -> Resource | None:
 
 
 async def supports_policies(cluster: Cluster) -> bool:
-    """Does the API server judge by policies itself? Raises the problems of the cluster."""
+    """Whether the API server serves ValidatingAdmissionPolicy. Raises API errors."""
     return await kind_of(cluster, POLICY) is not None
 
 
 async def check(cluster: ApiCluster, *, served: bool) -> None:
-    """Raise Blocked, with the remedy, where our webhook must stand in for policies and cannot. `served`: we serve admission."""
+    """Raise Blocked if the webhook cannot replace the policies. `served` is true if this process runs the webhook."""
     if not served:
         what = "the API server has no ValidatingAdmissionPolicy, so the targets would be unprotected"
         remedy = "serve admission (--admission-service or --admission-url), or use Kubernetes 1.30 or newer"

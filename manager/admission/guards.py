@@ -32,7 +32,7 @@ API_VERSION = f"{GROUP}/v1alpha1"
 
 
 def accounts(*, manager_namespace: str, allowed: Sequence[str] = ()) -> AdmissionPolicy:
-    """Who may name which account. `allowed` lists accounts of reserved namespaces as `namespace/name` that may be named."""
+    """The policy for naming a ServiceAccount. `allowed` lists the exceptions in reserved namespaces, as `namespace/name`."""
     reserved = ["kube-system", manager_namespace]
     return AdmissionPolicy(
         name="copyhold-accounts",
@@ -42,7 +42,7 @@ def accounts(*, manager_namespace: str, allowed: Sequence[str] = ()) -> Admissio
             "field": f"{json.dumps(_ACCOUNT_FIELDS)}[request.resource.resource]",
             "account": "object.?spec[?variables.field].orValue({})",
             "name": "variables.account.?name.orValue('')",
-            # A namespaced parent can only name its neighbours, and without a name it acts as the account `default` beside it.
+            # A namespaced parent uses a ServiceAccount of its own namespace, by default the one named `default`.
             "home": (
                 "object.metadata.?namespace.orValue('') != '' ? object.metadata.namespace"
                 " : variables.account.?namespace.orValue('')"
@@ -69,7 +69,7 @@ def accounts(*, manager_namespace: str, allowed: Sequence[str] = ()) -> Admissio
 
 
 def instance_accounts() -> AdmissionPolicy:
-    """Who may name a ServiceAccount in a v2 TemplateInstance. The controller itself refuses those of reserved namespaces."""
+    """The policy for `serviceAccountRef` of a v2 TemplateInstance. The controller itself refuses reserved namespaces."""
     return AdmissionPolicy(
         name="copyhold-accounts-v2",
         rules=(ResourceRule((V2,), ("templateinstances",), ("CREATE", "UPDATE")),),
@@ -107,14 +107,14 @@ _ACCOUNT_FIELDS = {
     "resourcepermittemplates": "impersonation",
     "globalresourcepermittemplates": "impersonation",
 }
-"""The kinds that act as an account, and the field of their spec that names it."""
+"""For each kind that uses a ServiceAccount, the spec field that names it."""
 
 
 def tenants() -> AdmissionPolicy:
-    """Who may add a namespace to a Tenant or remove it, by whatever labels the Tenant selects. Leaving prunes protected targets.
+    """The policy for label changes that add a namespace to a Tenant or remove it. A removal prunes protected targets.
 
-    `namespaces/finalize` is left out: while the kind Tenant is not served, every request that this policy sees is refused, and
-    that must not keep namespaces from going. `tenant_label` guards that subresource.
+    While the kind Tenant is not served, this policy denies every request that it matches. It therefore omits
+    `namespaces/finalize`, so that namespaces can still be deleted. `tenant_label` guards that subresource.
     """
     return AdmissionPolicy(
         name="copyhold-tenants",
@@ -124,7 +124,7 @@ def tenants() -> AdmissionPolicy:
             ResourceRule(("",), ("namespaces/status",), ("UPDATE",)),
         ),
         params=(API_VERSION, "Tenant"),
-        # Who may assign to all Tenants is not asked about each.
+        # A user who may assign to all Tenants is not checked for each of them.
         conditions={"labels-changed": _LABELS_CHANGED, "may-not-assign-to-all": f"!{_MAY_ASSIGN_TO_ALL}"},
         variables={
             "labels": "object.metadata.?labels.orValue({})",
@@ -153,13 +153,13 @@ def tenants() -> AdmissionPolicy:
 
 
 def tenant_label() -> AdmissionPolicy:
-    """Who may set or remove `copyhold.dev/tenant`. It also counts for a Tenant that is created or restored later."""
+    """The policy for the label `copyhold.dev/tenant`. It also covers a Tenant that is created or restored later."""
     return AdmissionPolicy(
         name="copyhold-tenant-label",
         crd=TENANT.crd_name,
         rules=(
             ResourceRule(("",), ("namespaces",), ("CREATE", "UPDATE")),
-            # Both let a namespace's labels be changed.
+            # Both subresources accept changes of labels.
             ResourceRule(("",), ("namespaces/status", "namespaces/finalize"), ("UPDATE",)),
         ),
         conditions={"labels-changed": _LABELS_CHANGED},
@@ -197,11 +197,14 @@ def tenant_label() -> AdmissionPolicy:
 
 
 def records() -> AdmissionPolicy:
-    """Who may write what we remember: with that, a parent could be made to delete whatever its account may delete."""
+    """The policy for writing the inventory.
+
+    A forged inventory could make a parent delete anything that its ServiceAccount can.
+    """
     return AdmissionPolicy(
         name="copyhold-records",
         rules=(
-            ResourceRule((GROUP,), tuple(f"{plural}/status" for plural in _REMEMBERING), ("UPDATE",)),
+            ResourceRule((GROUP,), tuple(f"{plural}/status" for plural in _WITH_INVENTORY), ("UPDATE",)),
             ResourceRule((GROUP,), ("targetrecords",), ("CREATE", "UPDATE", "DELETE")),
             ResourceRule((GROUP,), ("targetrecords/*",), ("UPDATE",)),
         ),
@@ -216,9 +219,9 @@ def of_family(family: Family) -> tuple[AdmissionPolicy, ...]:
 
 
 def statuses(family: Family) -> AdmissionPolicy:
-    """The same of the kinds of a family of Template Operator.
+    """Like `records`, for the statuses of one API group of Template Operator.
 
-    One policy for each: where the original serves a family, it must be able to write its status.
+    Each group has its own policy, because Stakater's operator must be able to write the statuses of a group that it still serves.
     """
     ours = [kind for kind in kinds(frozenset({family})) if kind.status]
     return AdmissionPolicy(
@@ -263,7 +266,7 @@ def orphaning() -> AdmissionPolicy:
 
 
 _RECORDS_CONDITIONS = {
-    # A storage migration rewrites every object, unchanged, as an account of kube-system.
+    # A storage migration rewrites every object, unchanged, as a ServiceAccount of kube-system.
     "not-a-system-component": NOT_SYSTEM,
     # After a match, the API server converts the request three more times and computes the message, even if it allows the write.
     REFUSED: f"!{MAY_WRITE_RECORDS}",
@@ -280,7 +283,7 @@ _RECORDS = Validation(
 )
 
 
-_REMEMBERING = (
+_WITH_INVENTORY = (
     "tenants",
     "tenantresources",
     "globaltenantresources",
@@ -299,7 +302,7 @@ def _selects(labels: str) -> str:
         f"e.operator == 'In' ? (e.key in {labels} && {labels}[e.key] in e.values)"
         f" : e.operator == 'NotIn' ? !(e.key in {labels} && {labels}[e.key] in e.values)"
         f" : e.operator == 'Exists' ? e.key in {labels}"
-        # An operator that nobody knows counts as a match, which asks for the right.
+        # An unknown operator counts as a match, so the permission is required.
         f" : !(e.operator == 'DoesNotExist' && e.key in {labels}))"
     )
 

@@ -50,7 +50,7 @@ class Owners:
 
 
 async def find_owners(cluster: Cluster, namespace: str = "") -> Owners:
-    """Read the owners. Without the controller's `namespace`, these are only the CRDs. Raises the problems of the cluster."""
+    """Read the owners. Without the controller's `namespace`, these are only the CRDs. Raises API errors."""
     crds = {kind.crd_name: await cluster.get(CRDS, "", kind.crd_name, metadata=True) for kind in kinds()}
     controller = await _controller(cluster, namespace) if namespace else None
     return Owners({name: _reference(CRDS, crd) for name, crd in crds.items() if crd is not None}, controller)
@@ -59,7 +59,7 @@ async def find_owners(cluster: Cluster, namespace: str = "") -> Owners:
 async def _controller(cluster: Cluster, namespace: str) -> Manifest | None:
     home = await cluster.get(NAMESPACES, "", namespace, metadata=True)
     if home is None or "deletionTimestamp" not in home["metadata"]:
-        with suppress(Forbidden):  # the administrator has written other roles
+        with suppress(Forbidden):  # the controller runs with custom roles
             if (role := await cluster.get(CLUSTER_ROLES, "", ROLE, metadata=True)) is not None:
                 return _reference(CLUSTER_ROLES, role)
     return None if home is None else _reference(NAMESPACES, home)

@@ -19,7 +19,7 @@ from apis.meta import Manifest
 from manager.admission.policies import AdmissionPolicy
 
 REFUSED = "refused-by-the-policy"
-"""The name of the condition that holds when a policy has something against a request."""
+"""The name of the condition that is true if the policy may deny the request."""
 
 NAMESPACE_CONTROLLER = "system:serviceaccount:kube-system:namespace-controller"
 
@@ -28,12 +28,12 @@ _NAMESPACE = re.compile(r"\bnamespaceObject\b")
 
 
 def conditions(policy: AdmissionPolicy) -> list[Manifest]:
-    """The `matchConditions` of the webhook that stands for a policy."""
+    """The `matchConditions` of the webhook that replaces a policy."""
     named = dict(policy.conditions)
     if policy.params is None:
-        named[REFUSED] = " || ".join(f"!({_whole(each.expression, policy.variables)})" for each in policy.validations)
+        named[REFUSED] = " || ".join(f"!({_inline(each.expression, policy.variables)})" for each in policy.validations)
     if any(_NAMESPACE.search(text) for text in _texts(policy)):
-        # It deletes nothing but what is in a terminating namespace: the one thing that conditions cannot see.
+        # The namespace controller deletes only objects in terminating namespaces, which match conditions cannot recognise.
         named["not-the-namespace-controller"] = (
             f"request.operation != 'DELETE' || request.userInfo.username != '{NAMESPACE_CONTROLLER}'"
         )
@@ -44,7 +44,7 @@ def _texts(policy: AdmissionPolicy) -> list[str]:
     return [*policy.variables.values(), *(each.expression for each in policy.validations)]
 
 
-def _whole(expression: str, variables: Mapping[str, str]) -> str:
-    """An expression without a policy's variables, which conditions do not have, and of an object in no namespace."""
-    written_out = _VARIABLE.sub(lambda found: f"({_whole(variables[found[1]], variables)})", expression)
+def _inline(expression: str, variables: Mapping[str, str]) -> str:
+    """Inline the policy's variables, and replace `namespaceObject` with null. Match conditions have neither."""
+    written_out = _VARIABLE.sub(lambda found: f"({_inline(variables[found[1]], variables)})", expression)
     return _NAMESPACE.sub("dyn(null)", written_out)

@@ -41,17 +41,17 @@ _FREE = ("", Phase.CREATED, Phase.REQUESTED, Phase.PENDING)
 """Phases in which the requester may withdraw a permit by deleting it."""
 
 _OVER = ("", Phase.CREATED, Phase.DENIED, Phase.EXPIRED)
-"""Phases in which nobody acts for a permit, or no longer."""
+"""Phases in which a permit does not use its ServiceAccount."""
 
 _STEP = ("phase", "request", "review", "keepUntil", "conditions", "observedGeneration", "transitions")
-"""The fields of the status that a step may change."""
+"""The fields of the status that a user's transition may change."""
 
 _ADJUSTABLE = ("duration", "keepFor", "startTime", "digest")
-"""The fields of the snapshot that a step may change."""
+"""The fields of the snapshot that a user's transition may change."""
 
 
 def is_manager(thing: str) -> str:
-    """CEL: the request comes from the manager, for the permit that this expression gives."""
+    """CEL: the controller sends the request for the permit `thing`, which is `object` or `oldObject`."""
     return (
         f"(has(request.userInfo.extra) && '{PARENT_EXTRA}' in request.userInfo.extra"
         f" && {thing}.metadata.?uid.orValue('') in request.userInfo.extra['{PARENT_EXTRA}'])"
@@ -59,7 +59,7 @@ def is_manager(thing: str) -> str:
 
 
 def changes() -> AdmissionPolicy:
-    """What may become of a permit while it lives."""
+    """The policy for creating and updating a permit and its status."""
     return AdmissionPolicy(
         name="copyhold-permits",
         rules=(
@@ -72,7 +72,7 @@ def changes() -> AdmissionPolicy:
 
 
 def deletion() -> AdmissionPolicy:
-    """Who may delete a permit, and when."""
+    """The policy for deleting a permit."""
     return AdmissionPolicy(
         name="copyhold-permit-deletion",
         rules=(ResourceRule((GROUP,), (PLURAL,), ("DELETE",)),),
@@ -118,9 +118,11 @@ def deletion() -> AdmissionPolicy:
 
 
 def accounts() -> tuple[AdmissionPolicy, AdmissionPolicy]:
-    """Who may delete a ServiceAccount that permits act as: the end of what it gave would be left to the manager's own rights.
+    """The policies for deleting a ServiceAccount that permits use. Without it, revocation needs the controller's own
+    permissions.
 
-    A policy sees the permits of the account's own namespace, and all global templates, whose permits may be anywhere.
+    One policy checks the permits in the ServiceAccount's namespace. The other checks the global templates, whose permits can be
+    in any namespace.
     """
     return (
         _account(
@@ -183,7 +185,7 @@ def _list(texts: Sequence[str]) -> str:
 
 
 def _is_user(actor: str) -> str:
-    """CEL: this actor of a transition, or of a spec, is who sends the request."""
+    """CEL: this actor of a transition or a spec is the user who sends the request."""
     return (
         f"({actor}.?name.orValue('') == request.userInfo.username && {actor}.?type.orValue('') != '{ActorType.SYSTEM}'"
         f" && {actor}.?uid.orValue('') in ['', request.userInfo.?uid.orValue('')]"
@@ -191,8 +193,8 @@ def _is_user(actor: str) -> str:
     )
 
 
-def _kept(new: str, old: str, but: Sequence[str]) -> str:
-    """CEL: two maps have the same fields with the same values, but for some."""
+def _equal_except(new: str, old: str, but: Sequence[str]) -> str:
+    """CEL: two maps are equal, apart from the fields in `but`."""
     return (
         f"{new}.all(f, f in {_list(but)} || (f in {old} && {new}[f] == {old}[f]))"
         f" && {old}.all(f, f in {_list(but)} || f in {new})"
@@ -205,7 +207,7 @@ _BY_REQUESTER = "oldObject.spec.?requester.?name.orValue(request.userInfo.userna
 _VARIABLES = {
     "main": "request.?subResource.orValue('') == ''",
     "requester": "object.spec.?requester.orValue({})",
-    # Nothing that the manager writes is judged, and nothing that changes nothing.
+    # The controller's writes are not checked, nor are writes that leave the status unchanged.
     "ours": (
         f"variables.main || {is_manager('object')} || oldObject == null"
         " || object.?status.orValue({}) == oldObject.?status.orValue({})"
@@ -277,8 +279,8 @@ _TRAIL = Validation(
 )
 _KEPT = Validation(
     expression=(
-        f"variables.ours || ({_kept('variables.status', 'variables.oldStatus', _STEP)}"
-        f" && {_kept('variables.request', 'variables.oldRequest', _ADJUSTABLE)})"
+        f"variables.ours || ({_equal_except('variables.status', 'variables.oldStatus', _STEP)}"
+        f" && {_equal_except('variables.request', 'variables.oldRequest', _ADJUSTABLE)})"
     ),
     message="the snapshot of a ResourcePermit can only be changed by the Copyhold controller",
     explain="variables.what + ': the snapshot and the inventory can only be changed by the Copyhold controller'",

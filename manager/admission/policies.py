@@ -13,18 +13,18 @@ VALIDATING = "ValidatingWebhookConfiguration"
 
 LABELS = {"app.kubernetes.io/managed-by": "copyhold"}
 SELECTOR = ",".join(f"{key}={value}" for key, value in LABELS.items())
-"""Finds all our policies, bindings and webhooks, those of an older version too."""
+"""Selects all of Copyhold's policies, bindings and webhook configurations, including those of older versions."""
 
 SYSTEM = ("system:apiserver", "system:kube-controller-manager", "system:kube-scheduler")
 SYSTEM_ACCOUNTS = "system:serviceaccount:kube-system:"
 NOT_SYSTEM = f"!(request.userInfo.username in {list(SYSTEM)} || request.userInfo.username.startsWith('{SYSTEM_ACCOUNTS}'))"
-"""CEL: the user is neither a controller nor the scheduler nor the API server itself.
+"""CEL: the user is not a Kubernetes controller, the scheduler or the API server.
 
-The API server writes its bootstrap roles when it starts and does not become ready while somebody refuses that.
+The API server writes its bootstrap roles at startup, and does not become ready while admission denies that.
 """
 
 IS_MANAGER = f"(has(request.userInfo.extra) && '{PARENT_EXTRA}' in request.userInfo.extra)"
-"""CEL: the request carries the extra that only the manager may send."""
+"""CEL: the request has the impersonation extra that only the controller may send."""
 
 MAY_WRITE_RECORDS = f"authorizer.group('{GROUP}').resource('records').check('update').allowed()"
 """CEL: the user may write inventories, cluster-wide, and can therefore assign any object to any parent."""
@@ -32,7 +32,7 @@ MAY_WRITE_RECORDS = f"authorizer.group('{GROUP}').resource('records').check('upd
 
 @dataclass(frozen=True, slots=True)
 class ResourceRule:
-    """Which requests a policy sees. A resource is `plural`, `plural/subresource`, or with `*` on either side."""
+    """The requests that a policy matches. A resource is `plural` or `plural/subresource`, and either part may be `*`."""
 
     groups: tuple[str, ...]
     resources: tuple[str, ...]
@@ -51,14 +51,14 @@ class ResourceRule:
 
 @dataclass(frozen=True, slots=True)
 class Validation:
-    """What must be true, and what a refused user is told: `explain` is a CEL string, `message` stands in when that fails."""
+    """A rule and its error message. `explain` is a CEL expression for the message. If it fails, `message` is used."""
 
     expression: str
     message: str
     explain: str
 
     def manifest(self) -> Manifest:
-        """One `Validation`. Without a reason the answer would be 422, as if the object were malformed."""
+        """One `Validation`. Without a reason the status would be 422, as if the object were malformed."""
         return {
             "expression": self.expression,
             "message": self.message,
@@ -71,14 +71,14 @@ class Validation:
 class AdmissionPolicy:
     """A policy with its binding of the same name.
 
-    `conditions` decide before anything else whether the policy is asked at all; `variables` are evaluated once, in order, when
-    first used. `label` preselects objects that carry (or carried) that label. `params` is a kind (apiVersion, kind): the policy
-    is then evaluated once for each of its objects (of a namespaced kind: those in the request's namespace). `native` is one for
-    which no webhook stands in on servers without policies: it would hold up others while nobody answers.
-    `crd` is set if the policy sees objects that are not Copyhold's: it must not outlive that CRD or the controller.
-
-    The API server evaluates every match condition, even after a false one. The manifest therefore joins the `conditions` with
-    `&&`, which stops at the first false one. Put a cheap condition that exempts many requests first.
+    - `conditions` are the match conditions. The API server evaluates every match condition, even after a false one, so the
+       manifest joins them with `&&`. Put a cheap condition that exempts many requests first.
+    - `variables` are evaluated at most once, when they are first used.
+    - `label` limits the policy to objects that have that label before or after the request.
+    - `params` is an apiVersion and a kind. The policy is evaluated for each object of that kind. For a namespaced kind, these
+       are the objects in the request's namespace.
+    - `native` means that no webhook replaces the policy on an older server, because an outage would block other users.
+    - `crd` is set if the policy matches objects that are not Copyhold's. It must not outlive that CRD or the controller.
     """
 
     name: str

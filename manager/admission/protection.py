@@ -45,23 +45,23 @@ from manager.admission.policies import IS_MANAGER, MAY_WRITE_RECORDS, NOT_SYSTEM
 
 NAME = "copyhold-protection"
 MANAGERS = f"{GROUP}/"
-"""Field managers of parents begin so."""
+"""The prefix of the field managers of parents."""
 
 RESTORE_REMEDY = f"; restoring a backup needs the verb update on records.{GROUP}, cluster-wide"
 
 
 def protection() -> AdmissionPolicy:
-    """The policy over all kinds. Its text depends on nothing, so any replica writes the same one."""
+    """The policy for all kinds. It does not depend on flags, so every replica writes the same text."""
     return AdmissionPolicy(
         name=NAME,
         label=PROTECTED,
         rules=(
             ResourceRule(("*",), ("*",), ("CREATE", "UPDATE", "DELETE")),
-            # Many kinds let metadata be changed through `status`: without this rule that would take our marks off.
+            # Many kinds accept metadata changes through `status`, which could remove Copyhold's labels and annotations.
             ResourceRule(("*",), ("*/*",), ("UPDATE",)),
         ),
         conditions={
-            # Every apply of ours comes by here: it must be out before a variable is computed. Adoption, which is rare, is not.
+            # This exempts the controller's applies before any variable is computed. Only an adoption, which is rare, is checked.
             "not-the-manager": f"!{IS_MANAGER} || (request.operation == 'UPDATE' && !{labelled('oldObject')})",
             "not-a-system-component": NOT_SYSTEM,
         },
@@ -79,7 +79,7 @@ def _names_itself(marks: str) -> str:
     return f"k.startsWith('{TARGET_PREFIX}') && {marks}[k] == variables.self"
 
 
-def _held(thing: str, marks: str) -> str:
+def _is_protected(thing: str, marks: str) -> str:
     return f"{thing} != null && {labelled(thing)} && {marks}.exists(k, {_names_itself(marks)})"
 
 
@@ -96,7 +96,7 @@ def _same_marks(field: str, chosen: str) -> str:
     return f"{new}.all(k, !{chosen} || (k in {old} && {new}[k] == {old}[k])) && {old}.all(k, !{chosen} || k in {new})"
 
 
-def _our_entries(thing: str) -> str:
+def _parent_entries(thing: str) -> str:
     return f"{thing}.metadata.?managedFields.orValue([]).filter(e, e.?manager.orValue('').startsWith('{MANAGERS}'))"
 
 
@@ -114,7 +114,7 @@ def _keeps(old: str, new: str, path: str, depth: int = 0) -> str:
 _UID = "e.manager.substring(e.manager.lastIndexOf('/') + 1)"
 _ENTRY_KEPT = (
     f"[variables.oldMarks[?('{LISTS_PREFIX}' + {_UID})].orValue('') + variables.blankKeys]"
-    f".all(lists, {_our_entries('object')}.exists(n, n == e || "
+    f".all(lists, {_parent_entries('object')}.exists(n, n == e || "
     "(lists != '' && n.manager == e.manager && n.operation == e.operation && n.apiVersion == e.apiVersion"
     f" && {_keeps('e.fieldsV1', 'n.fieldsV1', repr(''))})))"
 )
@@ -129,19 +129,19 @@ _VARIABLES = {
     "self": "request.kind.kind + '.' + request.kind.group + '/' + (object != null ? object : oldObject).metadata.name",
     "marks": "object == null ? {} : object.metadata.?annotations.orValue({})",
     "oldMarks": "oldObject == null ? {} : oldObject.metadata.?annotations.orValue({})",
-    "held": _held("object", "variables.marks"),
-    "wasHeld": _held("oldObject", "variables.oldMarks"),
+    "held": _is_protected("object", "variables.marks"),
+    "wasHeld": _is_protected("oldObject", "variables.oldMarks"),
     "subresource": "request.?subResource.orValue('')",
-    # matchConditions never see namespaceObject: what is on its way out with its namespace must pass here.
+    # Match conditions cannot read namespaceObject, so the validations must allow requests in a terminating namespace.
     "ending": "namespaceObject != null && has(namespaceObject.metadata.deletionTimestamp)",
     "parent": f"{IS_MANAGER} ? request.userInfo.extra['{PARENT_EXTRA}'][0] : ''",
-    # The annotation of an account counts together with the target annotation of the same parent: the latter cannot be forged.
+    # A ServiceAccount's annotation counts only with the target annotation of the same parent, which cannot be forged.
     "named": (
         "request.userInfo.username.startsWith('system:serviceaccount:') && variables.oldMarks.exists(k, "
         f"{_names_itself('variables.oldMarks')} && variables.oldMarks[?('{ACCOUNT_PREFIX}' + "
         f"k.substring({len(TARGET_PREFIX)}))] == optional.of(request.userInfo.username))"
     ),
-    "entriesKept": f"{_our_entries('object')} == {_our_entries('oldObject')}",
+    "entriesKept": f"{_parent_entries('object')} == {_parent_entries('oldObject')}",
     "bodyKept": (
         f"object.all(f, f in {_BODY} || (f in oldObject && object[f] == oldObject[f]))"
         f" && oldObject.all(f, f in {_BODY} || f in object)"
@@ -155,13 +155,13 @@ _VARIABLES = {
         f" || variables.oldMarks[?('{ORIGIN_PREFIX}' + uid)].orValue('').matches(' {Protection.FIELDS} [^ ]+$'))"
     ),
     "blankKeys": BLANK_KEYS,
-    "fills": (f"({only_placeholders(_our_entries('oldObject'), _CREATED)}) && {_same('labels')} && {_same('annotations')}"),
+    "fills": (f"({only_placeholders(_parent_entries('oldObject'), _CREATED)}) && {_same('labels')} && {_same('annotations')}"),
     # An apply under the name of a parent's field manager changes values, but not the entry.
     "fieldsKept": (
         f"{_same_marks('labels', _MARK_KEY)} && {_same_marks('annotations', _MARK_KEY)}"
         f" && !request.?options.?fieldManager.orValue('').startsWith('{MANAGERS}')"
-        f" && variables.parents.all(uid, {_our_entries('oldObject')}.exists(e, {_UID} == uid))"
-        f" && {_our_entries('oldObject')}.all(e, !({_UID} in variables.parents) || {_ENTRY_KEPT})"
+        f" && variables.parents.all(uid, {_parent_entries('oldObject')}.exists(e, {_UID} == uid))"
+        f" && {_parent_entries('oldObject')}.all(e, !({_UID} in variables.parents) || {_ENTRY_KEPT})"
     ),
     # Temporary access is never restored: no permit would revoke it. Velero merges a ServiceAccount into the existing one.
     "restores": (
@@ -170,8 +170,8 @@ _VARIABLES = {
     ),
     # Velero restores managedFields in a second request, which may arrive after a new parent has taken the object over.
     "restoresEntries": (
-        f"{_same('labels')} && {_same('annotations')} && variables.bodyKept && {_our_entries('object')}.size() > 0"
-        f" && !{_our_entries('object')}.exists(n, {_our_entries('oldObject')}.exists(o, o.manager == n.manager))"
+        f"{_same('labels')} && {_same('annotations')} && variables.bodyKept && {_parent_entries('object')}.size() > 0"
+        f" && !{_parent_entries('object')}.exists(n, {_parent_entries('oldObject')}.exists(o, o.manager == n.manager))"
         f" && {MAY_WRITE_RECORDS}"
     ),
     "forged": f"variables.marks.filter(k, {_names_itself('variables.marks')} && k != '{TARGET_PREFIX}' + variables.parent)",
@@ -180,8 +180,8 @@ _VARIABLES = {
         " ? ' in namespace ' + request.namespace : ''"
     ),
     "what": "request.kind.kind + ' ' + (object != null ? object : oldObject).metadata.name + variables.place",
-    # In the order of managedFields: that of a map differs from one evaluation to the next.
-    "listed": f"{_our_entries('oldObject')}.filter(e, {_UID} in variables.parents).map(e, {_UID})",
+    # Use the order of managedFields, because the order of a map differs between evaluations.
+    "listed": f"{_parent_entries('oldObject')}.filter(e, {_UID} in variables.parents).map(e, {_UID})",
     "holders": "variables.listed.size() > 0 ? variables.listed : [variables.parents[0]]",
     # The last word of an origin is `<Kind>/<namespace>/<name>`. Release 0.1.0 wrote no origin.
     "titles": (
@@ -192,7 +192,7 @@ _VARIABLES = {
     "holder": (
         "(variables.known.map(t, t[0] + ' ' + (t[1] == '' ? '' : t[1] + '/') + t[2])"
         f" + variables.holders.filter(uid, !(('{ORIGIN_PREFIX}' + uid) in variables.oldMarks)).map(uid, 'the '"
-        f" + ({_our_entries('oldObject')}.filter(e, {_UID} == uid).map(e, e.manager.split('/')[1]) + ['parent'])[0]"
+        f" + ({_parent_entries('oldObject')}.filter(e, {_UID} == uid).map(e, e.manager.split('/')[1]) + ['parent'])[0]"
         " + ' with UID ' + uid)).join(' and ')"
     ),
     # A name may contain characters that a shell interprets.

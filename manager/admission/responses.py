@@ -9,6 +9,6 @@ ALLOWED: Manifest = {"allowed": True}
 
 
 def deny(message: str, code: HTTPStatus = HTTPStatus.FORBIDDEN) -> Manifest:
-    """No, and why."""
+    """A response that denies the request with this message."""
     status: Mapping[str, object] = {"code": code.value, "reason": code.phrase.replace(" ", ""), "message": message}
     return {"allowed": False, "status": status}

@@ -27,7 +27,7 @@ from manager.transport.proxy import authority
 log = structlog.get_logger("copyhold")
 
 PERIOD = 60.0
-"""Seconds between two looks at the certificates and at the registration."""
+"""Seconds between two checks of the certificates and the webhook configurations."""
 
 REFUSED = (
     "the cluster refuses the webhook for strict Templates, so changes to their objects are reverted but not denied:"
@@ -37,10 +37,10 @@ REFUSED = (
 
 @dataclass(frozen=True, slots=True)
 class Serving:
-    """Where admission is served, under which name it is registered, and with whose certificate.
+    """The settings of the webhook server: the address that the API server calls, the one to listen on, and the certificate.
 
-    `listen` is ADDRESS:PORT. Behind a Service all replicas share one certificate; a URL leads to this process alone, and is
-    registered only while it runs. `folder` holds a certificate of somebody else's.
+    Behind a Service, all replicas share one certificate. A URL points to this process alone, and is registered only while it
+    runs. `folder` contains an external certificate.
     """
 
     place: Place
@@ -48,7 +48,7 @@ class Serving:
     folder: Path | None = None
 
     def certificates(self, cluster: Cluster, namespace: str, now: Callable[[], datetime]) -> Certificates:
-        """Who provides them. `namespace` is the manager's."""
+        """The source of the certificates. `namespace` is the controller's namespace."""
         if self.folder is not None:
             return FileCertificates(self.folder)
         if isinstance(self.place, Service):
@@ -61,16 +61,16 @@ LISTEN = ("", 9443)
 
 
 def serving(url: str, service: str, listen: str, folder: str) -> Serving | None:
-    """What the settings say, each as its flag takes it and "" for not given; None when no admission is to be served.
+    """Parse the values of the admission flags, with "" for an unset flag. Returns None if the webhook is disabled.
 
-    Raises Invalid, naming the flag.
+    Raises Invalid with the name of the flag.
     """
     if url and service:
-        raise _wrong("--admission-service", service, "omitted if --admission-url is set")
+        raise _invalid_flag("--admission-service", service, "omitted if --admission-url is set")
     if not url and not service:
         if listen or folder:
             flag, value = ("--admission-listen", listen) if listen else ("--admission-certificate", folder)
-            raise _wrong(flag, value, "used with --admission-service or --admission-url")
+            raise _invalid_flag(flag, value, "used with --admission-service or --admission-url")
         return None
     place = _url(url) if url else _service(service)
     default = (place.host, place.port) if isinstance(place, Url) else LISTEN
@@ -84,7 +84,7 @@ def _url(text: str) -> Url:
     except ValueError:
         host = port = None
     if not host or port is None or text.lower() not in (f"https://{host}:{port}", f"https://[{host}]:{port}"):
-        raise _wrong("--admission-url", text, "https://HOST:PORT")
+        raise _invalid_flag("--admission-url", text, "https://HOST:PORT")
     return Url(host, port)
 
 
@@ -92,14 +92,14 @@ def _service(text: str) -> Service:
     name, _, port = text.rpartition(":")
     parts = name.split("/")
     if len(parts) != 2 or not all(map(_LABEL.fullmatch, parts)) or not _is_port(port):
-        raise _wrong("--admission-service", text, "NAMESPACE/NAME:PORT")
+        raise _invalid_flag("--admission-service", text, "NAMESPACE/NAME:PORT")
     return Service(parts[0], parts[1], int(port))
 
 
 def _address(text: str) -> tuple[str, int]:
     host, colon, port = text.rpartition(":")
     if not colon or not _is_port(port):
-        raise _wrong("--admission-listen", text, "ADDRESS:PORT or :PORT")
+        raise _invalid_flag("--admission-listen", text, "ADDRESS:PORT or :PORT")
     return host.strip("[]"), int(port)
 
 
@@ -110,7 +110,7 @@ def _is_port(text: str) -> bool:
     return text.isascii() and text.isdigit() and int(text) < 1 << 16
 
 
-def _wrong(flag: str, value: str, form: str) -> Invalid:
+def _invalid_flag(flag: str, value: str, form: str) -> Invalid:
     return Invalid(Reason.INVALID, f"{flag}: {value!r} must be {form}")
 
 
@@ -130,18 +130,19 @@ async def serve(
     owned: bool = False,
     status: WebhookStatus | None = None,
 ) -> AsyncIterator[Place]:
-    """Serve and register within the block, and give the place, with the port that was bound.
+    """Serve and register the webhooks within the block. Yields their address, with the port that was bound.
 
-    At the start every replica registers; afterwards the one for which `holds` is true repairs what others change. What is `asked`
-    must have a handler among `handlers`. `unregistered` is kept up to date with the names of the optional configurations that are
-    not in force. If they are `owned`, the configurations end with Copyhold's CRDs.
-    Raises Invalid when the address or the certificate cannot be had, and the problems of the cluster.
+    Every replica registers them at startup. After that, only the replica for which `holds` is true repairs them. Each webhook in
+    `asked` needs an entry in `handlers`. `unregistered` is updated with the names of the optional configurations that are
+    missing. If `owned` is set, the configurations are deleted with Copyhold's CRDs.
+
+    Raises Invalid if the address or the certificate is unusable, and API errors.
     """
     certificates = serving.certificates(cluster, namespace, now)
     await certificates.refresh()
     status = status or WebhookStatus()
     server = Server(handlers, certificates, reviewed=status.reviewed)
-    port = await _listening(server, *serving.listen)
+    port = await _listen(server, *serving.listen)
     place = Url(serving.place.host, port) if isinstance(serving.place, Url) and not serving.place.port else serving.place
     standing = [webhooks.standing(asked.policies, place, "", reach)] if asked.policies else []
     trust = Trust(cluster, certificates, [*asked.manifests(place, "", reach), *standing], now, min(SETTLE, period))
@@ -151,7 +152,7 @@ async def serve(
         await registration.update(await trust.bundle(), write=True)
         status.server, status.certificates, status.problems = server, certificates, certificates.defects(place.hosts[0])
         status.tasks = [
-            asyncio.create_task(_kept(registration, certificates, trust, status, holds, period), name="admission"),
+            asyncio.create_task(_maintain(registration, certificates, trust, status, holds, period), name="admission"),
             asyncio.create_task(trust.keep(), name="webhook CAs"),
         ]
         yield place
@@ -160,12 +161,12 @@ async def serve(
             task.cancel()
         await asyncio.gather(*status.tasks, return_exceptions=True)
         if isinstance(place, Url):
-            with contextlib.suppress(Problem):  # the server may be what ended
+            with contextlib.suppress(Problem):  # the API server may be unreachable
                 await webhooks.withdraw(cluster, place, reach, asked)
         await server.stop()
 
 
-async def _listening(server: Server, host: str, port: int) -> int:
+async def _listen(server: Server, host: str, port: int) -> int:
     try:
         bound = await server.start(host, port)
     except OSError as error:
@@ -188,22 +189,24 @@ class _Registration:
     owned: bool
 
     async def update(self, bundle: str, *, write: bool) -> None:
-        """Repair the configurations if `write` is set, and record which optional ones are not in force."""
+        """Repair the configurations if `write` is set, and record which optional ones are missing."""
         if write:
             owners = await find_owners(self.cluster) if self.owned else None
-            if written := await webhooks.keep(self.cluster, self.place, bundle, self.reach, self.asked, self._refused, owners):
+            if written := await webhooks.keep(
+                self.cluster, self.place, bundle, self.reach, self.asked, self._log_refusal, owners
+            ):
                 log.info("webhooks written", names=list(written))
         if optional := self.asked.optional(self.place, self.reach):
             missing = await webhooks.missing(self.cluster, optional)
             self.unregistered.clear()
             self.unregistered.update(missing)
 
-    def _refused(self, name: str, problem: Problem) -> None:
+    def _log_refusal(self, name: str, problem: Problem) -> None:
         if name not in self.unregistered:
             log.warning(REFUSED, name=name, message=str(problem))
 
 
-async def _kept(
+async def _maintain(
     registration: _Registration,
     certificates: Certificates,
     trust: Trust,

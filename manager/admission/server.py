@@ -28,22 +28,22 @@ from manager.transport.server import Answer, Received, plain
 log = structlog.get_logger("copyhold")
 
 BODY_BOUND = 3 * 1024 * 1024
-"""Bytes of a review: the API server's own bound for a request."""
+"""The maximum size of a review in bytes. It is the API server's own limit for a request."""
 
 CONNECTIONS = 256
 MAX_CONCURRENT_REVIEWS = 32
 EARLY = 4
-"""Requests that a client may send before it has read an answer."""
+"""The number of requests that a client may pipeline."""
 
 READ_SECONDS = 10.0
 ANSWER_SECONDS = 8.0
-"""Below the 10 s that we tell the API server to wait, so that a user reads our words and not its own."""
+"""Less than the webhook's timeout of 10 s, so that the user gets Copyhold's message instead of a generic timeout."""
 
 IDLE_SECONDS = 180.0
-"""Above the 90 s after which the API server's client closes by itself, so that it never sends into a connection that we close."""
+"""More than the 90 s after which the API server closes an idle connection, so that it never writes to a closed one."""
 
 QUIET_SECONDS = 8.0
-"""A stopping replica that has received no review for this long assumes that the Service no longer leads to it."""
+"""A stopping replica that has received no review for this long assumes that the Service no longer routes to it."""
 
 DRAIN_SECONDS = 20.0
 """The longest that a stopping replica keeps serving. It must exit within the Pod's grace period of 30 seconds."""
@@ -52,19 +52,19 @@ API_VERSION = "admission.k8s.io/v1"
 KIND = "AdmissionReview"
 
 Handler = Callable[[Manifest], Awaitable[Manifest]]
-"""From the `request` of a review to its `response`; the uid is added here."""
+"""Takes the `request` of a review and returns its `response`. The server adds the uid."""
 
 
 class CertificateSource(Protocol):
-    """Where the TLS context comes from."""
+    """Provides the TLS context."""
 
     def front(self) -> ssl.SSLContext:
-        """A context that shows, at each handshake, the certificate that is in force by then."""
+        """A TLS context that selects the current certificate at each handshake."""
         ...
 
 
 class Server(Listener):
-    """Answers reviews by handlers, each known by its path (`/permits`)."""
+    """Passes each review to the handler of its path, such as `/permits`."""
 
     def __init__(
         self,
@@ -83,7 +83,7 @@ class Server(Listener):
         self._slots = asyncio.Semaphore(MAX_CONCURRENT_REVIEWS)
 
     async def start(self, host: str, port: int) -> int:
-        """Listen, and return the port (which is chosen by the system when 0 was asked for). Raises OSError when it is taken."""
+        """Listen and return the port. With port 0, the system chooses one. Raises OSError if the port is in use."""
         tls = self._certificates.front()
         return await self._listen(Connection, host, port, ssl=tls, ssl_handshake_timeout=READ_SECONDS, ssl_shutdown_timeout=1.0)
 
@@ -94,27 +94,27 @@ class Server(Listener):
             await asyncio.sleep(left)
 
     async def answer(self, received: Received) -> Answer:
-        """The answer to one request."""
+        """Answer one HTTP request."""
         path = received.target.partition(b"?")[0].decode("latin-1")
         if path == "/healthz":
-            return plain(HTTPStatus.OK, "ok") if received.method in ("GET", "HEAD") else _only("GET, HEAD")
+            return plain(HTTPStatus.OK, "ok") if received.method in ("GET", "HEAD") else _method_not_allowed("GET, HEAD")
         handler = self._handlers.get(path)
         if handler is None:
             return plain(HTTPStatus.NOT_FOUND, f"the available paths are {', '.join(sorted(self._handlers))} and /healthz")
         if received.method != "POST":
-            return _only("POST")
+            return _method_not_allowed("POST")
         if len(received.body) > BODY_BOUND:
             return plain(HTTPStatus.REQUEST_ENTITY_TOO_LARGE, f"the body exceeds {BODY_BOUND} bytes")
         request = _request(received.body)
         if request is None:
             return plain(HTTPStatus.BAD_REQUEST, f"not an {KIND} of {API_VERSION} with a request and its uid")
         self._called = monotonic()
-        response = await self._decided(path, handler, request)
+        response = await self._run_handler(path, handler, request)
         self._reviewed(path, _result(response))
         review = {"apiVersion": API_VERSION, "kind": KIND, "response": {**response, "uid": request["uid"]}}
         return Answer(HTTPStatus.OK, orjson.dumps(review), "application/json")
 
-    async def _decided(self, path: str, handler: Handler, request: Manifest) -> Manifest:
+    async def _run_handler(self, path: str, handler: Handler, request: Manifest) -> Manifest:
         try:
             async with asyncio.timeout(self._answer_seconds), self._slots:
                 return await handler(request)
@@ -127,14 +127,14 @@ class Server(Listener):
             code = HTTPStatus.SERVICE_UNAVAILABLE if busy else HTTPStatus.INTERNAL_SERVER_ERROR
             return _failed(code, "ServiceUnavailable" if busy else "InternalError", f"Copyhold could not decide: {problem}")
         except Exception as error:
-            log.error("admission failed with an internal error", path=path, error=type(error).__name__, where=_where(error))
+            log.error("admission failed with an internal error", path=path, error=type(error).__name__, where=_location(error))
             remedy = "see the controller's log, and please report it"
             said = f"Copyhold had an internal error ({type(error).__name__}): {remedy}"
             return _failed(HTTPStatus.INTERNAL_SERVER_ERROR, "InternalError", said)
 
 
 def _request(body: bytes) -> Manifest | None:
-    """The request of a review, if it is one of our version."""
+    """Return the `request` of an AdmissionReview v1, or None for any other body."""
     try:
         review = orjson.loads(body)
     except orjson.JSONDecodeError:
@@ -155,13 +155,13 @@ def _failed(code: HTTPStatus, reason: str, message: str) -> Manifest:
     return {"allowed": False, "status": {"code": code.value, "reason": reason, "message": message}}
 
 
-def _where(error: Exception) -> str:
-    """The line in which an exception was raised: never its text."""
+def _location(error: Exception) -> str:
+    """The file and line that raised an exception."""
     place = error.__traceback__
     while place is not None and place.tb_next is not None:
         place = place.tb_next
     return f"{place.tb_frame.f_code.co_filename}:{place.tb_lineno}" if place is not None else ""
 
 
-def _only(methods: str) -> Answer:
+def _method_not_allowed(methods: str) -> Answer:
     return plain(HTTPStatus.METHOD_NOT_ALLOWED, f"only {methods}", allow=methods)

@@ -25,10 +25,10 @@ MANAGER = "copyhold.dev/admission"
 def policies(
     *, manager_namespace: str, allowed: Sequence[str] = (), families: frozenset[Family] = NATIVE
 ) -> tuple[AdmissionPolicy, ...]:
-    """All our policies. `allowed`: accounts of kube-system or the manager's namespace, as `namespace/name`, that may be named.
+    """The policies for these API groups. `allowed` lists the usable ServiceAccounts in reserved namespaces, as `namespace/name`.
 
-    Those of other `families` than the native one stand beside each other: a process keeps those of its own. The one that depends
-    on flags is left to processes that serve the native family, since others may be given other flags.
+    Each process maintains the policies of the API groups that it serves. `copyhold-accounts` depends on flags, which can differ
+    between processes, so only a process that serves Copyhold's own kinds maintains it.
     """
     return (
         protection(),
@@ -61,12 +61,13 @@ async def keep(
     families: frozenset[Family] = NATIVE,
     owners: Owners | None = None,
 ) -> tuple[str, ...]:
-    """Make the live policies what they should be; answers the names (`Kind/name`) that had to be written.
+    """Create or repair the policies. Returns those that were written, as `Kind/name`.
 
-    Guarantees: policies that are already right are only read. What others added to a policy, which would weaken it, is gone
-    afterwards. Where the server does not serve the kind (see `fallback.py`), there is nothing to keep.
-    With `owners`, the policies end with the installation, and one whose CRD is missing is deleted instead.
-    Raises the problems of the cluster; Stale when another replica was at it in the same moment.
+    A correct policy is only read. Additions by others are removed, because they could weaken the policy. Nothing happens if the
+    server has no ValidatingAdmissionPolicy (see `fallback.py`). With `owners`, the policies end with the installation, and a
+    policy whose CRD is missing is deleted instead.
+
+    Raises API errors, including Stale if another replica writes at the same time.
     """
     if not await supports_policies(cluster):
         return ()
@@ -81,7 +82,7 @@ async def keep(
 
 
 async def delete(cluster: Cluster, kind: str, name: str, unwanted: Callable[[Manifest], bool] = lambda _live: True) -> None:
-    """Delete one policy, binding or webhook configuration, if it exists and is unwanted. Raises the cluster's problems."""
+    """Delete one policy, binding or webhook configuration, if it exists and is unwanted. Raises API errors."""
     resource = await cluster.resource(API_VERSION, kind)
     live = await cluster.get(resource, "", name)
     if live is None or not unwanted(live):
@@ -92,9 +93,9 @@ async def delete(cluster: Cluster, kind: str, name: str, unwanted: Callable[[Man
 
 
 async def remove(cluster: Cluster) -> tuple[str, ...]:
-    """Delete all our webhooks, policies and bindings, those of an older version too; answers what was deleted.
+    """Delete all of Copyhold's webhooks, policies and bindings, including those of older versions. Returns their names.
 
-    To be called before the CRDs go: a policy whose parameters have no kind refuses everything that it sees.
+    Call this before deleting the CRDs: a policy whose `paramKind` is not served denies every request that it matches.
     """
     removed = []
     for kind in (MUTATING, VALIDATING, BINDING, POLICY):
@@ -114,7 +115,7 @@ async def remove(cluster: Cluster) -> tuple[str, ...]:
 
 
 async def put(cluster: Cluster, wanted: Manifest) -> bool:
-    """Create or repair one policy, binding or webhook configuration. True if it was written. Raises the cluster's problems."""
+    """Create or repair one policy, binding or webhook configuration. Returns True if it was written. Raises API errors."""
     resource = await cluster.resource(API_VERSION, wanted["kind"])
     name = wanted["metadata"]["name"]
     live = await cluster.get(resource, "", name)
@@ -126,7 +127,7 @@ async def put(cluster: Cluster, wanted: Manifest) -> bool:
     wanted = wanted | {"metadata": live["metadata"] | wanted["metadata"] | {"labels": labels}}
     if all(live.get(field) == value for field, value in wanted.items()):
         return False
-    # Not an apply: it leaves what others added, as a condition that lets everything out, or a second action, which is invalid.
+    # An apply would keep additions by others, such as a condition that exempts every request, or an invalid second action.
     await cluster.replace(resource, wanted)
     return True
 

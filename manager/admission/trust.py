@@ -25,14 +25,14 @@ from policy.plan import backoff
 log = structlog.get_logger("copyhold")
 
 OVERLAP = timedelta(hours=1)
-"""How long a CA stays in the bundle that this replica does not use."""
+"""How long a CA that this replica does not use stays in the bundle."""
 
 SETTLE = 5.0
 """Seconds that the API servers get to load a new bundle."""
 
 
 class Trust:
-    """The bundles of those live webhooks that have the same address as in the `wanted` configurations."""
+    """Maintains the CA bundles of the live webhooks that have the same address as those in `wanted`."""
 
     def __init__(
         self,
@@ -45,10 +45,10 @@ class Trust:
         self._cluster, self._certificates, self._now, self._settle = cluster, certificates, now, settle
         self._names = [(_resource(each["kind"]), each["metadata"]["name"]) for each in wanted]
         self._addresses = [_address(hook["clientConfig"]) for each in wanted for hook in each["webhooks"]]
-        self._others: dict[str, datetime] = {}  # since when each CA is known as another replica's
+        self._others: dict[str, datetime] = {}  # when each CA of another replica was first seen
 
     async def bundle(self) -> str:
-        """The bundle to register: this replica's CAs, and those that others may still need. Raises the cluster's problems."""
+        """The bundle to register: this replica's CAs, and those that other replicas may still need. Raises API errors."""
         live = [await self._cluster.get(resource, "", name) for resource, name in self._names]
         own, now = split_bundle(self._certificates.bundle), self._now()
         found = {ca for each in live for client in self._clients(each) for ca in _trusted(client)}
@@ -57,12 +57,12 @@ class Trust:
         return "".join(sorted(own | kept)) if own and kept else self._certificates.bundle
 
     async def announce(self, bundle: str) -> None:
-        """Return when the API servers trust these CAs too. Raises the cluster's problems."""
+        """Add these CAs, and wait until the API servers have loaded them. Raises API errors."""
         await self.add(bundle)
         await asyncio.sleep(self._settle)
 
     async def add(self, bundle: str) -> bool:
-        """Add these CAs to each webhook that lacks them. Returns whether any did. Raises the cluster's problems."""
+        """Add these CAs to each webhook that lacks them. Returns True if a webhook was changed. Raises API errors."""
         for _ in range(ATTEMPTS - 1):
             with suppress(Stale):  # the next attempt reads the configurations again
                 return await self._add(split_bundle(bundle))

@@ -69,7 +69,7 @@ class Service:
 
     @property
     def hosts(self) -> tuple[str, ...]:
-        """By which name an API server asks for it, and the others that it has."""
+        """The DNS names of the Service. The API server uses the first one."""
         plain = f"{self.name}.{self.namespace}"
         return f"{plain}.svc", f"{plain}.svc.cluster.local", plain
 
@@ -100,10 +100,10 @@ Place = Service | Url
 
 @dataclass(frozen=True, slots=True)
 class WebhookScope:
-    """Under which name our configurations stand, and for which namespaces alone: then nothing cluster-scoped is asked about.
+    """The name of the webhook configurations, and the objects that they match.
 
-    `labels` are those that an object of a family of Template Operator must have to be asked about, whatever its scope.
-    `installed` is the result of `lifetime.installed_condition`.
+    With `namespaces`, they match only objects in those namespaces. `labels` are required on the objects of Template Operator's
+    kinds, including cluster-scoped ones. `installed` is the result of `lifetime.installed_condition`.
     """
 
     name: str = NAME
@@ -120,7 +120,7 @@ class WebhookScope:
 
     @property
     def standing(self) -> str:
-        """The name of the configuration that stands for policies."""
+        """The name of the configuration that replaces the policies."""
         return f"{self.name}-policies"
 
     @property
@@ -132,7 +132,7 @@ class WebhookScope:
 
     @property
     def scope(self) -> str:
-        """The `scope` of a rule. A selector of namespaces says nothing of what is in none."""
+        """The `scope` of a rule. A namespace selector alone would still match cluster-scoped objects."""
         return "Namespaced" if self.namespaces else "*"
 
 
@@ -140,15 +140,15 @@ EVERYWHERE = WebhookScope()
 
 
 def manifests(place: Place, bundle: str, reach: WebhookScope = EVERYWHERE) -> tuple[Manifest, Manifest]:
-    """Both configurations for permits. The server's defaults are spelled out, so that what is stored equals this. Pure.
+    """Build both configurations for permits. `bundle` has the CAs, as PEM.
 
-    `bundle` are the CAs, as PEM, by which the API server checks whom it asks.
+    The server's defaults are spelled out, so that the stored objects equal these.
     """
     permits = webhook(place, bundle, PERMITS, f"permits.{GROUP}", seconds=10, failure="Fail") | {
         "rules": [_rule(["CREATE", "UPDATE"], ["resourcepermits"]), _rule(["UPDATE"], ["resourcepermits/status"])],
-        "sideEffects": "NoneOnDryRun",  # a signature is one
+        "sideEffects": "NoneOnDryRun",  # signing is a side effect
         "reinvocationPolicy": "Never",
-        # What the manager applies for other parents carries their UID, and what it makes there has a requester like any other.
+        # A permit that the controller applies for another parent has that parent's UID in the extra, so it gets a requester.
         "matchConditions": [
             {"name": "not-the-manager", "expression": f"request.operation == 'CREATE' || !{is_manager('object')}"},
             _PERMIT_REQUEST,
@@ -162,27 +162,29 @@ def manifests(place: Place, bundle: str, reach: WebhookScope = EVERYWHERE) -> tu
 
 
 def native(place: Place, bundle: str, reach: WebhookScope = EVERYWHERE) -> tuple[Manifest, Manifest]:
-    """The configurations for all of Copyhold's own kinds: those for permits, with the webhook for parents added. Pure."""
+    """Build the configurations for all of Copyhold's own kinds: those for permits, with the webhook for parents added."""
     mutating, validating = manifests(place, bundle, reach)
     parents = webhook(place, bundle, PARENTS, f"parents.{GROUP}", seconds=5, failure="Ignore") | {
         "rules": [_rule(["CREATE", "UPDATE"], list(PARENT_KINDS))],
         "sideEffects": "None",
         "matchConditions": [_NEW_SPEC],
     }
-    return mutating, validating | {"webhooks": [*validating["webhooks"], _reaching(parents, reach)]}
+    return mutating, validating | {"webhooks": [*validating["webhooks"], _scoped(parents, reach)]}
 
 
 def standing(policies: Sequence[AdmissionPolicy], place: Place, bundle: str, reach: WebhookScope = EVERYWHERE) -> Manifest:
-    """The configuration that stands for policies where the API server has none: a webhook for each of them. Pure."""
-    return configuration(VALIDATING, reach.standing, [_for(policy, place, bundle, reach) for policy in policies], reach)
+    """Build the configuration that replaces the policies on an older API server. It has one webhook for each policy."""
+    return configuration(
+        VALIDATING, reach.standing, [_policy_webhook(policy, place, bundle, reach) for policy in policies], reach
+    )
 
 
 def path_of(policy: AdmissionPolicy) -> str:
-    """Where we are asked what a policy says."""
+    """The URL path of the webhook that replaces a policy."""
     return f"/policies/{policy.name}"
 
 
-def _for(policy: AdmissionPolicy, place: Place, bundle: str, reach: WebhookScope) -> Manifest:
+def _policy_webhook(policy: AdmissionPolicy, place: Place, bundle: str, reach: WebhookScope) -> Manifest:
     matched = policy.manifests()[0]["spec"]["matchConstraints"]
     made = webhook(place, bundle, path_of(policy), f"{policy.name}.policies.{GROUP}", seconds=10, failure="Fail") | {
         "rules": matched["resourceRules"],
@@ -195,9 +197,9 @@ def _for(policy: AdmissionPolicy, place: Place, bundle: str, reach: WebhookScope
 
 @dataclass(frozen=True, slots=True)
 class WebhookSelection:
-    """The webhooks to register: those for native kinds unless another process serves them, and those that `more` returns.
+    """The webhooks to register: those for Copyhold's own kinds if `permits` is set, and those that `more` returns.
 
-    `policies` are those that webhooks of ours stand for.
+    `policies` are the policies that webhooks must replace.
     """
 
     permits: bool = True
@@ -205,7 +207,7 @@ class WebhookSelection:
     more: Callable[[Place, str, WebhookScope], Sequence[Manifest]] = lambda _place, _bundle, _reach: ()
 
     def manifests(self, place: Place, bundle: str, reach: WebhookScope) -> list[Manifest]:
-        """The configurations that go with this process when it is the only one."""
+        """The configurations without the replacement of policies. A process that registers its URL deletes them when it stops."""
         more = [one | {"webhooks": list(map(reach.while_installed, one["webhooks"]))} for one in self.more(place, bundle, reach)]
         return [*(native(place, bundle, reach) if self.permits else ()), *more]
 
@@ -226,12 +228,13 @@ async def keep(
     refused: Callable[[str, Problem], None] | None = None,
     owners: Owners | None = None,
 ) -> tuple[str, ...]:
-    """Make the live configurations what they should be; answers the names (`Kind/name`) that had to be written.
+    """Create or repair the configurations. Returns those that were written, as `Kind/name`.
 
-    Without policies, what stood for them before the API server was renewed goes.
-    If the cluster refuses an optional configuration, `refused` is called with its name, and the others are still written.
-    With `owners`, the configurations end with the CRDs.
-    Raises the problems of the cluster; Stale after `ATTEMPTS` conflicts.
+    Without policies in `asked`, their replacement from before a Kubernetes upgrade is deleted. If the cluster refuses an optional
+    configuration, `refused` is called with its name, and the others are still written. With `owners`, the configurations are
+    deleted with the CRDs.
+
+    Raises API errors, including Stale after `ATTEMPTS` conflicts.
     """
     wanted, optional = asked.manifests(place, bundle, reach), asked.optional(place, reach)
     if asked.policies:
@@ -262,7 +265,7 @@ async def _put(cluster: Cluster, manifest: Manifest) -> bool:
 
 
 async def missing(cluster: Cluster, names: Sequence[str]) -> set[str]:
-    """The optional configurations among `names` that are not in force. Raises the problems of the cluster."""
+    """The optional configurations among `names` that are absent or have lost their wildcard rule. Raises API errors."""
     resource = await cluster.resource(API_VERSION, VALIDATING)
     return {name for name in names if not _has_wildcard(await cluster.get(resource, "", name) or {})}
 
@@ -272,16 +275,13 @@ def _has_wildcard(configuration: Manifest) -> bool:
 
 
 async def withdraw(cluster: Cluster, place: Place, reach: WebhookScope = EVERYWHERE, asked: WebhookSelection = USUAL) -> None:
-    """Delete the configurations that lead to this place; those that lead elsewhere by now stay, and what stands for policies.
-
-    Raises the problems of the cluster.
-    """
+    """Delete the configurations that still point to this address, except the replacement of policies. Raises API errors."""
     for manifest in asked.manifests(place, "", reach):
-        places, name = _places(manifest), manifest["metadata"]["name"]
-        await delete(cluster, manifest["kind"], name, lambda live, places=places: _places(live) == places)  # type: ignore[misc]
+        places, name = _addresses(manifest), manifest["metadata"]["name"]
+        await delete(cluster, manifest["kind"], name, lambda live, places=places: _addresses(live) == places)  # type: ignore[misc]
 
 
-def _places(configuration: Manifest) -> list[Manifest]:
+def _addresses(configuration: Manifest) -> list[Manifest]:
     webhooks = configuration.get("webhooks") or ()
     return [{key: value for key, value in webhook["clientConfig"].items() if key != "caBundle"} for webhook in webhooks]
 
@@ -304,16 +304,16 @@ def _rule(operations: list[str], resources: list[str]) -> Manifest:
 
 
 def configuration(kind: str, name: str, webhooks: Sequence[Manifest], reach: WebhookScope) -> Manifest:
-    """One configuration, as far as it reaches."""
+    """Build one configuration, limited to the namespaces of `reach`."""
     metadata = {"name": name, "labels": dict(LABELS)}
     return {
         "apiVersion": API_VERSION,
         "kind": kind,
         "metadata": metadata,
-        "webhooks": [_reaching(each, reach) for each in webhooks],
+        "webhooks": [_scoped(each, reach) for each in webhooks],
     }
 
 
-def _reaching(webhook: Manifest, reach: WebhookScope) -> Manifest:
+def _scoped(webhook: Manifest, reach: WebhookScope) -> Manifest:
     rules = [rule | {"scope": reach.scope} for rule in webhook["rules"]]
     return webhook | {"namespaceSelector": reach.selector, "rules": rules}

@@ -11,7 +11,7 @@ from manager.transport.endpoint import Bearer, Endpoint
 
 @asynccontextmanager
 async def connect(kubeconfig: str | None, context: str | None, warn: Callable[[str], None] = log_once) -> AsyncIterator[Endpoint]:
-    """The server of a kubeconfig when one (or a context) is named, else an embedded one that ends with the block."""
+    """Yield the endpoint of the given kubeconfig or context. If neither is given, run an embedded cluster within the block."""
     if kubeconfig is not None or context is not None:
         yield await load(kubeconfig, context, warn=warn)
         return
@@ -22,6 +22,6 @@ async def connect(kubeconfig: str | None, context: str | None, warn: Callable[[s
 
 
 def endpoint(url: str, ca: str, token: str) -> Endpoint:
-    """How to speak to a server at `url` whose certificate is signed by `ca` (PEM), with a bearer token."""
+    """The endpoint of a server at `url`, with its CA as PEM and a bearer token."""
     where = urlsplit(url)
     return Endpoint(where.hostname or "", where.port or 443, ssl.create_default_context(cadata=ca), credentials=Bearer(token))

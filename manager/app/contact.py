@@ -21,7 +21,7 @@ class Contact:
     def __init__(self, cluster: Cluster, terms: Terms, rewound: Callable[[str], None]) -> None:
         self._cluster, self._terms, self._rewound = cluster, terms, rewound
         self._version = ""
-        self._failed: tuple[float, str] | None = None  # since when, and the last cause
+        self._failed: tuple[float, str] | None = None  # when the failures began, and the last error
 
     async def run(self) -> None:
         """Check until cancelled."""
@@ -30,16 +30,16 @@ class Contact:
             began = monotonic()
             try:
                 async with asyncio.timeout(self._terms.request):
-                    await self._ask()
+                    await self._check()
                 self._failed = None
             except (Problem, TimeoutError) as problem:
                 self._failed = self._failed[0] if self._failed else began, str(problem) or "no answer in time"
             await asyncio.sleep(self._terms.retry if self._failed else self._terms.request)
 
-    async def _ask(self) -> None:
-        """The review comes first. A list is retried after a cut connection, so its timeout would hide the cause."""
+    async def _check(self) -> None:
+        """Send the review first. A list is retried after a cut connection, so its timeout would hide the cause."""
         allowed = True
-        with suppress(Forbidden):  # a cluster may refuse reviews, which the start has logged
+        with suppress(Forbidden):  # a cluster may refuse reviews; that was logged at startup
             allowed = await is_allowed(self._cluster, preflight.EXTRA)
         listing = await self._cluster.list(NAMESPACES, fields="metadata.name=default", metadata=True)
         if older(listing.resource_version, self._version):

@@ -24,12 +24,12 @@ from manager.transport.client import Client
 from manager.transport.endpoint import Endpoint
 
 Settled = Callable[[ParentState, Outcome], None]
-"""Told what became of each decision about a target."""
+"""Receives the outcome of each decision about a target."""
 
 
 @dataclass
 class OffsetClock:
-    """The time of day as the manager sees it: the real one, and what was let pass beyond it."""
+    """The real time plus an offset."""
 
     passed: timedelta = timedelta(0)
 
@@ -54,9 +54,9 @@ class InProcess(WiredController):
 
 @dataclass(frozen=True, slots=True)
 class Wiring:
-    """What such a manager is given. `told` and `settled` may be asked for anything that a user should see.
+    """The settings of an in-process controller. `observer` and `settled` receive its progress.
 
-    Without an office it leaves permits alone, and without charts it renders none.
+    Without `webhook` it ignores permits, and without `charts` it renders no Helm charts.
     """
 
     endpoint: Endpoint
@@ -72,9 +72,9 @@ class Wiring:
 
 @asynccontextmanager
 async def in_process(wiring: Wiring, begun: Callable[[Cache], None] = lambda _cache: None) -> AsyncIterator[InProcess]:
-    """A manager that has seen everything once and works until the end of the block. Kinds and policies must be there already.
+    """Run a controller within the block, which starts once its cache is filled. The CRDs and policies must be installed.
 
-    `begun` is given its memory before it is filled: an elector may have to look things up there.
+    `begun` receives the cache before it is filled, because an elector may need it.
     """
     async with AsyncExitStack() as stack:
         client = Client(wiring.endpoint)
@@ -105,7 +105,7 @@ async def in_process(wiring: Wiring, begun: Callable[[Cache], None] = lambda _ca
 
 
 async def rest(controller: Controller, pause: float = 0.05) -> None:
-    """Wait until the manager has nothing to do now, and has had time to hear of what was done just before."""
+    """Wait until the controller has received the recent watch events and is idle."""
     for _ in range(2):
         await asyncio.sleep(pause)
         await controller.idle()

@@ -23,7 +23,7 @@ log = structlog.get_logger("copyhold")
 
 
 def build_observer(recorder: Recorder, metrics: Metrics, templates: TemplateMetrics) -> Observer:
-    """Everything to the log, what users should see to Events, and numbers to the metrics."""
+    """An observer that writes the log, the Events and the metrics."""
 
     def event(parent: Parent, type_: str, reason: Reason, note: str) -> None:
         log.info("told", parent=str(parent), type=type_, reason=str(reason), note=note)
@@ -43,7 +43,7 @@ def build_observer(recorder: Recorder, metrics: Metrics, templates: TemplateMetr
     def dropped(parent: Parent) -> None:
         if parent.kind.family is not Family.NATIVE:
             templates.dropped(parent)
-        with contextlib.suppress(KeyError):  # it never had a pass
+        with contextlib.suppress(KeyError):  # it was never reconciled
             metrics.forget(parent.ref)
         with contextlib.suppress(KeyError):
             metrics.forget_permit(parent.ref)
@@ -79,7 +79,7 @@ def _share(state: ParentState) -> Share:
 
 
 def request_observer(metrics: Metrics) -> Callable[[str, str, int, float], None]:
-    """Counts the requests that the manager sends."""
+    """Counts the controller's API requests."""
 
     def observe(method: str, path: str, status: int, seconds: float) -> None:
         metrics.request(method, plural_of(path), str(status or "none"), seconds)
@@ -89,7 +89,7 @@ def request_observer(metrics: Metrics) -> Callable[[str, str, int, float], None]
 
 
 def plural_of(path: str) -> str:
-    """The resource that a request path speaks of: `/apis/apps/v1/namespaces/a/deployments/x` -> `deployments`."""
+    """The resource of a request path: `/apis/apps/v1/namespaces/a/deployments/x` -> `deployments`."""
     parts = path.strip("/").split("/")
     rest = parts[3:] if parts[0] == "apis" else parts[2:]
     if len(rest) >= 3 and rest[0] == "namespaces":

@@ -23,11 +23,11 @@ from policy.election.membership import shard_of
 log = structlog.get_logger("copyhold")
 
 SHARDS = 4
-"""Into how many parts the parents are divided among replicas."""
+"""The number of shards into which the parents are divided."""
 
 
 class Leases:
-    """The Leases of this replica; nothing at all when it is to run alone."""
+    """The Leases of this replica. Without leader election, its methods do nothing."""
 
     def __init__(self, settings: Settings, metrics: Metrics, on_rewound: Callable[[str], None] = lambda _plural: None) -> None:
         self._metrics = metrics
@@ -38,7 +38,7 @@ class Leases:
         self.gate: Callable[[], float | None] | None = None
         if settings.leases:
             self._elector = LeaseElector(
-                lambda: _connected(settings),
+                lambda: _lease_client(settings),
                 settings.namespace,
                 settings.identity,
                 gained=self._gained,
@@ -56,20 +56,20 @@ class Leases:
         log.info("lease gained", shard=shard)
         self._metrics.leases_held.inc()
         if self._controller is not None:
-            self._controller.gained(_of(shard))
+            self._controller.gained(_in_shard(shard))
 
     def _lost(self, shard: int) -> None:
         log.info("lease lost", shard=shard)
         self._metrics.leases_held.dec()
         if self._controller is not None:
-            self._controller.lost(shard, _of(shard))
+            self._controller.lost(shard, _in_shard(shard))
 
     async def _drain(self, shard: int) -> None:
         if self._controller is not None:
-            await self._controller.drain(shard, _of(shard))
+            await self._controller.drain(shard, _in_shard(shard))
 
     async def start(self, controller: Controller, failed: "asyncio.Future[None]") -> None:
-        """Compete from now on."""
+        """Start competing for shards."""
         self._controller = controller
         if self._elector is not None:
             await self._elector.start()
@@ -98,13 +98,13 @@ class Leases:
             await self._elector.stop()
 
 
-def _of(shard: int) -> Callable[[str], bool]:
+def _in_shard(shard: int) -> Callable[[str], bool]:
     return lambda uid: shard_of(uid, SHARDS) == shard
 
 
 @asynccontextmanager
-async def _connected(settings: Settings) -> AsyncIterator[Cluster]:
-    """A cluster with connections of its own, for the thread that keeps the Leases."""
+async def _lease_client(settings: Settings) -> AsyncIterator[Cluster]:
+    """A separate client for the thread that renews the Leases."""
     client = Client(await load(settings.kubeconfig, settings.context), connections=SHARDS + 4)
     try:
         yield ApiCluster(client, timeout=settings.terms.request)

@@ -28,23 +28,23 @@ from manager.stakater.admission.hooks import configurations
 from policy.account import Accounts
 
 LOOPBACK = Serving(Url("127.0.0.1", 0), ("127.0.0.1", 0))
-"""For an API server on this machine: a free port."""
+"""A free loopback port, for an API server on the same host."""
 
 NOBODY = Accounts()
 
 RBAC = "rbac.authorization.k8s.io"
 
 REGISTRATION_TIMEOUT = 20.0
-"""Seconds that an API server may take until it asks us: a real one knows of a new webhook after about one."""
+"""Seconds to wait until the API server calls a new webhook. A real server takes about one second."""
 
 POLL_INTERVAL = 0.1
 PROBE_NAME = "copyhold-trial"
-"""The name of the permit with which that is tried, as a dry run; no template is called so."""
+"""The name of the permit whose dry run tests the webhook. No template has this name."""
 
 
 @dataclass(frozen=True, slots=True)
 class LocalWebhook:
-    """Where admission is served and for whom, and the namespace for the keys; `home` must be there."""
+    """The address and scope of the webhook, and the namespace for the signing keys. Create the objects of `home` first."""
 
     namespace: str
     serving: Serving = LOOPBACK
@@ -53,7 +53,7 @@ class LocalWebhook:
 
     @property
     def home(self) -> tuple[Manifest, ...]:
-        """The namespace, and the right of everybody to read the public keys in it, as in deploy/manager."""
+        """The namespace, and the Role that lets every user read the public keys in it, as in deploy/manager."""
         metadata = {"name": "copyhold-public-keys", "namespace": self.namespace}
         rule = {"apiGroups": [""], "resources": ["configmaps"], "resourceNames": [KEYS], "verbs": ["get"]}
         group = {"apiGroup": RBAC, "kind": "Group", "name": "system:authenticated"}
@@ -74,10 +74,10 @@ async def serve_webhook(
     families: frozenset[Family] = NATIVE,
     accounts: Accounts = NOBODY,
 ) -> AsyncIterator[Permits]:
-    """Serve admission of these families within the block; what is given is for the manager beside it.
+    """Serve the webhooks of these API groups within the block. Yields the permit settings for the controller.
 
-    `now` is the time for both. Certificates have the real one, since the API server checks them. Raises Invalid when the address
-    cannot be had, and the problems of the cluster.
+    The webhook and the controller share the clock `now`. Certificates use the real time, because the API server checks them.
+    Raises Invalid if the address cannot be bound, and API errors.
     """
     keyring = Keyring(cluster, webhook.namespace, now)
     await keyring.refresh()
@@ -90,7 +90,7 @@ async def serve_webhook(
 
 
 async def wait_for_webhook(client: DynamicClient, namespace: str) -> None:
-    """Wait until the API server asks us about permits of this namespace. Raises Unavailable, with the remedy, if it does not."""
+    """Wait until the API server calls the webhook for permits of this namespace. Raises Unavailable after the timeout."""
     spec = {"template": {"kind": str(TemplateKind.LOCAL), "name": PROBE_NAME}}
     metadata = {"name": PROBE_NAME, "namespace": namespace}
     permit = {"apiVersion": KIND.api_version, "kind": KIND.kind, "metadata": metadata, "spec": spec}
@@ -100,7 +100,7 @@ async def wait_for_webhook(client: DynamicClient, namespace: str) -> None:
         try:
             await client.create(permit, dry_run=True)
         except Problem as problem:
-            if problem.reason == Reason.REFUSED:  # by us: there is no such template
+            if problem.reason == Reason.REFUSED:  # the webhook refused it, because the template does not exist
                 return
             said = str(problem)
         await asyncio.sleep(POLL_INTERVAL)

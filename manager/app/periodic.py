@@ -17,17 +17,17 @@ from manager.reconcile.index import TargetIndex
 log = structlog.get_logger("copyhold")
 
 SWEEP = "sweep"
-"""Stands for a parent where the shard of the sweep is asked for."""
+"""Used in place of a parent's UID to choose the shard, and so the replica, that runs the sweep."""
 
 SWEEP_PERIOD = 600.0
-"""Seconds between two sweeps. They only read while there is nothing to clear."""
+"""Seconds between two sweeps. A sweep that finds nothing only reads."""
 
 KEYS_PERIOD = 3600.0
-"""Seconds between two looks at the keys that sign what happens to permits."""
+"""Seconds between two checks of the keys that sign permits."""
 
 
 async def sweeping(cluster: Cluster, index: TargetIndex, cache: Cache, elector: Elector, permits: Permits | None) -> None:
-    """Clear up after parents that are gone, until cancelled; one replica does it."""
+    """Clean up after deleted parents, until cancelled. Only one replica does this."""
     while True:
         await asyncio.sleep(SWEEP_PERIOD)
         if not elector.holds(SWEEP):
@@ -45,7 +45,7 @@ async def sweeping(cluster: Cluster, index: TargetIndex, cache: Cache, elector: 
 
 
 async def keeping_keys(keyring: Keyring) -> None:
-    """Read the keys again, until cancelled: they are renewed when it is time, and what is public stays published."""
+    """Reload, renew and publish the signing keys, until cancelled."""
     while True:
         await asyncio.sleep(KEYS_PERIOD)
         try:

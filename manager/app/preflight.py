@@ -22,10 +22,10 @@ REFUSED = (
 
 
 async def check(cluster: Cluster) -> None:
-    """Raise Forbidden, with the remedy, when the manager may act for no parent at all (RBAC, "impersonation")."""
+    """Raise Forbidden if the controller may not impersonate the extra."""
     try:
         allowed = await is_allowed(cluster, EXTRA)
-    except Forbidden as problem:  # a cluster may keep its answers to itself: then the first pass tells
+    except Forbidden as problem:  # a cluster may refuse reviews; the first reconcile then reports a missing permission
         log.info("the controller's permissions could not be checked", message=str(problem))
         return
     if not allowed:

@@ -34,7 +34,7 @@ class Probes:
         return {check: ask() for check, ask in tuple(self.checks.items())}
 
     def stopping(self) -> None:
-        """The tasks end on purpose from now on."""
+        """Replace all checks with one that reports the shutdown."""
         self.checks = {Check.RUNNING: lambda: ["the replica is stopping"]}
 
     def restored(self) -> None:

@@ -70,17 +70,17 @@ from policy.memory import Budget
 log = structlog.get_logger("copyhold")
 
 POLICIES = "policies"
-"""Stands for a parent where the shard of the admission policies is asked for."""
+"""Used in place of a parent's UID to choose the shard, and so the replica, that repairs the admission policies."""
 
 SKEW = timedelta(seconds=2)
-"""By how much two clocks may differ before it is said."""
+"""A clock difference of this size is logged."""
 
 SHUTDOWN_TIMEOUT = 10.0
 """Seconds that a graceful stop may take."""
 
 
 async def run(settings: Settings) -> int:
-    """Run until SIGINT or SIGTERM. Answers the exit code: 0 after a signal, 1 when it could not go on."""
+    """Run until SIGINT or SIGTERM. Returns the exit code: 0 after a signal, 1 after a fatal error."""
     stop = asyncio.Event()
     loop = asyncio.get_running_loop()
     for number in (signal.SIGINT, signal.SIGTERM):
@@ -96,15 +96,15 @@ async def run(settings: Settings) -> int:
 
 
 async def _run_until_restored(settings: Settings, probes: Probes, stop: asyncio.Event) -> bool:
-    """Run one replica. Returns True if etcd was restored: a new replica, which remembers nothing, must then replace it."""
+    """Run one replica. Returns True if etcd was restored: a new replica with an empty cache must then replace it."""
     guard = RestoreGuard()
     async with contextlib.AsyncExitStack() as stack:
         starting = asyncio.ensure_future(stack.enter_async_context(replica(settings, probes, guard)))
-        await _first(stop, starting)
+        await _wait_for_either(stop, starting)
         if starting.cancel():  # a signal came while the start was waiting for the API server
             await asyncio.wait((starting,))
         if not starting.cancelled():
-            await _first(stop, starting.result())
+            await _wait_for_either(stop, starting.result())
         if stop.is_set():
             log.info("stopping")
         elif not guard.restored.done():
@@ -112,7 +112,7 @@ async def _run_until_restored(settings: Settings, probes: Probes, stop: asyncio.
     return guard.restored.done() and not stop.is_set()
 
 
-async def _first(stop: asyncio.Event, other: "asyncio.Future[Any]") -> None:
+async def _wait_for_either(stop: asyncio.Event, other: "asyncio.Future[Any]") -> None:
     stopped = asyncio.ensure_future(stop.wait())
     await asyncio.wait((stopped, other), return_when=asyncio.FIRST_COMPLETED)
     stopped.cancel()
@@ -122,7 +122,7 @@ async def _first(stop: asyncio.Event, other: "asyncio.Future[Any]") -> None:
 async def replica(
     settings: Settings, probes: Probes | None = None, guard: RestoreGuard | None = None
 ) -> AsyncIterator["asyncio.Future[None]"]:
-    """One replica, working inside the block. Gives a future that is done when it cannot go on, as after a restore of etcd."""
+    """Run one replica within the block. Yields a future that is done if the replica must stop, as after a restore of etcd."""
     endpoint = await load(settings.kubeconfig, settings.context)
     failed: asyncio.Future[None] = asyncio.get_running_loop().create_future()
     async with contextlib.AsyncExitStack() as stack:
@@ -155,12 +155,16 @@ async def replica(
         webhook = WebhookStatus(metrics.reviewed)
         probes.checks = {Check.RUNNING: lambda: startup.waiting or [NOT_STARTED]}
         await startup.step("checking the CRDs", lambda: _check_kinds(cluster, settings.families))
-        standing = await startup.step("checking the Kubernetes version", lambda: _standing(cluster, settings))
+        standing = await startup.step("checking the Kubernetes version", lambda: _fallback_policies(cluster, settings))
         await startup.step("checking the permissions", lambda: preflight.check(cluster))
         if not settings.take_over:
             await startup.step("looking for Template Operator", lambda: coexistence.check(cluster, settings.families, clock))
-        await startup.step("writing the admission policies", lambda: _keep(cluster, settings, NoElection()))
-        served = await startup.step("reading the signing keys", lambda: _served(permits, settings)) if settings.native else None
+        await startup.step("writing the admission policies", lambda: _sync_policies(cluster, settings, NoElection()))
+        served = (
+            await startup.step("reading the signing keys", lambda: _enable_permits(permits, settings))
+            if settings.native
+            else None
+        )
         controller = WiredController(
             cluster,
             renderer,
@@ -177,7 +181,7 @@ async def replica(
             ),
             elector=electing.holder,
             observer=build_observer(recorder, metrics, TemplateMetrics(metrics.registry, settings.families)),
-            keep_policies=None if standing else lambda: _keep(cluster, settings, electing.holder),
+            keep_policies=None if standing else lambda: _sync_policies(cluster, settings, electing.holder),
             now=clock,
             permits=served,
             charts=charts,
@@ -208,8 +212,8 @@ async def replica(
             await startup.step("registering the webhooks", lambda: stack.enter_async_context(serving()))
         draining = await stack.enter_async_context(contextlib.AsyncExitStack())
         telling = asyncio.create_task(_record(recorder), name="events")
-        stack.push_async_callback(_finish, telling, recorder)
-        stack.push_async_callback(electing.stop)  # after the controller has stopped: no write is under way any more
+        stack.push_async_callback(_flush_events, telling, recorder)
+        stack.push_async_callback(electing.stop)  # runs after the controller has stopped, so no write is in flight
         stack.callback(guard.open)
         stack.push_async_callback(controller.stop)
         stack.callback(probes.stopping)
@@ -217,7 +221,7 @@ async def replica(
         informers.on_rewound, guard.unconfirmed = guard.rewound, informers.unconfirmed
         probes.checks = {Check.RUNNING: informers.missing}
         probes.measure = partial(_measure, metrics, controller, clock, webhook)
-        _settle_memory()
+        _tune_garbage_collector()
         await asyncio.gather(controller.start(), renderer.warm())
         log.info("running", parents=len(controller.cache.parents), tenants=len(controller.cache.tenants))
         await electing.start(controller, failed)
@@ -237,12 +241,12 @@ async def replica(
         }
         yield failed
         if settings.admission_service and webhook.server is not None and not guard.restored.done():
-            # The Service still leads here for a while. The shards are released in the meantime.
+            # The Service routes to this replica for some seconds more. The shards are released in the meantime.
             draining.push_async_callback(asyncio.wait, [asyncio.create_task(webhook.server.drain())])
 
 
 def _charts(settings: Settings, endpoint: Endpoint, stack: contextlib.AsyncExitStack, budget: Budget) -> Charts | None:
-    """What renders charts, where a family runs that has them. No chart comes from the API server's address."""
+    """The Helm renderer, if an API group with charts is enabled. It refuses to pull from the API server's address."""
     if settings.families == NATIVE:
         return None
     servers = [endpoint.host, *filter(None, [os.environ.get("KUBERNETES_SERVICE_HOST")])]
@@ -261,7 +265,7 @@ def _charts(settings: Settings, endpoint: Endpoint, stack: contextlib.AsyncExitS
 
 
 async def _compare_clocks(clock: ServerTime, period: float = 60.0) -> None:
-    """Say so when this host's clock and the API server's go apart: permits live by the latter, logs and Leases by the former."""
+    """Log a warning if this host's clock differs from the API server's. Permits use the server's; logs and Leases the host's."""
     told = timedelta(0)
     while True:
         skew = clock.skew or timedelta(0)
@@ -271,8 +275,8 @@ async def _compare_clocks(clock: ServerTime, period: float = 60.0) -> None:
         await asyncio.sleep(period)
 
 
-def _settle_memory() -> None:
-    """What start-up made lives as long as the process: the collector need not look at it again, and less often at the rest."""
+def _tune_garbage_collector() -> None:
+    """Exclude the objects created at startup from garbage collection, and collect less often."""
     gc.unfreeze()  # the replica before a restore is garbage now
     gc.collect()
     gc.freeze()
@@ -280,7 +284,7 @@ def _settle_memory() -> None:
 
 
 async def _check_kinds(cluster: Cluster, families: frozenset[Family]) -> None:
-    """Raise Blocked, with the remedy, unless the server knows all our kinds: without them there is nothing to wait for."""
+    """Raise Blocked if the server does not serve one of Copyhold's kinds."""
     for kind in kinds(families):
         try:
             await cluster.resource(kind.api_version, kind.kind)
@@ -295,8 +299,11 @@ async def _check_kinds(cluster: Cluster, families: frozenset[Family]) -> None:
             raise Blocked(problem.reason, f"the server does not serve {kind.kind} in {kind.api_version}; {remedy}") from problem
 
 
-async def _keep(cluster: Cluster, settings: Settings, holder: Holder) -> None:
-    """One replica repairs: two of different versions would rewrite each other's text for ever. At the start each looks."""
+async def _sync_policies(cluster: Cluster, settings: Settings, holder: Holder) -> None:
+    """Repair the admission policies. Every replica checks them at startup.
+
+    After that only one replica does, because two versions would overwrite each other's policies forever.
+    """
     if not holder.holds(POLICIES):
         return
     owners = await find_owners(cluster, settings.namespace)
@@ -311,8 +318,8 @@ async def _keep(cluster: Cluster, settings: Settings, holder: Holder) -> None:
         log.info("admission policies written", names=list(written))
 
 
-async def _standing(cluster: ApiCluster, settings: Settings) -> tuple[AdmissionPolicy, ...]:
-    """The policies that our webhook has to stand for: none where the API server judges by them itself. Raises Blocked."""
+async def _fallback_policies(cluster: ApiCluster, settings: Settings) -> tuple[AdmissionPolicy, ...]:
+    """The policies that the webhook must enforce: none if the API server supports policies. Raises Blocked."""
     if await fallback.supports_policies(cluster):
         return ()
     await fallback.check(cluster, served=settings.admission is not None)
@@ -321,8 +328,11 @@ async def _standing(cluster: ApiCluster, settings: Settings) -> tuple[AdmissionP
     return tuple(policy for policy in ours if not policy.native)
 
 
-async def _served(permits: Permits, settings: Settings) -> Permits | None:
-    """Permits are served where admission is; and without it, where they were before: what was given ends on time all the same."""
+async def _enable_permits(permits: Permits, settings: Settings) -> Permits | None:
+    """Return `permits` if this process handles permits.
+
+    It does if it runs the webhook. Without the webhook, it does if signing keys exist, so that active permits still end on time.
+    """
     if settings.admission is None and not await permits.keyring.there():
         log.info("permits are ignored: no admission is served (--admission-service or --admission-url)")
         return None
@@ -333,7 +343,7 @@ async def _served(permits: Permits, settings: Settings) -> Permits | None:
 
 
 def _permits(cluster: Cluster, settings: Settings, clock: ServerTime, recorder: Recorder, metrics: Metrics) -> Permits:
-    """What serving permits needs: the keys that all replicas share, and who hears of each transition."""
+    """Build the shared signing keys, the observer and the notifier for permits."""
 
     def transition(permit: Manifest, made: Manifest) -> None:
         log.info("permit", **events.line(permit, made))
@@ -363,7 +373,7 @@ async def _record(recorder: Recorder) -> None:
     await recorder.run()
 
 
-async def _finish(telling: "asyncio.Task[None]", recorder: Recorder) -> None:
+async def _flush_events(telling: "asyncio.Task[None]", recorder: Recorder) -> None:
     telling.cancel()
     with contextlib.suppress(asyncio.CancelledError):
         await telling

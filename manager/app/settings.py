@@ -17,11 +17,10 @@ from policy.tenancy import TenantSource
 
 @dataclass(frozen=True, slots=True)
 class Settings:
-    """See `copyhold run --help`. `listen` is "ADDRESS:PORT", "" for no server.
+    """The flags of `copyhold run`. An empty string means that a flag is not set.
 
-    `kinds` are those whose parents are reconciled, None for all; `keeps` says whether Templates, Tenants and permit templates are
-    looked after. `admission_url` is `https://HOST:PORT`, `admission_service` "NAMESPACE/NAME:PORT", `admission_listen`
-    "ADDRESS:PORT" and `admission_certificate` a folder; "" for none.
+    `kinds` limits the kinds of parents to reconcile. `keeps` enables the status updates of Templates, Tenants and permit
+    templates.
     """
 
     kubeconfig: str | None = None
@@ -59,29 +58,29 @@ class Settings:
 
     @property
     def accounts(self) -> Accounts:
-        """What policy wants to know of accounts."""
+        """The configured ServiceAccounts."""
         families = by_family(self.template_account, self.template_v2_account)
         return Accounts(self.default_account, self.namespace, frozenset(self.allowed_accounts), families)
 
     @property
     def admission(self) -> Serving | None:
-        """Where admission is served; None for nowhere. Raises Invalid, naming the flag."""
+        """The settings of the webhook, or None if it is disabled. Raises Invalid with the name of the flag."""
         return serving(self.admission_url, self.admission_service, self.admission_listen, self.admission_certificate)
 
     @property
     def native(self) -> bool:
-        """Does it work for kinds of the native family? If not, permits are another process's too."""
+        """Whether this process reconciles Copyhold's own kinds, which include permits."""
         return self.kinds is None or any(kind.family is Family.NATIVE for kind in self.kinds)
 
     @property
     def guarded(self) -> frozenset[Family]:
-        """The families whose admission policies it keeps."""
+        """The API groups whose admission policies this process maintains."""
         return self.families if self.native else self.families - NATIVE
 
     def switched(self, switches: Switches) -> "Settings":
-        """The same, with what the environment says instead of families and kinds.
+        """Apply Template Operator's environment switches, which replace `families` and `kinds`.
 
-        Its account acts for Templates, unless another one was given.
+        Their ServiceAccount is used for Templates, unless a flag names another one.
         """
         account = Identity(self.namespace, switches.account) if switches.account else None
         return replace(

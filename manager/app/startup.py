@@ -1,4 +1,4 @@
-"""Repeats the steps of the controller's start until the API server answers them."""
+"""Retries the steps of the controller's startup until the API server answers."""
 
 import asyncio
 import socket
@@ -17,7 +17,7 @@ log = structlog.get_logger("copyhold")
 T = TypeVar("T")
 
 FIRST, LAST = 0.25, 5.0
-"""Seconds before the first retry of a step, and at most."""
+"""The first and the longest delay between two attempts, in seconds."""
 
 UNREACHABLE = 20.0
 """Seconds after which the start fails if the server has refused every connection: the address is then probably wrong."""
@@ -27,7 +27,7 @@ WARM_UP = 60.0
 
 
 class Startup:
-    """Runs the steps of one start. `waiting` tells `/readyz` which step is being repeated, and why."""
+    """Runs the steps of one startup. `waiting` has the step that is being retried and its error, for `/readyz`."""
 
     def __init__(
         self,
@@ -43,7 +43,7 @@ class Startup:
         self._reached = self._restored = restored
 
     async def step(self, what: str, attempt: Callable[[], Awaitable[T]]) -> T:
-        """Return the result of `attempt`, which is repeated after transient problems. Raises the problems that need the user."""
+        """Return the result of `attempt`, and retry it after a transient error. Raises the errors that a user must fix."""
         for failures in count():
             try:
                 result = await attempt()

@@ -53,7 +53,7 @@ class WiredController(Controller):
     ) -> None:
         self.permits = permits
         cache, elector, observer = Cache(tenant_source=options.tenants), elector or NoElection(), observer or Observer()
-        shared = isinstance(elector, ShardedElection)  # any other elector leaves parents out for good
+        shared = isinstance(elector, ShardedElection)  # with any other elector, this process never takes over other parents
         common = cluster, cache, elector, now
         reconcilers: dict[Kind, Reconciler] = {kind: ResourceReconciler() for kind in parents() if not kind.gated}
         reconcilers |= dict.fromkeys(parents(DROP_IN), InstanceReconciler())

@@ -4,7 +4,7 @@ from typing import Any, cast
 
 import pytest
 
-from manager.app.replica import _served
+from manager.app.replica import _enable_permits
 from manager.app.settings import Settings
 from manager.permits.controller.context import Permits
 from manager.permits.signing.keys import Keyring
@@ -42,6 +42,6 @@ async def test_permits_are_served_where_they_are_or_were_asked_for(admission_url
     """A manager that is started without admission still takes back what it gave; where nothing was given it makes no keys."""
     keys = Keys(there)
     permits = Permits(cast(Keyring, keys), "copyhold-system", _template_of)
-    found = await _served(permits, Settings(admission_url=admission_url))
+    found = await _enable_permits(permits, Settings(admission_url=admission_url))
     assert (found is permits) == served
     assert keys.refreshed == served

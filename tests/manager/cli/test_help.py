@@ -71,11 +71,11 @@ run.in_loop = lambda work: work.close() or 0
 try:
     main(["run", "--single-replica"])
 finally:
-    print([name in sys.modules for name in ("manager.app.replica", "structlog", "rich")])
+    print([name in sys.modules for name in ("manager.app.replica", "structlog", "rich", "manager.embedded")])
     import rich.console
 """
     result = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
-    assert result.stdout == "[True, True, False]\n"
+    assert result.stdout == "[True, True, False, False]\n"
 
 
 def test_the_choices_are_those_of_the_models() -> None:
