@@ -1,6 +1,6 @@
-"""Checks that a requester may create permits without the help of a permit: at admission, and again when the permit starts.
+"""Checks that a requester may create permits without access from another permit: at admission, and again at activation.
 
-Everything is read live, with the controller's permissions. Each function raises the problems of the cluster.
+Everything is read live, with the controller's permissions. Each function raises the errors of the API server.
 """
 
 import asyncio
@@ -17,7 +17,7 @@ from policy.permits.roles import Binding
 async def is_permitted(cluster: Cluster, permit: Manifest) -> bool:
     """Whether the name and the groups in `spec.requester` may create the permit."""
     requester = permit["spec"]["requester"]
-    return await _by_rbac(cluster, permit) or await by_another_authorizer(
+    return await _allowed_by_rbac(cluster, permit) or await by_another_authorizer(
         cluster, permit, {"username": requester["name"]} | requester
     )
 
@@ -41,7 +41,7 @@ async def access_review(cluster: Cluster, user: Manifest, attributes: Manifest) 
     return answer.get("status") or {}
 
 
-async def _by_rbac(cluster: Cluster, permit: Manifest) -> bool:
+async def _allowed_by_rbac(cluster: Cluster, permit: Manifest) -> bool:
     namespace = permit["metadata"]["namespace"]
     places = {"RoleBinding": namespace, "ClusterRoleBinding": "", "ClusterRole": ""}
     local, wide, shared = await asyncio.gather(*(cluster.list(RBAC_RESOURCES[kind], place) for kind, place in places.items()))

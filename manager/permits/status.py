@@ -17,13 +17,13 @@ from policy.permits.snapshot import Snapshot
 
 
 def status_of(permit: Manifest) -> Manifest:
-    """The status; empty before the manager has seen the permit."""
+    """The status. It is empty until the controller has reconciled the permit."""
     status = permit.get("status")
     return status if isinstance(status, dict) else {}  # an archive may contain anything
 
 
 def phase_of(permit: Manifest) -> str:
-    """The phase; empty before the manager has seen the permit."""
+    """The phase. It is empty until the controller has reconciled the permit."""
     return str(status_of(permit).get("phase") or "")
 
 
@@ -39,14 +39,14 @@ def place_of(permit: Manifest) -> str:
 
 
 def who(actor: Mapping[str, Any] | None) -> str:
-    """An actor by name; what it is where it is no user."""
+    """The name of an actor, followed by its type if it is not a user."""
     actor = actor or {}
     name, kind = actor.get("name") or "nobody", actor.get("type") or "User"
     return str(name) if kind == "User" else f"{name} ({kind})"
 
 
 class Approved(NamedTuple):
-    """How many have approved what the permit is now, and how many must."""
+    """The number of approvals for the current snapshot, and the number that is required."""
 
     given: int
     required: int
@@ -56,7 +56,7 @@ class Approved(NamedTuple):
 
 
 def count_approvals(permit: Manifest) -> Approved:
-    """The approvals of the present snapshot."""
+    """Count the approvals of the current snapshot."""
     status = status_of(permit)
     review = status.get("review") or {}
     given = sum(each.get("digest") == digest_of(permit) for each in review.get("approvals") or ())
@@ -76,7 +76,7 @@ def approval_objection(permit: Manifest, wanted: str | None) -> str:
 
 
 def obstacle(permit: Manifest) -> str:
-    """The reason and the message of a Ready condition that needs somebody to act. Empty if there is none."""
+    """The reason and the message of a Ready condition that requires action by a user. Empty if there is none."""
     ready = ready_of(status_of(permit))
     blocked = ready.get("status") == "False" and ready.get("reason") not in (Reason.PROGRESSING, Phase.DENIED, Phase.EXPIRED)
     return f"{ready.get('reason', '')}: {ready.get('message', '')}" if blocked else ""
@@ -117,7 +117,7 @@ def is_recent(permit: Manifest, seconds: float, now: datetime) -> bool:
 
 
 def span(length: timedelta) -> str:
-    """`29m58s`: the two largest units."""
+    """Format a duration with its two largest units, such as `29m58s`."""
     left = max(int(length.total_seconds()), 0)
     parts = []
     for size, letter in ((86400, "d"), (3600, "h"), (60, "m"), (1, "s")):
@@ -128,7 +128,7 @@ def span(length: timedelta) -> str:
 
 
 def phase_end(permit: Manifest, now: datetime) -> datetime | None:
-    """When the present phase ends: the access, the wait for its start, or the wait for reviewers. None if it has no limit."""
+    """When the current phase ends: the access, the wait for its start, or the wait for reviewers. None if it has no limit."""
     status = status_of(permit)
     match phase_of(permit):
         case Phase.ACTIVE if until := (status.get("active") or {}).get("until"):
@@ -142,13 +142,13 @@ def phase_end(permit: Manifest, now: datetime) -> datetime | None:
 
 
 def time_left(permit: Manifest, now: datetime) -> str:
-    """How long the present phase lasts, in words. Empty for a wait without a limit."""
+    """The remaining time of the current phase, as text. Empty for a wait without a limit."""
     phase, end = phase_of(permit), phase_end(permit, now)
     if end is None:
         return "no end" if phase == Phase.ACTIVE else ""
-    left = _left(end - now)
+    left = _format_remaining(end - now)
     return left if phase == Phase.ACTIVE else f"starts in {left}" if phase == Phase.APPROVED else f"{left} to decide"
 
 
-def _left(length: timedelta) -> str:
+def _format_remaining(length: timedelta) -> str:
     return f"overdue for {span(-length)}" if length < timedelta() else span(length)

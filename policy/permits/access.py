@@ -24,7 +24,7 @@ class Access(NamedTuple):
     """What a permit grants. The most dangerous subjects, roles and rules come first, so a list can be shortened."""
 
     subjects: dict[str, list[RuleSet]]
-    roles: list[tuple[RoleKey, bool]]  # with whether the permit itself defines the role
+    roles: list[tuple[RoleKey, bool]]  # each role, and whether the permit itself defines it
     risks: list[Risk]
 
 

@@ -8,7 +8,7 @@ from apis.meta import Manifest
 from policy.permits.errors import Refused
 
 SYSTEM: Manifest = {"name": "copyhold", "type": str(ActorType.SYSTEM)}
-"""The manager itself."""
+"""The controller as an actor."""
 
 _ACCOUNT = "system:serviceaccount:"
 
@@ -26,7 +26,7 @@ def actor_of(user_info: Mapping[str, Any]) -> Manifest:
 
 
 def requester_of(permit: Manifest) -> Manifest:
-    """Who asked for the permit, without the seal. Raises Refused (422) when admission never wrote it."""
+    """The requester of the permit, without `seal`. Raises Refused (422) if the admission webhook did not set it."""
     requester = (permit.get("spec") or {}).get("requester") or {}
     if not requester.get("name") or not requester.get("type"):
         raise Refused(422, "spec.requester is missing: the permit bypassed admission: request a new one")
@@ -34,10 +34,10 @@ def requester_of(permit: Manifest) -> Manifest:
 
 
 def same(one: Mapping[str, Any], other: Mapping[str, Any]) -> bool:
-    """Are these one person? By the name, or by the UID where both have one: whoever was renamed is still the same.
+    """Whether two actors have the same name or the same UID. The UID identifies a user who was renamed.
 
-    Two accounts of one person cannot be seen.
+    Two accounts of the same person cannot be detected.
     """
     if one.get("type") == ActorType.SYSTEM or other.get("type") == ActorType.SYSTEM:
-        return one.get("type") == other.get("type")  # a user may be called as the manager is
+        return one.get("type") == other.get("type")  # a user may have the same name as the controller
     return one.get("name") == other.get("name") or bool(one.get("uid") and one.get("uid") == other.get("uid"))

@@ -66,7 +66,7 @@ def unmeetable(approvals: Manifest, permit: Manifest) -> str:
 
 
 def count_eligible(rules: Sequence[Manifest], permit: Manifest) -> int | None:
-    """How many approvers may approve under all these rules. None if that is unknown, because the members of a group are."""
+    """How many approvers may approve under all these rules. None if that is unknown, such as for the members of a group."""
     if all(_is_open(each) for each in rules):
         return None
     names = {approver["name"] for each in rules for approver in each.get("approvers") or () if not _is_group(approver)}
@@ -82,7 +82,7 @@ def _may_cover(approvals: Manifest, reviewer: Manifest) -> bool:
 
 
 def _is_open(approvals: Manifest) -> bool:
-    """Whether users may approve whom the rules do not name."""
+    """Whether users who are not named in the rules may approve."""
     return approvals.get("approvers") is None or any(map(_is_group, approvals["approvers"]))
 
 

@@ -36,7 +36,7 @@ VARIABLES: Mapping[str, Type] = {
     "now": TIMESTAMP,
 }
 
-_SHOWN = 256  # characters of an expression in a message
+_MAX_EXPRESSION_LENGTH = 256  # in a message
 _BEYOND_SPEC = re.compile(r"\brequest\b(?!\.spec\b)")  # the rest of a permit changes until its approval
 
 
@@ -45,7 +45,8 @@ def check_reviewer(
 ) -> None:
     """Raise Refused (403) unless the reviewer may approve the requester's permit. `status` has its snapshot and grants.
 
-    A ServiceAccount approves only when an approver of that kind names it: whoever may make a token for one would be two persons.
+    A ServiceAccount may approve only if an approver of that kind names it. Otherwise a user who can create its tokens could act
+    as two reviewers.
     """
     if approvals.get("selfApproval") != SelfApproval.ALLOW and same(reviewer, requester):
         raise Refused(403, f'subject "{reviewer["name"]}" asked for this permit and cannot approve it: ask another reviewer')
@@ -77,14 +78,14 @@ def is_approver(approver: Mapping[str, Any], reviewer: Manifest) -> bool:
         case SubjectKind.SERVICE_ACCOUNT:
             return bool(reviewer["type"] == ActorType.SERVICE_ACCOUNT and approver["name"] == reviewer["name"])
         case SubjectKind.GROUP:
-            # Every account is in `system:authenticated`, say: a group is one of people.
+            # Groups match only users, because every ServiceAccount is in groups such as `system:authenticated`.
             return bool(reviewer["type"] == ActorType.USER and approver["name"] in (reviewer.get("groups") or ()))
         case _:
             return False
 
 
 def check_conditions(texts: Sequence[str], auto_if: str | None = None) -> None:
-    """Raise Invalid unless each text is an approval condition: not blank, CEL over the variables above, a boolean."""
+    """Raise Invalid unless each condition is a CEL expression that uses only `VARIABLES` and returns a boolean."""
     fields = {f"conditions[{index}]": text for index, text in enumerate(texts)} | ({} if auto_if is None else {"autoIf": auto_if})
     mistakes = []
     for field, text in fields.items():
@@ -102,16 +103,16 @@ def check_conditions(texts: Sequence[str], auto_if: str | None = None) -> None:
 
 
 def needs_grants(text: str) -> bool:
-    """Does a condition look at the rights that a snapshot gives? Raises CelError for what `check_conditions` refuses."""
+    """Whether a condition uses `grants`. Raises CelError if it does not compile."""
     return "grants" in _program(text.strip()).names
 
 
 def met(
     approvals: Manifest, permit: Manifest, reviewer: Manifest | None, given: Sequence[Manifest], now: datetime | None = None
 ) -> bool:
-    """Is one of the conditions true (or is there none)? `reviewer` is None when nobody reviews.
+    """Whether one of the conditions is true, or there are no conditions. `reviewer` is None for an automatic approval.
 
-    Raises Refused (403) with every error when none is true and one could not be evaluated. Errors hold no values.
+    Raises Refused (403) with all errors if no condition is true and one could not be evaluated. The errors contain no values.
     """
     conditions = approvals.get("conditions")
     if conditions is None:
@@ -173,7 +174,7 @@ def _bindings(permit: Manifest, reviewer: Manifest | None, given: Sequence[Manif
         "requestor": requester,
         "reviewer": {"groups": [], **(reviewer or {})},
         "grants": grants.visible(given),
-    } | ({} if now is None else {"now": now.replace(microsecond=0)})  # as the approval records it
+    } | ({} if now is None else {"now": now.replace(microsecond=0)})  # the precision that the approval records
 
 
 def demand(
@@ -222,9 +223,9 @@ def _check_without_reviewer(approvals: Manifest, permit: Manifest, template: str
 
 
 def recheck(permit: Manifest) -> None:
-    """Raise Refused unless an Approved permit may still be activated: by its snapshot, its approvals and its grants as they are.
+    """Raise Refused unless an Approved permit may still be activated, given its current snapshot, approvals and grants.
 
-    So many different reviewers approved this very digest, each of them may, and the conditions are met for each.
+    Enough different reviewers must have approved this digest. Each must be allowed to approve, and must meet the conditions.
     """
     request, approvals = permit["status"]["request"], (permit["status"].get("review") or {}).get("approvals") or ()
     for index, approval in enumerate(approvals):
@@ -245,13 +246,13 @@ def required_approvals(approvals: Manifest, given: Sequence[Manifest] = ()) -> i
 
 
 def shortened(text: str) -> str:
-    """A condition as messages show it."""
-    return text if len(text) <= _SHOWN else text[:_SHOWN] + " ..."
+    """Shorten a condition for use in a message."""
+    return text if len(text) <= _MAX_EXPRESSION_LENGTH else text[:_MAX_EXPRESSION_LENGTH] + " ..."
 
 
 @cache
 def _environment() -> cel.Environment:
-    from policy.cel.ext import LIBRARIES  # as `cel.default` does: a process that evaluates nothing does not load them
+    from policy.cel.ext import LIBRARIES  # imported late, as in `cel.default`: only needed for evaluation
     from policy.cel.optionals import OPTIONAL
     from policy.cel.standard import STANDARD
 

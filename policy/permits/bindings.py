@@ -19,31 +19,34 @@ from policy.permits.roles import Binding, Role, RoleKey, rules_of, takers
 
 @dataclass(frozen=True, slots=True)
 class RbacObjects:
-    """What the targets of a permit say of rights. Roles and bindings are as they would be once applied."""
+    """The targets of a permit that grant permissions. Roles and bindings are shown as they would be after the apply."""
 
     roles: tuple[Role, ...] = ()
     bindings: tuple[Binding, ...] = ()
     lent: tuple[IndirectGrant, ...] = ()
-    rows: tuple[Manifest, ...] = ()  # what could not be looked into
+    rows: tuple[Manifest, ...] = ()  # the rows of targets that could not be analyzed
 
     @property
     def everywhere(self) -> bool:
-        """Do existing bindings of the whole cluster matter?"""
+        """Whether the existing bindings of the whole cluster are needed."""
         return bool(self.lent) or self.widens
 
     @property
     def widens(self) -> bool:
-        """Do other ClusterRoles matter? Any of them may select one of the snapshot, and be selected."""
+        """Whether the existing ClusterRoles are needed.
+
+        They may aggregate a ClusterRole of the snapshot, or be aggregated by it.
+        """
         return any(role.key.kind == "ClusterRole" for role in self.roles)
 
     @property
     def places(self) -> tuple[str, ...]:
-        """The namespaces whose bindings matter, where not all do."""
+        """The namespaces whose bindings are needed. Empty if `everywhere` is true."""
         return () if self.everywhere else tuple(sorted({role.key.namespace for role in self.roles}))
 
 
 class BoundRole(NamedTuple):
-    """One subject gets the rules of one role, in a namespace or (empty) everywhere, by something."""
+    """A subject that gets the rules of a role, in one namespace or (if empty) cluster-wide. `via` names the granting object."""
 
     subject: str
     namespace: str
@@ -52,17 +55,20 @@ class BoundRole(NamedTuple):
 
 
 def resolve_bindings(snapshot: RbacObjects, bindings: Sequence[Binding], known: Mapping[RoleKey, Role]) -> list[BoundRole]:
-    """All that the snapshot gives, sorted. `bindings` are the existing ones that matter, `known` the roles of both.
+    """All roles that the snapshot grants, sorted.
 
-    An existing binding that is also in the snapshot counts as it stands there, so that nothing changes once it is applied.
+    `bindings` are the relevant existing bindings. `known` has the roles of these and of the snapshot. If a binding exists and is
+    also in the snapshot, the snapshot's version is used, so that the result is the same after the apply.
     """
     own = {(binding.namespace, binding.name) for binding in snapshot.bindings}
     others = [binding for binding in bindings if (binding.namespace, binding.name) not in own]
-    return sorted({*_new(snapshot), *_wider(snapshot, others, known), *_lent(snapshot, others)})
+    return sorted(
+        {*_from_new_bindings(snapshot), *_from_changed_roles(snapshot, others, known), *_from_service_accounts(snapshot, others)}
+    )
 
 
 def rows(given: Sequence[BoundRole], known: Mapping[RoleKey, Role], why: Mapping[RoleKey, str]) -> Iterator[Manifest]:
-    """The grants: a row for each rule, or one that says `why` the rules of a role are not known."""
+    """Yield a grant for each rule. For a role in `why`, yield one row with the reason why its rules are unknown."""
     rules = {key: rules_of(key, known) for key in {one.role for one in given} if key not in why}
     for one in given:
         if one.role in why:
@@ -73,13 +79,13 @@ def rows(given: Sequence[BoundRole], known: Mapping[RoleKey, Role], why: Mapping
                 yield row
 
 
-def _new(snapshot: RbacObjects) -> Iterator[BoundRole]:
+def _from_new_bindings(snapshot: RbacObjects) -> Iterator[BoundRole]:
     for binding in snapshot.bindings:
         for subject in binding.subjects:
             yield BoundRole(subject, binding.namespace, binding.role, str(binding))
 
 
-def _wider(snapshot: RbacObjects, bindings: Sequence[Binding], known: Mapping[RoleKey, Role]) -> Iterator[BoundRole]:
+def _from_changed_roles(snapshot: RbacObjects, bindings: Sequence[Binding], known: Mapping[RoleKey, Role]) -> Iterator[BoundRole]:
     for role in snapshot.roles:
         changed = {role.key, *takers(role.key, known)}
         for binding in bindings:
@@ -88,7 +94,7 @@ def _wider(snapshot: RbacObjects, bindings: Sequence[Binding], known: Mapping[Ro
                     yield BoundRole(subject, binding.namespace, role.key, f"{role.key} through {binding}")
 
 
-def _lent(snapshot: RbacObjects, bindings: Sequence[Binding]) -> Iterator[BoundRole]:
+def _from_service_accounts(snapshot: RbacObjects, bindings: Sequence[Binding]) -> Iterator[BoundRole]:
     for one in snapshot.lent:
         for binding in bindings:
             if not one.names.isdisjoint(binding.subjects):

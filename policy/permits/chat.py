@@ -31,7 +31,7 @@ _CAUSES: dict[str, str] = {
     TransitionReason.DEADLINE_EXCEEDED: "no reviewer decided before the deadline",
     TransitionReason.APPROVAL_LAPSED: "the approvals became too old before the activation",
 }
-"""Any other reason is shown as it is, because its transition has a message."""
+"""Any other reason is shown unchanged, because its transition has a message."""
 
 
 def is_news(message: Notification) -> bool:

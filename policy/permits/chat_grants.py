@@ -32,7 +32,12 @@ def grant_lines(grants: Sequence[Grant]) -> Iterator[Line]:
     yield from (_line(ranked[index]) for index in shown)
     if rest := [grant for index, grant in enumerate(ranked) if index not in shown]:
         subjects = sorted({grant["subject"] for grant in rest})
-        yield f"Not shown: {len(rest)} of {len(ranked)} grants, for ", *listed(subjects, 300), *_where(rest), *_labels(rest)
+        yield (
+            f"Not shown: {len(rest)} of {len(ranked)} grants, for ",
+            *listed(subjects, 300),
+            *_describe_scope(rest),
+            *_labels(rest),
+        )
     if not grants:
         yield ("It grants no RBAC permissions.",)
 
@@ -48,13 +53,13 @@ def _examples(ranked: Sequence[Grant]) -> dict[Risk, int]:
 def _line(grant: Grant) -> Line:
     subject = "unknown subjects" if grant["subject"] == ANYBODY else Quote(grant["subject"])
     if grant.get("unresolved"):
-        may: Line = ("do anything", *_where([grant]), ", as far as Copyhold can tell: ", Quote(grant["unresolved"], 200))
+        may: Line = ("do anything", *_describe_scope([grant]), ", as far as Copyhold can tell: ", Quote(grant["unresolved"], 200))
     else:
-        may = (*_words(grant, "verbs", "do anything with"), *_what(grant), *_where([grant]))
+        may = (*_words(grant, "verbs", "do anything with"), *_describe_resources(grant), *_describe_scope([grant]))
     return "Grant: ", subject, " may ", *may, *_labels([grant])
 
 
-def _what(grant: Grant) -> Iterator[str | Bold | Quote]:
+def _describe_resources(grant: Grant) -> Iterator[str | Bold | Quote]:
     if resources := grant.get("resources"):
         yield from (" ", *_words(grant, "resources", "all resources"))
         if grant.get("apiGroups") and (grant["apiGroups"] != [""] or ALL in resources):
@@ -66,7 +71,7 @@ def _what(grant: Grant) -> Iterator[str | Bold | Quote]:
 
 
 def _words(grant: Grant, field: str, everything: str) -> Line:
-    """A list of a grant. The words that cause its risks come first, because a long list is shortened."""
+    """Format one list field of a grant. The entries that cause its risks come first, because a long list is shortened."""
     if ALL in grant[field]:
         return (everything,)
     others = {name: grant[name] if len(grant[name]) <= _COMPARED else [ALL] for name in _RULE if name in grant}
@@ -74,7 +79,7 @@ def _words(grant: Grant, field: str, everything: str) -> Line:
     return listed([word or "core" for word in ranked] if field == "apiGroups" else ranked)
 
 
-def _where(grants: Sequence[Grant]) -> Line:
+def _describe_scope(grants: Sequence[Grant]) -> Line:
     namespaces = namespaces_of(grants)
     return (" in ", *listed(namespaces)) if namespaces else (" in the whole cluster",)
 

@@ -21,7 +21,7 @@ READY_BY_PHASE: dict[Phase, tuple[str, str, str]] = {
     Phase.RETRYING: ("False", Reason.PROGRESSING, "request retry is in progress"),
     Phase.EXPIRED: ("False", Reason.PROGRESSING, "waiting for resource deletion"),
 }
-"""Status, reason and message of each phase, when it begins."""
+"""The status, reason and message of the Ready condition at the start of each phase."""
 
 OLD_DENIAL = (
     "False",
@@ -30,11 +30,11 @@ OLD_DENIAL = (
 )
 
 PRUNED = ("True", Phase.EXPIRED, "managed resources were pruned")
-"""What an expired permit says when all is gone."""
+"""The Ready condition of an expired permit whose targets are all deleted."""
 
 
 def with_ready(status: Manifest, now: datetime, value: str, reason: str, message: str) -> Manifest:
-    """The status with this as its condition Ready; the time of the last change moves only when the value does."""
+    """Return the status with this Ready condition. `lastTransitionTime` changes only if `value` changes."""
     before = ready_of(status)
     ready = condition(before, "Ready", value, reason, message, generation=_GENERATION, now=format_time(now))
     others = [each for each in status.get("conditions") or () if each.get("type") != "Ready"]
@@ -42,5 +42,5 @@ def with_ready(status: Manifest, now: datetime, value: str, reason: str, message
 
 
 def enter_phase(status: Manifest, phase: Phase, now: datetime) -> Manifest:
-    """The status in another phase, saying of itself what that phase says."""
+    """Return the status with a new phase and that phase's default Ready condition."""
     return with_ready(status | {"phase": str(phase)}, now, *READY_BY_PHASE[phase])

@@ -6,15 +6,15 @@ from hashlib import sha256
 from apis.meta import Manifest
 from policy.kube.canonical import canonical
 
-_OUTSIDE = frozenset({"digest", "secret"})
-"""Itself, and where the clear values are kept: that says nothing of what is given."""
+_EXCLUDED_FIELDS = frozenset({"digest", "secret"})
+"""The digest itself, and the name of the Secret with the unmasked values. Neither affects what the permit grants."""
 
 
 def digest(request: Manifest, grants: Sequence[Manifest], roles: Sequence[Manifest]) -> str:
-    """SHA-256 over the snapshot, the rights that it gives and the roles behind them, in the form that the server stores.
+    """The SHA-256 of the snapshot, its grants and their roles, in the form that the API server stores.
 
-    The account, the policies, the rules of approval, duration, start and retention are parts of `request`.
+    `request` includes the ServiceAccount, the policies, the approval rules, the duration, the start time and the retention.
     """
-    covered = {field: value for field, value in request.items() if field not in _OUTSIDE}
+    covered = {field: value for field, value in request.items() if field not in _EXCLUDED_FIELDS}
     text = canonical({"request": covered, "grants": list(grants), "roles": list(roles)})
     return f"sha256:{sha256(text).hexdigest()}"

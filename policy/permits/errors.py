@@ -2,10 +2,10 @@
 
 
 class Refused(Exception):
-    """What was asked is not done.
+    """A denied request.
 
-    `code` is the HTTP status of the answer: 400 (not readable), 403 (not by this user), 409 (not now, or not what was seen),
-    422 (not at all). The message names field and remedy; it holds no content of an object.
+    `code` is the HTTP status: 400 (malformed), 403 (forbidden for this user), 409 (not possible now, or the permit has changed)
+    or 422 (invalid). The message names the field and a remedy, and never includes the content of an object.
     """
 
     def __init__(self, code: int, message: str) -> None:

@@ -13,11 +13,11 @@ def is_grantee(status: Manifest, name: str) -> bool:
     own = subject({"kind": "User", "name": name}, "")
     groups = (status.get("request") or {}).get("resources") or ()
     return any(row["subject"] == own for row in status.get("grants") or ()) or any(
-        _names(target, own, name) for group in groups for target in group["targets"]
+        _names_user(target, own, name) for group in groups for target in group["targets"]
     )
 
 
-def _names(target: Manifest, own: str, name: str) -> bool:
+def _names_user(target: Manifest, own: str, name: str) -> bool:
     ref = Ref.of(target)
     if ref.group == RBAC:
         # A binding to a role without rules has no grants yet, and a long list of grants is cut off.

@@ -20,46 +20,46 @@ from policy.kube.canonical import canonical
 RBAC: Final = "rbac.authorization.k8s.io"
 ALL: Final = "*"
 ANYBODY: Final = "*"
-"""The subject of rights of which nobody can say who gets them."""
+"""The subject of a grant whose recipients are unknown."""
 
 MOST: Final = 500
 LARGEST: Final = 128 * 1024
-"""Rows, and bytes of them as JSON, that a status holds; what is beyond counts as unresolved."""
+"""The maximum number of rows in a status, and their maximum size as JSON. Further rows count as unresolved."""
 
 TEXTS: Final = ("subject", "namespace", "via", "unresolved")
 LISTS: Final = ("verbs", "apiGroups", "resources", "resourceNames", "nonResourceURLs")
 
 _IDENTITIES = ("users", "groups", "serviceaccounts", "uids", "nodes", "userextras", "userextras/*")
-_POWERS: Final = (
+_ESCALATIONS: Final = (
     (("escalate", "bind"), (RBAC,), ("roles", "clusterroles")),
     (("impersonate",), ("", "authentication.k8s.io"), _IDENTITIES),
     (("create",), ("",), ("serviceaccounts/token",)),
 )
-"""Verbs, groups and resources by any of which one gets every other right."""
+"""The verbs, API groups and resources that let a subject obtain all other permissions."""
 
 
 def grant_of(subject: str, rule: Mapping[str, Any], *, namespace: str = "", via: str = "") -> Manifest | None:
-    """The row of one rule of a role; None when it gives nothing there, as URLs within a namespace."""
+    """The row for one rule of a role. None if the rule has no effect there, such as a non-resource URL in a namespace."""
     parts = {name: words(rule.get(name)) for name in LISTS}
     if namespace:
-        parts["nonResourceURLs"] = []  # only a ClusterRoleBinding gives them
+        parts["nonResourceURLs"] = []  # only a ClusterRoleBinding grants them
     if not parts["verbs"] or not (parts["resources"] or parts["nonResourceURLs"]):
         return None
-    return _filled({"subject": subject, "namespace": namespace, **parts, "via": via})
+    return _without_empty({"subject": subject, "namespace": namespace, **parts, "via": via})
 
 
 def words(value: Any) -> list[str]:
-    """The words of a list, sorted and once each; what is no list of words is refused by the server and holds none."""
+    """The distinct strings of a list, sorted. Any other value is ignored, because the API server refuses it."""
     return sorted({each for each in value if isinstance(each, str)}) if isinstance(value, list) else []
 
 
 def unresolved(subject: str, why: str, *, namespace: str = "", via: str = "") -> Manifest:
-    """The row of rights that could not be found out."""
-    return _filled({"subject": subject, "namespace": namespace, "via": via, "unresolved": why})
+    """The row for permissions that could not be determined."""
+    return _without_empty({"subject": subject, "namespace": namespace, "via": via, "unresolved": why})
 
 
 def sort_grants(rows: Iterable[Manifest]) -> list[Manifest]:
-    """The rows once each, sorted. Beyond `MOST` or `LARGEST` none is looked at: one that counts as everything stands for them."""
+    """The distinct rows, sorted. One unresolved row, which counts as all permissions, replaces those beyond the limits."""
     kept: dict[tuple[str, str, str, bytes], Manifest] = {}
     size = 0
     for row in rows:
@@ -73,27 +73,27 @@ def sort_grants(rows: Iterable[Manifest]) -> list[Manifest]:
 
 
 def allows(rows: Iterable[Mapping[str, Any]], verb: str, group: str, resource: str) -> bool:
-    """Does any row give such a right, to whomever and wherever?
+    """Whether any row grants this permission, to any subject and in any namespace.
 
-    `resource` is a plural, or `pods/log` for a subresource. `*` asks for some verb, group or resource, `pods/*` for some
-    subresource of pods, `*/scale` for that subresource of something: any overlap counts.
+    `resource` is a plural, or a subresource such as `pods/log`. Any overlap counts: `*` matches any verb, group or resource,
+    `pods/*` matches any subresource of pods, and `*/scale` matches that subresource of any resource.
     """
     return any(amounts_to_all(row) or overlaps(row, (verb,), (group,), (resource,)) for row in rows)
 
 
 def amounts_to_all(row: Mapping[str, Any]) -> bool:
-    """Is it not known what a row gives, or does it give a power by which one gets every other right?"""
+    """Whether a row counts as all permissions, because it is unresolved or allows privilege escalation."""
     # `impersonate:user-info` and the like (KEP-5284) are kinds of impersonate.
     plain = {**row, "verbs": [verb.partition(":")[0] for verb in row.get("verbs") or ()]}
-    return bool(row.get("unresolved")) or any(overlaps(plain, *power) for power in _POWERS)
+    return bool(row.get("unresolved")) or any(overlaps(plain, *power) for power in _ESCALATIONS)
 
 
 def visible(rows: Iterable[Mapping[str, Any]]) -> list[Manifest]:
-    """The rows as conditions see them: every key is there, empty texts and lists included."""
+    """The rows for use in conditions. Every key is present, with an empty string or list if it has no value."""
     return [{name: row.get(name) or "" for name in TEXTS} | {name: list(row.get(name) or ()) for name in LISTS} for row in rows]
 
 
-def _filled(row: Manifest) -> Manifest:
+def _without_empty(row: Manifest) -> Manifest:
     return {name: value for name, value in row.items() if value}
 
 
@@ -104,27 +104,27 @@ def _sorted(rows: Mapping[tuple[str, str, str, bytes], Manifest]) -> list[Manife
 def overlaps(row: Mapping[str, Any], verbs: Sequence[str], groups: Sequence[str], resources: Sequence[str]) -> bool:
     """Whether a row has one of the verbs on one of the resources of one of the API groups."""
     return (
-        _common(row.get("verbs") or (), verbs)
-        and _common(row.get("apiGroups") or (), groups)
-        and any(_meet(own, asked) for own, asked in product(row.get("resources") or (), resources))
+        _any_match(row.get("verbs") or (), verbs)
+        and _any_match(row.get("apiGroups") or (), groups)
+        and any(_resources_overlap(own, asked) for own, asked in product(row.get("resources") or (), resources))
     )
 
 
-def _common(own: Sequence[str], asked: Sequence[str]) -> bool:
+def _any_match(own: Sequence[str], asked: Sequence[str]) -> bool:
     return any(a == b or ALL in (a, b) for a, b in product(own, asked))
 
 
-def _meet(own: str, asked: str) -> bool:
-    """Is there a resource that both mean? `*` alone means all, subresources included."""
+def _resources_overlap(own: str, asked: str) -> bool:
+    """`*` alone matches all resources, including subresources."""
     if ALL in (own, asked):
         return True
     resource, _, sub = own.partition("/")
     other, _, below = asked.partition("/")
-    return _common((resource,), (other,)) and bool(sub) == bool(below) and _common((sub,), (below,))
+    return _any_match((resource,), (other,)) and bool(sub) == bool(below) and _any_match((sub,), (below,))
 
 
 def _allow(budget: Budget, rows: Sequence[Any], verb: str, group: str, resource: str) -> bool:
-    _check_question(verb, group, resource)
+    _check_allow_arguments(verb, group, resource)
     for row in rows:
         if not isinstance(row, Mapping) or "subject" not in row:
             raise CelError("`allow` needs a list of grants")
@@ -132,8 +132,8 @@ def _allow(budget: Budget, rows: Sequence[Any], verb: str, group: str, resource:
     return allows(rows, verb, group, resource)
 
 
-def _check_question(verb: str, group: str, resource: str) -> None:
-    """A question that no right could answer would be a condition that nobody notices to be void. Raises CelError."""
+def _check_allow_arguments(verb: str, group: str, resource: str) -> None:
+    """Raise CelError for arguments that match no permission, because the condition would silently have no effect."""
     if not verb or verb != verb.lower():
         raise CelError("the verb of `allow` is a word in lower case, such as 'get', or '*'")
     if group == "core" or "/" in group or group != group.lower():
@@ -148,4 +148,4 @@ TYPE: Final = list_of(map_of(STRING, DYN))
 LIBRARY: Final = Library(
     "grants", functions=(Function("allow", member((TYPE, STRING, STRING, STRING), BOOL, _allow, budget=True)),)
 )
-"""`grants.allow(verb, group, resource)`: do the grants give such a right?"""
+"""Provides `grants.allow(verb, group, resource)`, which is true if the grants include that permission."""

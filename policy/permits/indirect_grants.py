@@ -25,7 +25,7 @@ _PODS: Final[dict[tuple[str, str], tuple[str, ...]]] = {
     ("batch", "CronJob"): ("spec", "jobTemplate", "spec", "template", "spec"),
     ("batch", "Job"): _TEMPLATE,
 }
-"""Where a workload has the spec of its Pods."""
+"""The path of the Pod spec in each kind of workload."""
 
 WORKLOADS: Final = tuple((group, f"{kind.lower()}s") for group, kind in _PODS)
 """The API groups and resources of Pods, and of the kinds that create Pods."""
@@ -37,7 +37,7 @@ _TOKEN_OF: Final = "kubernetes.io/service-account.name"  # noqa: S105 - the key 
 _APPLIES: Final = "a controller applies further objects for it"
 _WRITES: Final = "it can read and change the requests of other users"
 _ADMISSION: Final = "admissionregistration.k8s.io"
-_OTHERWISE: Final[dict[tuple[str, str], str]] = {
+_UNRESOLVED_KINDS: Final[dict[tuple[str, str], str]] = {
     (_ADMISSION, "MutatingAdmissionPolicy"): _WRITES,
     (_ADMISSION, "MutatingAdmissionPolicyBinding"): _WRITES,
     (_ADMISSION, "MutatingWebhookConfiguration"): _WRITES,
@@ -50,15 +50,15 @@ _OTHERWISE: Final[dict[tuple[str, str], str]] = {
 _APPLIERS: Final = frozenset(
     {GROUP, "helm.toolkit.fluxcd.io", "kustomize.toolkit.fluxcd.io", "templates.stakater.com", "templates.v2.stakater.com"}
 )
-"""Groups of whose objects controllers apply further ones."""
+"""API groups whose objects make a controller apply further objects."""
 
 _ROLE: Final = re.compile(r"Role(?![a-z])")
-"""The word in the name of a kind (RoleBinding, GlobalRole), and no part of another word (Rollout, Roleplay)."""
+"""Matches the word Role in a kind, as in RoleBinding or GlobalRole, but not in a longer word such as Roleplay."""
 
 
 @dataclass(frozen=True, slots=True)
 class IndirectGrant:
-    """The rights of an account, lent by an object."""
+    """The permissions of a ServiceAccount, granted through the object that `via` names."""
 
     namespace: str
     name: str
@@ -66,61 +66,65 @@ class IndirectGrant:
 
     @property
     def subject(self) -> str:
-        """The account, as grants name it."""
+        """The ServiceAccount as the subject of a grant."""
         return account(self.namespace, self.name)
 
     @property
     def names(self) -> frozenset[str]:
-        """By what bindings mean it: itself and the groups of accounts. What everybody has (system:authenticated) is not lent."""
+        """The binding subjects that match the ServiceAccount: itself and the ServiceAccount groups.
+
+        `system:authenticated` is excluded, because every user already has its permissions.
+        """
         groups = ("system:serviceaccounts", f"system:serviceaccounts:{self.namespace}")
         return frozenset({self.subject, *(f"Group/{group}" for group in groups)})
 
 
 def needs_live(target: Manifest) -> bool:
-    """Does the account depend on what is there? True for a workload that names none: a live one keeps the account that it has."""
-    return _workload(target) and not _pod_spec(target).get("serviceAccountName")
+    """Whether the target is a workload without `serviceAccountName`, which keeps the ServiceAccount of the live object."""
+    return _is_workload(target) and not _pod_spec(target).get("serviceAccountName")
 
 
 def indirect_grants(target: Manifest, live: Manifest | None) -> tuple[IndirectGrant, ...]:
-    """The accounts whose rights a target lends, sorted. `live` is what is there, where `needs_live`."""
+    """The ServiceAccounts whose permissions a target grants, sorted. `live` is the live object if `needs_live` is true."""
     ref = Ref.of(target)
     names = {str(name) for name in _accounts(target, live) if name}
     return tuple(IndirectGrant(ref.namespace, name, display_name(ref)) for name in sorted(names) if ref.namespace)
 
 
 def otherwise(target: Manifest) -> Manifest | None:
-    """The unresolved row of a target that gives rights in a way that cannot be looked into; None for all others.
+    """An unresolved row if the target grants permissions in a way that Copyhold cannot analyze, otherwise None.
 
-    Certificates, webhooks, aggregated APIs, bootstrap tokens, roles of other systems, and what a controller applies more for.
+    Examples are certificates, webhooks, aggregated APIs, bootstrap tokens, roles of other systems, and objects that make a
+    controller apply further objects.
     """
     ref = Ref.of(target)
-    why = _why(target, ref)
+    why = _why_unresolved(target, ref)
     return unresolved(ANYBODY, f"{ref.kind}: {why}", namespace=ref.namespace, via=display_name(ref)) if why else None
 
 
 def display_name(ref: Ref) -> str:
-    """How grants name an object: `Pod solar/debug`."""
+    """The name of an object in a grant, such as `Pod solar/debug`."""
     return f"{ref.kind} {ref.namespace}/{ref.name}" if ref.namespace else f"{ref.kind} {ref.name}"
 
 
 def _accounts(target: Manifest, live: Manifest | None) -> Iterator[Any]:
-    if _workload(target):
+    if _is_workload(target):
         own, there = _pod_spec(target), _pod_spec(live or {})
         if own.get("serviceAccountName"):
             yield own["serviceAccountName"]
             return
-        # `serviceAccount` is the older name of the field; the live value of the newer one goes before it.
+        # `serviceAccount` is the deprecated name of the field. A live `serviceAccountName` takes precedence over it.
         found = [name for name in (there.get("serviceAccountName"), own.get("serviceAccount")) if name]
         yield from found or ["default"]
     elif Ref.of(target).key[:2] == ("", "Secret"):
         annotations = target["metadata"].get("annotations")
         yield annotations.get(_TOKEN_OF) if isinstance(annotations, dict) else None
     else:
-        yield from _stated({name: value for name, value in target.items() if name != "metadata"})
+        yield from _service_account_names({name: value for name, value in target.items() if name != "metadata"})
 
 
-def _stated(value: Any) -> Iterator[str]:
-    """Every `serviceAccountName` within, at any depth."""
+def _service_account_names(value: Any) -> Iterator[str]:
+    """Yield every `serviceAccountName`, at any depth."""
     waiting = [value]
     while waiting:
         one = waiting.pop()
@@ -133,10 +137,10 @@ def _stated(value: Any) -> Iterator[str]:
             waiting += one
 
 
-def _why(target: Manifest, ref: Ref) -> str:
+def _why_unresolved(target: Manifest, ref: Ref) -> str:
     kind = (ref.group, ref.kind)
-    if kind in _OTHERWISE:
-        return _OTHERWISE[kind]
+    if kind in _UNRESOLVED_KINDS:
+        return _UNRESOLVED_KINDS[kind]
     if ref.group in _APPLIERS:
         return _APPLIES
     if ref.group == RBAC and ref.kind not in ROLES + BINDINGS:
@@ -145,12 +149,12 @@ def _why(target: Manifest, ref: Ref) -> str:
         return "it grants permissions outside RBAC"
     if kind == ("", "Secret") and target.get("type") == _BOOTSTRAP_TYPE:
         return "a bootstrap token authenticates with the groups that it names"
-    if not ref.namespace and any(_stated(target)):
+    if not ref.namespace and any(_service_account_names(target)):
         return "it names a ServiceAccount without a namespace"
     return ""
 
 
-def _workload(target: Manifest) -> bool:
+def _is_workload(target: Manifest) -> bool:
     return Ref.of(target).key[:2] in _PODS
 
 

@@ -76,17 +76,18 @@ __all__ = [
 ]
 
 TRANSITIONS = 200
-"""With so many transitions a permit can only be ended, so that nobody fills the object up."""
+"""After this many transitions a permit can only be ended, so that a user cannot fill up the object."""
 
 MAX_STATUS_BYTES = 1_000_000
-"""Bytes of a status beyond which a permit can only be ended. An object has 1.5 MB at most, and its end must still be written."""
+"""Above this status size a permit can only be ended. An object is limited to 1.5 MB, and the last transition must still fit."""
 
 
 def apply_request(permit: Manifest, wanted: Any, actor: Manifest, now: datetime, present: Manifest | None = None) -> Change:
-    """What becomes of a status that a client wrote over that of the stored permit. Raises Refused (400, 403, 409, 422).
+    """Compute the result of a client's status write to the stored permit. Raises Refused (400, 403, 409, 422).
 
-    Of `wanted` counts what policy.permits.wish takes; `actor` is the authenticated user, `now` the API server's time (UTC).
-    An approval must also satisfy `present`, the spec of the template. A status that is as it was changes nothing.
+    Only the fields of `wanted` that `policy.permits.status_patch` reads are used. `actor` is the authenticated user, and `now` is
+    the API server's time in UTC. An approval must also satisfy `present`, the template's current spec. An unchanged status has no
+    effect.
     """
     status = permit.get("status") or {}
     if (wanted or {}) == status:
@@ -99,8 +100,8 @@ def apply_request(permit: Manifest, wanted: Any, actor: Manifest, now: datetime,
             f"status.phase is {ask.phase} already, so there is nothing to change",
         )
     if ask.wish.phase != Phase.EXPIRED:
-        _check_alive(ask)
-    answer = _ANSWERS.get(ask.wish.phase)
+        _check_can_transition(ask)
+    answer = _HANDLERS.get(ask.wish.phase)
     if answer is None:
         raise unsupported(ask)
     change = answer(ask)
@@ -109,7 +110,7 @@ def apply_request(permit: Manifest, wanted: Any, actor: Manifest, now: datetime,
     return change
 
 
-def _check_alive(ask: UserRequest) -> None:
+def _check_can_transition(ask: UserRequest) -> None:
     if ask.permit["metadata"].get("deletionTimestamp"):
         raise Refused(409, "the permit is being deleted: request a new one")
     if len(ask.status.get("transitions") or ()) >= TRANSITIONS:
@@ -117,7 +118,7 @@ def _check_alive(ask: UserRequest) -> None:
 
 
 def _activate(ask: UserRequest) -> Change:
-    """The manager activates what is approved: nobody hastens it, and nobody has to."""
+    """Only the controller activates a permit, so a user's request changes nothing."""
     if ask.phase != Phase.APPROVED:
         raise illegal("can only activate an approved request")
     start = ask.status["request"].get("startTime")
@@ -141,7 +142,7 @@ def _fail(ask: UserRequest) -> Change:
     raise illegal("cannot fail an expired request") if ask.phase == Phase.EXPIRED else unsupported(ask)
 
 
-_ANSWERS: dict[Phase, Callable[[UserRequest], Change]] = {
+_HANDLERS: dict[Phase, Callable[[UserRequest], Change]] = {
     Phase.APPROVED: approve,
     Phase.DENIED: deny,
     Phase.ACTIVE: _activate,
@@ -149,4 +150,4 @@ _ANSWERS: dict[Phase, Callable[[UserRequest], Change]] = {
     Phase.EXPIRED: _expire,
     Phase.FAILED: _fail,
 }
-"""What users may ask for, and what they often try."""
+"""The handler for each phase that users may request. Active and Failed are included only for a helpful message."""

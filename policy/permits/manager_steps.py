@@ -23,70 +23,70 @@ Stepped = tuple[Manifest, Transition]
 
 
 def create(permit: Manifest, now: datetime) -> Stepped:
-    """The trail begins with who asked. Its time is that of the creation, which the caller passes as `now`. Raises Refused."""
+    """Start the audit trail, with the requester as the actor. `now` must be the permit's creation time. Raises Refused."""
     status = permit.get("status") or {}
-    _check(status, None)
+    _require_phase(status, None)
     requester = requester_of(permit)
     return enter_phase(status, Phase.CREATED, now), Transition(Phase.CREATED, requester, reasons.created_by(requester))
 
 
 def block(status: Manifest, reason: str, message: str, now: datetime) -> Manifest:
-    """It cannot be prepared: it stays Created and says why, without a step."""
-    _check(status, Phase.CREATED)
+    """Report why the permit cannot be prepared. It stays Created, and there is no transition."""
+    _require_phase(status, Phase.CREATED)
     return with_ready(status, now, "False", reason, message)
 
 
 def await_review(status: Manifest, snapshot: Snapshot, now: datetime, message: str = "") -> Stepped:
-    """Rendered and tried: it waits for its review. `message` says why `autoIf` did not approve it."""
-    _check(status, Phase.CREATED)
+    """Move a prepared permit to Requested. `message` explains why `autoIf` did not approve it."""
+    _require_phase(status, Phase.CREATED)
     step = Transition(Phase.REQUESTED, SYSTEM, TransitionReason.PENDING_REVIEW, message)
     return _awaiting_review(snapshot.into(status), now), step
 
 
 def auto_approve(status: Manifest, snapshot: Snapshot, now: datetime) -> Stepped:
-    """Rendered and tried, and the template approves by its conditions alone; the caller has asked them."""
-    _check(status, Phase.CREATED)
-    return _approved(snapshot.into(status), now), Transition(Phase.APPROVED, SYSTEM, reasons.approved_by(SYSTEM), _AUTO)
+    """Approve a prepared permit automatically. The caller must have checked the template's conditions."""
+    _require_phase(status, Phase.CREATED)
+    return _with_auto_approval(snapshot.into(status), now), Transition(Phase.APPROVED, SYSTEM, reasons.approved_by(SYSTEM), _AUTO)
 
 
 def fail(status: Manifest, reason: str, message: str, now: datetime, snapshot: Snapshot | None = None) -> Stepped:
-    """The trial or the activation went wrong. What was applied is taken back, and what was begun has not been.
+    """Move the permit to Failed after a failed dry run or activation, and clear `active` and `keepUntil`.
 
-    `snapshot` is what was tried; None for the one that is stored.
+    `snapshot` is the snapshot that failed, or None to keep the stored one.
     """
-    phase = _check(status, Phase.CREATED, Phase.RETRYING, Phase.APPROVED)
+    phase = _require_phase(status, Phase.CREATED, Phase.RETRYING, Phase.APPROVED)
     stage = FailureStage.ACTIVATION if phase == Phase.APPROVED else FailureStage.PREFLIGHT
     known = status if snapshot is None else snapshot.into(status)
     back = Phase.APPROVED if stage == FailureStage.ACTIVATION or rules_of(known).get("auto") else Phase.REQUESTED
     failure = {"stage": str(stage), "retryPhase": str(back), "reason": reason, "message": message}
-    changed = enter_phase(_not_begun(known) | {"failure": failure}, Phase.FAILED, now)
+    changed = enter_phase(_without_activation(known) | {"failure": failure}, Phase.FAILED, now)
     text = f"{READY_BY_PHASE[Phase.FAILED][2]}: {message}"
     text += f"; {AFTER_A_FIX}" if reason in (Reason.DRY_RUN_FAILED, reasons.APPLY_FAILED) else ""
     return with_ready(changed, now, "False", reason, text), Transition(Phase.FAILED, SYSTEM, reason, message)
 
 
 def retry(status: Manifest, now: datetime, snapshot: Snapshot | None = None) -> Stepped:
-    """The retry leads on: to the phase that the failure kept it from. `snapshot` is as in `failed`."""
-    _check(status, Phase.RETRYING)
+    """Move the permit to `failure.retryPhase` after a successful retry. `snapshot` is the same as in `fail`."""
+    _require_phase(status, Phase.RETRYING)
     failure = status["failure"]
     known = _without(status if snapshot is None else snapshot.into(status), "failure")
     back = Phase(failure["retryPhase"])
     step = Transition(back, SYSTEM, TransitionReason.RETRY_SUCCEEDED)
     if failure["stage"] == FailureStage.ACTIVATION:
         return enter_phase(known, back, now), step
-    return (_approved(known, now) if back == Phase.APPROVED else _awaiting_review(known, now)), step
+    return (_with_auto_approval(known, now) if back == Phase.APPROVED else _awaiting_review(known, now)), step
 
 
 def begin(status: Manifest, now: datetime) -> Stepped:
-    """Before the first write: from now on there may be access, and its end and that of the record are fixed."""
-    _check(status, Phase.APPROVED)
+    """Begin the activation, before the first target is written. This fixes the end of the access and of the retention."""
+    _require_phase(status, Phase.APPROVED)
     if status.get("active"):
         raise ValueError("the permit has begun already")
     request = status["request"]
     active = {"from": format_time(now)}
-    length = _length(request)
+    length = _duration_seconds(request)
     if length is not None:
-        # A begun second counts as its beginning: never longer than what was approved.
+        # The start is rounded down to a second, so that the access is never longer than approved.
         start = parse_time(active["from"])
         if request.get("extends"):  # the overlap with the extended permit does not count
             start = max(start, parse_time(request["startTime"]))
@@ -98,8 +98,8 @@ def begin(status: Manifest, now: datetime) -> Stepped:
 
 
 def activate(status: Manifest, now: datetime) -> Stepped:
-    """Every target is applied."""
-    _check(status, Phase.APPROVED)
+    """Move the permit to Active after every target is applied."""
+    _require_phase(status, Phase.APPROVED)
     if not status.get("active"):
         raise ValueError("the permit has not begun")
     until = status["active"].get("until", "")
@@ -107,9 +107,9 @@ def activate(status: Manifest, now: datetime) -> Stepped:
 
 
 def send_back(status: Manifest, reason: str, message: str, snapshot: Snapshot, now: datetime) -> Stepped:
-    """What was approved is not what would happen: it must be reviewed again, and nothing that was said of it counts any more."""
-    _check(status, Phase.APPROVED)
-    known = _not_begun(snapshot.into(status))
+    """Return the permit to review because its approval is no longer valid. All earlier approvals are discarded."""
+    _require_phase(status, Phase.APPROVED)
+    known = _without_activation(snapshot.into(status))
     return _awaiting_review(known, now), Transition(Phase.REQUESTED, SYSTEM, reason, message)
 
 
@@ -128,7 +128,7 @@ def expire(status: Manifest, reason: str, now: datetime, message: str = "", *, a
 
 
 def retain(status: Manifest, now: datetime) -> Manifest:
-    """The status of an ended permit whose targets are deleted. This is no transition."""
+    """The status of an ended permit whose targets are deleted. This is not a transition."""
     if phase_of(status) is not Phase.DENIED:
         return with_ready(status, now, *PRUNED)
     kept = kept_until(status)
@@ -147,7 +147,7 @@ def _ever_begun(status: Manifest) -> bool:
     return any(each["reason"] == TransitionReason.ACTIVATION_BEGUN for each in status.get("transitions") or ())
 
 
-def _check(status: Manifest, *phases: Phase | None) -> Phase | None:
+def _require_phase(status: Manifest, *phases: Phase | None) -> Phase | None:
     phase = phase_of(status)
     if phase not in phases:
         raise ValueError(f"no step leads there from the phase {phase}")
@@ -158,21 +158,21 @@ def _awaiting_review(status: Manifest, now: datetime) -> Manifest:
     return enter_phase(status | {"review": {"verdict": "Pending"}}, Phase.REQUESTED, now)
 
 
-def _approved(status: Manifest, now: datetime) -> Manifest:
-    """Approved by nobody but the manager; recorded like any other approval, so that it grows old like one."""
+def _with_auto_approval(status: Manifest, now: datetime) -> Manifest:
+    """Record the controller's approval like any other, so that it expires in the same way."""
     digest = status["request"]["digest"]
     approval = {"reviewer": SYSTEM, "time": format_time(now), "digest": digest, "message": _AUTO}
     review = {"verdict": "Approved", "reviewer": SYSTEM, "message": _AUTO, "digest": digest, "approvals": [approval]}
     return enter_phase(status | {"review": with_quorum(review, status["request"], 1)}, Phase.APPROVED, now)
 
 
-def _length(request: Manifest) -> float | None:
-    """Seconds of access; None for no end."""
+def _duration_seconds(request: Manifest) -> float | None:
+    """None if the access has no end."""
     limit = time_limit(request)
     return extended_seconds(limit) if limit else None
 
 
-def _not_begun(status: Manifest) -> Manifest:
+def _without_activation(status: Manifest) -> Manifest:
     return _without(status, "active", "keepUntil")
 
 

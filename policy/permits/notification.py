@@ -7,7 +7,7 @@ from apis.meta import Manifest
 
 
 class Event(StrEnum):
-    """The type of a notification. That of a transition is the phase after it."""
+    """The type of a notification. For a transition, it is the new phase."""
 
     CREATED = "created"
     REQUESTED = "requested"
@@ -28,7 +28,10 @@ REMINDERS = frozenset({Event.REMINDER, Event.EXPIRING, Event.BLOCKED})
 
 @dataclass(frozen=True, slots=True)
 class Notification:
-    """`id` is the same in every attempt. `data` is a summary, which lacks the newer fields if an earlier release stored it."""
+    """A notification, whose `id` is the same in every attempt.
+
+    `data` is a summary. It lacks the newer fields if an earlier release stored it.
+    """
 
     event: Event
     id: str

@@ -25,12 +25,14 @@ def overlap_warnings(permit: Manifest, others: Iterable[Manifest], now: datetime
     return [
         _warning(other, shared)
         for _, other in sorted(permits.items())
-        if other is not permit and _will_grant(other, permits, _start(permit, now), now) and (shared := _shared(permit, other))
+        if other is not permit
+        and _will_grant(other, permits, _start(permit, now), now)
+        and (shared := _describe_shared_access(permit, other))
     ]
 
 
 def _start(permit: Manifest, now: datetime) -> datetime:
-    """From when other permits matter. A request does not overlap with a permit that ends before it starts."""
+    """The time from which other permits matter. A request does not overlap with a permit that ends before it starts."""
     start = text_at(permit, "status", "request", "startTime") or text_at(permit, "spec", "startTime")
     return max(parse_time(start), now) if start and text_at(permit, "status", "phase") not in ENDED else now
 
@@ -48,17 +50,17 @@ def _will_grant(permit: Manifest, permits: Mapping[str, Manifest], after: dateti
     return not (extends and ended_early(permit["status"]["request"], permits.get(extends), now))
 
 
-def _shared(permit: Manifest, other: Manifest) -> str:
-    """What both permits grant, in words. Empty if that is nothing."""
-    if _equal(permit, other):
+def _describe_shared_access(permit: Manifest, other: Manifest) -> str:
+    """Returns "" if the permits grant nothing in common."""
+    if _grant_same_access(permit, other):
         return "the same access"
     pairs = product((permit.get("status") or {}).get("grants") or (), other["status"].get("grants") or ())
     subjects = sorted({mine["subject"] for mine, theirs in pairs if _intersect(mine, theirs)})
     return f"some of the same permissions to {some(subjects)}" if subjects else ""
 
 
-def _equal(permit: Manifest, other: Manifest) -> bool:
-    """With one template and equal parameters, two requesters may still each receive the access themselves."""
+def _grant_same_access(permit: Manifest, other: Manifest) -> bool:
+    """The same template and parameters are not enough, because each requester may be the subject of their own permit."""
     mine, theirs = permit["spec"], other["spec"]
     if any((mine.get(field) or {}) != (theirs.get(field) or {}) for field in ("template", "params")):
         return False

@@ -7,7 +7,7 @@ from typing import Any
 APPLY_FAILED = "ResourceApplyFailed"
 
 NOT_APPROVABLE = "NotApprovable"
-"""The reason of a permit that no reviewer can approve: because of its grants, or since its template was changed."""
+"""The reason of a permit that no reviewer can approve, because of its grants or because its template was changed."""
 
 APPROVAL_INVALID = "ApprovalInvalid"
 """The reason of a permit whose approvals do not satisfy its rules."""
@@ -20,21 +20,21 @@ class TransitionReason(StrEnum):
     """Reasons that name no actor."""
 
     PENDING_REVIEW = "PendingReview"
-    APPROVAL_RECORDED = "ApprovalRecorded"  # more are needed
+    APPROVAL_RECORDED = "ApprovalRecorded"  # more approvals are needed
     DENIED = "DeniedByReviewer"
-    ACTIVATION_BEGUN = "ActivationBegun"  # from now on there may be access
+    ACTIVATION_BEGUN = "ActivationBegun"  # from now on, the permit may grant access
     ACTIVATED = "ActivatedBySystem"
-    EXPIRED = "ExpiredBySystem"  # its time is over
+    EXPIRED = "ExpiredBySystem"  # its duration is over
     DELETED = "Deleted"  # the permit was deleted after its review
     WITHDRAWN = "Withdrawn"  # the permit was deleted before its review ended
     RESTORED = "Restored"  # the permit is a copy of an earlier one
     EXTENDED_PERMIT_ENDED = "ExtendedPermitEnded"  # the permit in `spec.extends` was ended early
-    DEADLINE_EXCEEDED = "DeadlineExceeded"  # nobody decided in time
+    DEADLINE_EXCEEDED = "DeadlineExceeded"  # no reviewer decided in time
     APPROVAL_LAPSED = "ApprovalLapsed"  # approved, and not activated in time
     RETRY_SUCCEEDED = "RetrySucceeded"
-    PREVIEW_CHANGED = "PreviewChanged"  # it would do something else than what was approved
-    GRANTS_CHANGED = "GrantsChanged"  # it would give other rights than what was approved
-    APPROVAL_RULES_CHANGED = "ApprovalRulesChanged"  # the approvals do not satisfy the present template
+    PREVIEW_CHANGED = "PreviewChanged"  # the dry run shows changes that were not approved
+    GRANTS_CHANGED = "GrantsChanged"  # the permissions differ from the approved ones
+    APPROVAL_RULES_CHANGED = "ApprovalRulesChanged"  # the approvals do not satisfy the current template
 
 
 def created_by(actor: Mapping[str, Any]) -> str:

@@ -24,7 +24,7 @@ from policy.permits.subscription import Subscription
 from policy.permits.summary import summarize
 
 BLOCKED_AFTER = 60.0
-"""Seconds in which the cause often passes, such as a template that is applied together with its permit."""
+"""Seconds before a blocked permit is reported. The cause is often brief, as when a template is applied with its permit."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,13 +45,13 @@ class Reminder:
 
 
 def anchor_of(permit: Manifest) -> Manifest | None:
-    """The transition that began the permit's present wait. An approval that does not complete the quorum begins none."""
+    """The transition that began the permit's current wait. An approval that does not complete the quorum is skipped."""
     transitions = reversed((permit.get("status") or {}).get("transitions") or ())
     return next((each for each in transitions if each["reason"] != TransitionReason.APPROVAL_RECORDED), None)
 
 
 def due_reminder(permit: Manifest, others: Iterable[Manifest], subscription: Subscription, now: datetime) -> Reminder | None:
-    """The reminder that is true of a permit now. `others` are the permits of its template, and are read only if necessary."""
+    """The reminder that is due for a permit. `others` are the permits of its template, and are read only if necessary."""
     anchor, metadata = anchor_of(permit), permit["metadata"]
     if anchor is None or anchor["type"] in (*ENDED, Phase.FAILED) or metadata.get("deletionTimestamp"):
         return None
@@ -59,11 +59,11 @@ def due_reminder(permit: Manifest, others: Iterable[Manifest], subscription: Sub
     if ready.get("reason") == Reason.TRAIL_BROKEN or not subscription.covers(metadata["namespace"], permit["spec"]["template"]):
         return None
     if anchor["type"] == Phase.ACTIVE:
-        event, due = Event.EXPIRING, _warning(permit, others, subscription.delays.get(Event.EXPIRING), now)
+        event, due = Event.EXPIRING, _expiry_warning_time(permit, others, subscription.delays.get(Event.EXPIRING), now)
     elif ready.get("status") == "False" and ready["reason"] != Reason.PROGRESSING:
         event, due = Event.BLOCKED, later(parse_time(ready["lastTransitionTime"]), BLOCKED_AFTER)
     else:
-        event, due = Event.REMINDER, _review(permit, anchor, others, subscription.delays.get(Event.REMINDER), now)
+        event, due = Event.REMINDER, _review_reminder_time(permit, anchor, others, subscription.delays.get(Event.REMINDER), now)
     return Reminder(event, anchor, due) if event in subscription.events and due is not None and due <= now else None
 
 
@@ -79,7 +79,7 @@ def continued_by(permit: Manifest, others: Iterable[Manifest], now: datetime) ->
     return None
 
 
-def _warning(permit: Manifest, others: Iterable[Manifest], delay: float | None, now: datetime) -> datetime | None:
+def _expiry_warning_time(permit: Manifest, others: Iterable[Manifest], delay: float | None, now: datetime) -> datetime | None:
     """Access that is not longer than the delay gets no warning, which would arrive together with the decision."""
     active = permit["status"]["active"]
     if delay is None or not active.get("until"):
@@ -90,7 +90,7 @@ def _warning(permit: Manifest, others: Iterable[Manifest], delay: float | None, 
     return due if start < due <= now < until and not continued_by(permit, others, now) else None
 
 
-def _review(
+def _review_reminder_time(
     permit: Manifest, anchor: Manifest, others: Iterable[Manifest], delay: float | None, now: datetime
 ) -> datetime | None:
     if delay is None or anchor["type"] not in UNDECIDED or now >= (deadline(permit) or LATEST):

@@ -11,9 +11,9 @@ from policy.permits.status_patch import StatusPatch
 
 @dataclass(frozen=True, slots=True)
 class UserRequest:
-    """Who asks for what, when, and how the permit stands: `permit` and its `status` as they are stored.
+    """A user's request for a transition. `permit` and `status` are the stored versions.
 
-    `present` is the spec of the permit's template, or None if there is none.
+    `present` is the current spec of the permit's template, or None if there is none.
     """
 
     permit: Manifest
@@ -26,12 +26,12 @@ class UserRequest:
 
 
 def illegal(what: str) -> Refused:
-    """The phase that is asked for does not follow the present one."""
+    """The error for a requested phase that cannot follow the current one."""
     return Refused(422, f"invalid ResourcePermit transition: {what}")
 
 
 def unsupported(ask: UserRequest) -> Refused:
-    """Nobody may ask for this phase now."""
+    """The error for a phase that no user may request now."""
     return Refused(
         422,
         f"transitioning ResourcePermit from {ask.phase or 'Initializing'} to {ask.wish.phase} is not supported: "

@@ -1,6 +1,6 @@
-"""Decides whether RBAC lets a requester create permits without the help of a permit.
+"""Decides whether RBAC lets a requester create permits without access from another permit.
 
-Otherwise a permit for the role `edit`, which includes requesting, could renew itself for ever. A binding or a role that is a
+Otherwise a permit for the role `edit`, which allows requesting permits, could renew itself forever. A binding or a role that is a
 target of any permit therefore does not count. That also covers two permits that would renew each other.
 """
 

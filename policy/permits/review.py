@@ -24,7 +24,7 @@ _CLEARED = "earlier approvals do not count, because they are too old or for anot
 
 
 def approve(ask: UserRequest) -> Change:
-    """An approval: the last one that is needed, or one more. Raises Refused (403, 409, 422)."""
+    """Record an approval, and approve the permit if it was the last one required. Raises Refused (403, 409, 422)."""
     if ask.phase == Phase.DENIED:
         raise illegal("cannot approve a denied request")
     if ask.phase not in UNDECIDED and ask.phase not in (None, Phase.CREATED):
@@ -37,12 +37,12 @@ def approve(ask: UserRequest) -> Change:
     end = deadline(ask.permit)
     if end is not None and ask.now >= end:
         raise Refused(409, f"cannot approve ResourcePermit: its approvals.deadline was {format_time(end)}: request a new permit")
-    _check_seen(ask)
-    return _approved(ask, _adjusted(ask))
+    _check_digest(ask)
+    return _add_approval(ask, _apply_adjustments(ask))
 
 
-def _check_seen(ask: UserRequest) -> None:
-    """Refuse to approve what is not what was looked at, or what was not written by the manager."""
+def _check_digest(ask: UserRequest) -> None:
+    """Refuse the approval if the snapshot differs from the reviewed one, or if the controller did not write it."""
     present = ask.status["request"]["digest"]
     if Snapshot.of(ask.status).digest != present:
         raise Refused(409, "status.request does not match its digest: the snapshot was changed, request a new permit")
@@ -52,15 +52,15 @@ def _check_seen(ask: UserRequest) -> None:
         raise Refused(409, f"the permit has changed since your review: status.review.digest is not {present}, review it again")
 
 
-def _adjusted(ask: UserRequest) -> Manifest:
-    """The status with the snapshot as the reviewer wants it. With another digest no earlier approval is for it."""
+def _apply_adjustments(ask: UserRequest) -> Manifest:
+    """Apply the reviewer's changes to the snapshot. A change alters the digest, so earlier approvals no longer count."""
     request = adjust(ask.status["request"], ask.wish, ask.now)
     if request == ask.status["request"]:
         return ask.status
     return replace(Snapshot.of(ask.status), request=request).into(ask.status)
 
 
-def _approved(ask: UserRequest, status: Manifest) -> Change:
+def _add_approval(ask: UserRequest, status: Manifest) -> Change:
     request, permit = status["request"], ask.permit | {"status": status}
     check_approval(permit, ask.present, ask.actor, ask.now)
     standing, required = counting(permit, ask.present, ask.now), quorum(request, ask.present)
@@ -73,7 +73,7 @@ def _approved(ask: UserRequest, status: Manifest) -> Change:
     if len(approvals) < required:
         count = f"{len(approvals)} of {required} approvals"
         review = with_quorum({"verdict": "Pending", "approvals": approvals}, request, required)
-        return _recorded(ask, status, review, f"{count} ({cleared})" if cleared else count)
+        return _partial_approval(ask, status, review, f"{count} ({cleared})" if cleared else count)
     review = {"verdict": "Approved", "reviewer": ask.actor, "digest": request["digest"], "approvals": approvals}
     if ask.wish.message:
         review["message"] = ask.wish.message
@@ -89,8 +89,8 @@ def with_quorum(review: Manifest, request: Manifest, required: int) -> Manifest:
     return rest if required == required_approvals(request["approvals"]) else rest | {"required": required}
 
 
-def _recorded(ask: UserRequest, status: Manifest, review: Manifest, count: str) -> Change:
-    """Not decided yet. What this reviewer said stays with the approval: the next one's patch would send it along as its own."""
+def _partial_approval(ask: UserRequest, status: Manifest, review: Manifest, count: str) -> Change:
+    """The message is stored only in the approval. In `review.message`, the next reviewer's patch would send it as their own."""
     message = f"{count}: {ask.wish.message}" if ask.wish.message else count
     step = Transition(Phase.REQUESTED, ask.actor, TransitionReason.APPROVAL_RECORDED, message)
     return Change(enter_phase(status | {"review": review}, Phase.REQUESTED, ask.now), step, count)
@@ -102,7 +102,7 @@ def _approval(reviewer: Manifest, request: Manifest, now: datetime, message: str
 
 
 def deny(ask: UserRequest) -> Change:
-    """A denial ends the review; the approvals so far stay on record. Raises Refused (422)."""
+    """Deny the permit, which ends the review. Earlier approvals stay in the status. Raises Refused (422)."""
     if ask.phase in (Phase.APPROVED, Phase.ACTIVE):
         raise illegal("cannot deny an already approved or active request")
     if ask.phase not in UNDECIDED:

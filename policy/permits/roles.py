@@ -17,7 +17,7 @@ _OPERATORS: Final = ("In", "NotIn", "Exists", "DoesNotExist")
 
 
 class RoleKey(NamedTuple):
-    """Which role: `kind` is Role or ClusterRole, `namespace` is empty for the latter."""
+    """Identifies a role. `kind` is Role or ClusterRole, and `namespace` is empty for a ClusterRole."""
 
     kind: str
     namespace: str
@@ -29,7 +29,7 @@ class RoleKey(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Role:
-    """A Role or ClusterRole. `selectors` are those of its aggregation; `uid` is empty for one that is to be applied."""
+    """A Role or ClusterRole. `selectors` come from its `aggregationRule`. `uid` is empty for a role of the snapshot."""
 
     key: RoleKey
     rules: tuple[Manifest, ...] = ()
@@ -39,7 +39,7 @@ class Role:
 
     @classmethod
     def of(cls, manifest: Manifest, *, uid: str = "") -> "Role":
-        """Read an object."""
+        """Parse a manifest."""
         ref, metadata = Ref.of(manifest), manifest.get("metadata") or {}
         aggregation = _map(manifest.get("aggregationRule")).get("clusterRoleSelectors")
         return cls(
@@ -51,7 +51,7 @@ class Role:
         )
 
     def takes(self, other: "Role") -> bool:
-        """Do the rules of the other become rules of this one? Only those of ClusterRoles ever do."""
+        """Whether this ClusterRole aggregates the other one."""
         return (
             self.key.kind == other.key.kind == "ClusterRole"
             and other.key != self.key
@@ -70,7 +70,7 @@ class Binding:
 
     @classmethod
     def of(cls, manifest: Manifest) -> "Binding":
-        """Read an object."""
+        """Parse a manifest."""
         ref, reference = Ref.of(manifest), _map(manifest.get("roleRef"))
         namespace = "" if ref.kind == "ClusterRoleBinding" else ref.namespace
         kind = str(reference.get("kind", ""))
@@ -83,7 +83,10 @@ class Binding:
 
 
 def subject(manifest: Mapping[str, Any], namespace: str) -> str:
-    """`User/alice`, `Group/sre`, `ServiceAccount/ns/name`; the user name of an account is that account."""
+    """Format a subject as `User/alice`, `Group/sre` or `ServiceAccount/ns/name`.
+
+    The user name of a ServiceAccount is formatted as that ServiceAccount.
+    """
     kind, name = str(manifest.get("kind", "")), str(manifest.get("name", ""))
     if kind == "ServiceAccount":
         return account(str(manifest.get("namespace") or namespace), name)
@@ -94,14 +97,15 @@ def subject(manifest: Mapping[str, Any], namespace: str) -> str:
 
 
 def account(namespace: str, name: str) -> str:
-    """The subject that a ServiceAccount is."""
+    """Format a ServiceAccount as a subject."""
     return f"ServiceAccount/{namespace}/{name}"
 
 
 def laid_over(target: Manifest, live: Manifest | None) -> Manifest:
-    """What the target would be once applied: `rules`, `aggregationRule`, `roleRef` and `subjects` are one field each.
+    """Return the target as it would be after the apply.
 
-    A field that it does not state keeps its live value, as do labels.
+    `rules`, `aggregationRule`, `roleRef` and `subjects` are each replaced as a whole. Omitted fields and labels keep their live
+    values.
     """
     if live is None:
         return target
@@ -111,31 +115,31 @@ def laid_over(target: Manifest, live: Manifest | None) -> Manifest:
 
 
 def rules_of(key: RoleKey, known: Mapping[RoleKey, Role]) -> tuple[Manifest, ...]:
-    """The rules of a known role, with those of all known roles that it takes, once each, in the order of their text."""
-    rules = (rule for role in _family(known[key], known.values()) for rule in role.rules)
-    return tuple(rule for _, rule in sorted({canonical(_sorted(rule)): rule for rule in rules}.items()))
+    """The distinct rules of a known role and of all known roles that it aggregates, sorted by their JSON."""
+    rules = (rule for role in _with_aggregated(known[key], known.values()) for rule in role.rules)
+    return tuple(rule for _, rule in sorted({canonical(_normalize_rule(rule)): rule for rule in rules}.items()))
 
 
 def takers(key: RoleKey, known: Mapping[RoleKey, Role]) -> frozenset[RoleKey]:
-    """The known ClusterRoles whose rules those of this one become, directly or through others."""
+    """The known ClusterRoles that aggregate this one, directly or indirectly."""
     aggregated = [role for role in known.values() if role.selectors and role.key != key]
-    return frozenset(role.key for role in aggregated if any(one.key == key for one in _family(role, known.values())))
+    return frozenset(role.key for role in aggregated if any(one.key == key for one in _with_aggregated(role, known.values())))
 
 
 def role_status(key: RoleKey, known: Mapping[RoleKey, Role]) -> Manifest:
-    """The row of `status.roles`, without UID and digest when nothing is known of the role.
+    """The row of `status.roles`. It has no UID and no digest if the role is unknown.
 
-    The digest is independent of the order in which rules are written.
+    The digest does not depend on the order of the rules.
     """
     row: Manifest = {"kind": key.kind, "namespace": key.namespace, "name": key.name, "uid": "", "rulesDigest": ""}
     if key in known:
-        rules = [_sorted(rule) for rule in rules_of(key, known)]
+        rules = [_normalize_rule(rule) for rule in rules_of(key, known)]
         row |= {"uid": known[key].uid, "rulesDigest": f"sha256:{sha256(canonical(rules)).hexdigest()}"}
     return {name: value for name, value in row.items() if value or name in ("kind", "name")}
 
 
-def _family(role: Role, known: Collection[Role]) -> Iterator[Role]:
-    """A role and all that it takes, however long the way; each once."""
+def _with_aggregated(role: Role, known: Collection[Role]) -> Iterator[Role]:
+    """Yield a role and each role that it aggregates, directly or indirectly, once."""
     waiting, found = [role], {role.key}
     while waiting:
         one = waiting.pop()
@@ -145,12 +149,12 @@ def _family(role: Role, known: Collection[Role]) -> Iterator[Role]:
         waiting += taken
 
 
-def _sorted(rule: Manifest) -> Manifest:
+def _normalize_rule(rule: Manifest) -> Manifest:
     return {name: words(value) if isinstance(value, list) else value for name, value in rule.items() if value}
 
 
 def _selector(manifest: Manifest) -> Selector | None:
-    """The selector, or None for one that the server refuses."""
+    """The selector, or None if the API server would refuse it."""
     expressions = [
         Requirement(str(each.get("key", "")), str(each.get("operator", "")), tuple(words(each.get("values"))))
         for each in _maps(manifest.get("matchExpressions"))
@@ -165,5 +169,5 @@ def _map(value: Any) -> Manifest:
 
 
 def _maps(value: Any) -> Iterable[Manifest]:
-    # What is no list of maps is refused by the server, and gives nothing.
+    # The API server refuses anything but a list of maps, so other values grant nothing.
     return [each for each in value if isinstance(each, dict)] if isinstance(value, list) else []

@@ -42,14 +42,14 @@ ENDED = frozenset({Phase.EXPIRED, Phase.DENIED})
 """The phases after which a permit never grants access, and is kept only as a record."""
 
 GIVING = frozenset({Phase.APPROVED, Phase.ACTIVE})
-"""The phases in which something may be desired. In every other one nothing is."""
+"""The only phases in which a permit may have targets."""
 
 
 class Action(StrEnum):
-    """What the manager does with a permit."""
+    """The controller's next action for a permit."""
 
-    CREATE = "Create"  # begin its trail
-    PREPARE = "Prepare"  # render it, try it, take the snapshot
+    CREATE = "Create"  # start the audit trail
+    PREPARE = "Prepare"  # render, dry-run and store the snapshot
     AWAIT_REVIEW = "AwaitReview"
     AWAIT_START = "AwaitStart"
     ACTIVATE = "Activate"  # apply all targets, or none
@@ -57,13 +57,13 @@ class Action(StrEnum):
     RETRY = "Retry"
     EXPIRE = "Expire"
     TAKE_BACK = "TakeBack"
-    RETAIN = "Retain"  # all is gone; the permit stays as a record
+    RETAIN = "Retain"  # all targets are deleted; the permit is kept as a record
     DELETE = "Delete"
 
 
 @dataclass(frozen=True, slots=True)
 class Due:
-    """What to do now; `at` is when time alone changes that (None: never), and `reason` why the permit expires."""
+    """The action that is due. `at` is when the next one is due, or None. `reason` is why the permit expires."""
 
     action: Action
     at: datetime | None = None
@@ -71,14 +71,14 @@ class Due:
 
 
 def due(permit: Manifest, now: datetime, *, namespace_terminating: bool = False) -> Due:
-    """What is due for a permit at `now` (UTC). A record that is to be kept does not hold a namespace that is going away."""
+    """The action that is due for a permit at `now` (UTC). A retained permit does not block a terminating namespace."""
     status = permit.get("status") or {}
     phase = phase_of(status)
     deleting = bool(permit["metadata"].get("deletionTimestamp"))
     if is_old_denial(permit) and not holds(status):
         return Due(Action.DELETE if deleting else Action.RETAIN)
     if phase in ENDED or (deleting and phase is None):
-        return _end(status, now, None if namespace_terminating else kept_until(status, deleting=deleting))
+        return _due_after_end(status, now, None if namespace_terminating else kept_until(status, deleting=deleting))
     if deleting:
         undecided = phase in UNDECIDED or phase is Phase.CREATED
         return Due(Action.EXPIRE, None, TransitionReason.WITHDRAWN if undecided else TransitionReason.DELETED)
@@ -90,24 +90,26 @@ def due(permit: Manifest, now: datetime, *, namespace_terminating: bool = False)
         case Phase.CREATED:
             return Due(Action.PREPARE)
         case Phase.REQUESTED | Phase.PENDING:
-            return _before(deadline(permit), now, TransitionReason.DEADLINE_EXCEEDED, Action.AWAIT_REVIEW)
+            return _act_or_expire(deadline(permit), now, TransitionReason.DEADLINE_EXCEEDED, Action.AWAIT_REVIEW)
         case Phase.APPROVED if not status.get("active"):
-            return _start(status, now)
+            return _due_before_activation(status, now)
         case Phase.APPROVED:
-            return _before(_until(status), now, TransitionReason.EXPIRED, Action.ACTIVATE)
+            return _act_or_expire(_until(status), now, TransitionReason.EXPIRED, Action.ACTIVATE)
         case Phase.ACTIVE:
-            return _before(_until(status), now, TransitionReason.EXPIRED, Action.KEEP)
+            return _act_or_expire(_until(status), now, TransitionReason.EXPIRED, Action.KEEP)
         case Phase.RETRYING:
             return Due(Action.RETRY)
         case _:
             undecided = (status.get("failure") or {}).get("reason") == NOT_APPROVABLE
-            return _before(deadline(permit) if undecided else None, now, TransitionReason.DEADLINE_EXCEEDED, Action.TAKE_BACK)
+            return _act_or_expire(
+                deadline(permit) if undecided else None, now, TransitionReason.DEADLINE_EXCEEDED, Action.TAKE_BACK
+            )
 
 
 def is_old_denial(permit: Manifest) -> bool:
-    """Whether release 0.1.0 denied the permit. It kept such a permit until a user ended it.
+    """Whether release 0.1.0 denied the permit. That release kept a denied permit until a user ended it.
 
-    Its seals have no time. Only the wording of Ready shows that the denial is as old as the request.
+    Its `spec.requester.seal` has no time. Only the wording of the Ready message shows that 0.1.0 also wrote the denial.
     """
     status, seal = permit.get("status") or {}, ((permit.get("spec") or {}).get("requester") or {}).get("seal")
     denied = status.get("phase") == Phase.DENIED and ready_of(status).get("message", "").startswith("request was denied")
@@ -115,7 +117,7 @@ def is_old_denial(permit: Manifest) -> bool:
 
 
 def phase_of(status: Manifest) -> Phase | None:
-    """The phase of a permit; None before the manager has seen it."""
+    """The phase of a permit, or None until the controller has reconciled it."""
     return Phase(status["phase"]) if status.get("phase") else None
 
 
@@ -130,17 +132,17 @@ def time_limit(request: Manifest) -> str:
 
 
 def holds(status: Manifest) -> bool:
-    """Is any target recorded? A target is recorded before it is made, and until it is known to be gone."""
+    """Whether any target is recorded. A target is recorded from before its creation until its deletion is confirmed."""
     return bool(status.get("processedItems") or (status.get("records") or {}).get("count"))
 
 
 def is_finished(status: Manifest) -> bool:
-    """Whether a permit has ended for good and has revoked all targets that it recorded."""
+    """Whether a permit has ended permanently and has revoked all targets that it recorded."""
     return status.get("phase") in ENDED and not holds(status)
 
 
 def ending(permit: Manifest, now: datetime) -> bool:
-    """Is something there, or on its way out, that nothing gives a right to any more? That is pressing."""
+    """Whether the permit still has targets although its access has ended. Revoking them is urgent."""
     status = permit.get("status") or {}
     until = _until(status)
     over = status.get("phase") not in GIVING or bool(permit["metadata"].get("deletionTimestamp"))
@@ -159,20 +161,23 @@ def standby_delay(attempts: int) -> float:
 
 
 def deadline(permit: Manifest) -> datetime | None:
-    """Until when a permit may be approved; None for ever."""
+    """The deadline for approving a permit, or None if it has none."""
     wait = rules_of(permit.get("status") or {}).get("deadline")
     return later(parse_time(permit["metadata"]["creationTimestamp"]), extended_seconds(wait)) if wait else None
 
 
 def good_until(approval: Mapping[str, Any], request: Manifest) -> datetime:
-    """When an approval is too old to be acted on: `validFor` after it was given or after the start, whichever is later."""
+    """The time when an approval lapses: `validFor` after the approval or after the start time, whichever is later."""
     given = parse_time(approval["time"])
     start = parse_time(request["startTime"]) if request.get("startTime") else given
     return later(max(given, start), extended_seconds((request.get("approvals") or {}).get("validFor") or _VALID_FOR))
 
 
 def kept_until(status: Manifest, *, deleting: bool = False) -> datetime | None:
-    """Until when an ended permit is kept: a denied one for `keepFor` after the denial. `KEEP_DENIED` delays no deletion."""
+    """The end of an ended permit's retention. For a denied permit, it is `keepFor` after the denial.
+
+    The default `KEEP_DENIED` does not delay a deletion by a user.
+    """
     if deleting and "request" in status and not status["request"].get("keepFor"):
         return None
     if status.get("keepUntil"):
@@ -184,30 +189,30 @@ def kept_until(status: Manifest, *, deleting: bool = False) -> datetime | None:
 
 
 def rules_of(status: Manifest) -> Manifest:
-    """The rules of approval in the snapshot; empty before there is one."""
+    """The approval rules in the snapshot. Empty if there is no snapshot yet."""
     return (status.get("request") or {}).get("approvals") or {}
 
 
-def _before(end: datetime | None, now: datetime, reason: TransitionReason, action: Action) -> Due:
-    """The action before the end, and the end of the permit from then on."""
+def _act_or_expire(end: datetime | None, now: datetime, reason: TransitionReason, action: Action) -> Due:
+    """Return `action` before `end`, and EXPIRE from then on."""
     return Due(Action.EXPIRE, None, reason) if end is not None and now >= end else Due(action, end)
 
 
-def _start(status: Manifest, now: datetime) -> Due:
-    """Approved and nothing done yet: every approval must still be good when it begins."""
+def _due_before_activation(status: Manifest, now: datetime) -> Due:
+    """Every approval must still be valid when the activation begins."""
     request = status["request"]
     approvals = (status.get("review") or {}).get("approvals") or ()
-    lapse = min((good_until(each, request) for each in approvals), default=EARLIEST)  # approved by nobody: good for nothing
+    lapse = min((good_until(each, request) for each in approvals), default=EARLIEST)  # no approvals: it has lapsed
     start = parse_time(request["startTime"]) if request.get("startTime") else EARLIEST
     if request.get("extends"):
         start -= OVERLAP
     if now < min(start, lapse):
         return Due(Action.AWAIT_START, start)
-    return _before(lapse, now, TransitionReason.APPROVAL_LAPSED, Action.ACTIVATE)
+    return _act_or_expire(lapse, now, TransitionReason.APPROVAL_LAPSED, Action.ACTIVATE)
 
 
 def _until(status: Manifest) -> datetime | None:
-    """The end of the access. What cannot be read is over: access must not outlive a defect."""
+    """The end of the access. A malformed time counts as past, so that a bug cannot extend the access."""
     until = (status.get("active") or {}).get("until")
     if not until:
         return None
@@ -217,7 +222,7 @@ def _until(status: Manifest) -> datetime | None:
         return EARLIEST
 
 
-def _end(status: Manifest, now: datetime, kept: datetime | None) -> Due:
+def _due_after_end(status: Manifest, now: datetime, kept: datetime | None) -> Due:
     if holds(status):
         return Due(Action.TAKE_BACK)
     if kept is not None and now < kept:

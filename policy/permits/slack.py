@@ -1,6 +1,6 @@
 """Formats a chat message for Slack's incoming webhooks.
 
-Each text of a user is one escaped line in a code span, so it cannot mention anyone, hide a link or imitate another line.
+Text from a user is one escaped line in a code span, so it cannot mention anyone, hide a link or imitate another line.
 """
 
 import re

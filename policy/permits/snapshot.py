@@ -9,7 +9,7 @@ from policy.permits.digest import digest
 
 @dataclass(frozen=True, slots=True)
 class Snapshot:
-    """What is reviewed: the snapshot, what it would do, which rights it gives, and the roles behind them."""
+    """The subject of a review: the rendered request, its preview, the permissions that it grants, and their roles."""
 
     request: Manifest
     preview: Sequence[Manifest] = ()
@@ -18,15 +18,15 @@ class Snapshot:
 
     @classmethod
     def of(cls, status: Manifest) -> "Snapshot":
-        """The one that a status holds."""
+        """Read the snapshot from a status."""
         return cls(status["request"], status.get("preview") or (), status.get("grants") or (), status.get("roles") or ())
 
     @property
     def digest(self) -> str:
-        """What an approval of it must name."""
+        """The digest that an approval refers to."""
         return digest(self.request, self.grants, self.roles)
 
     def into(self, status: Manifest) -> Manifest:
-        """The status with this snapshot, under its digest."""
+        """Return the status with this snapshot and its digest."""
         rest = {"preview": list(self.preview), "grants": list(self.grants), "roles": list(self.roles)}
         return status | {"request": self.request | {"digest": self.digest}} | rest

@@ -11,44 +11,44 @@ from apis.meta import Manifest
 from policy.kube.timestamps import format_time, parse_time
 from policy.permits.errors import Refused
 
-_LONGEST = 4096  # characters of a message
-_SHORT = 64  # characters of a duration or a time
+_MAX_MESSAGE_LENGTH = 4096
+_MAX_TIME_LENGTH = 64  # of a duration or a time
 
 ADJUSTABLE = ("duration", "keepFor", "startTime")
-"""What whoever approves may change of the snapshot."""
+"""The fields of the snapshot that an approver may change."""
 
 
 @dataclass(frozen=True, slots=True)
 class StatusPatch:
-    """The phase that is asked for, what the reviewer says, the digest of what they saw, and what they want otherwise."""
+    """The requested phase, the reviewer's message, the reviewed digest, and the reviewer's changes to the snapshot."""
 
     phase: Phase
     message: str
     digest: str
-    request: Mapping[str, str]  # only what differs from the snapshot
+    request: Mapping[str, str]  # only the fields that differ from the snapshot
 
     @classmethod
     def of(cls, wanted: Any, before: Manifest) -> "StatusPatch":
-        """Read off the status that a client sends, next to the one that is stored. Raises Refused (400, 422).
+        """Compare the status that a client sends with the stored one. Raises Refused (400, 422).
 
-        A message that is stored already was said by somebody else: a merge patch sends it along. A field of the snapshot that is
-        missing stays as it is.
+        A message that is already stored is ignored: it is another user's, and a merge patch includes it. A snapshot field that is
+        omitted keeps its value.
         """
         sent = _map(wanted, "status")
         review, request = _map(sent.get("review"), "status.review"), _map(sent.get("request"), "status.request")
-        said = _text(review, "message", "status.review", _LONGEST)
+        said = _text(review, "message", "status.review", _MAX_MESSAGE_LENGTH)
         stored = before.get("request") or {}
-        changes = {name: _text(request, name, "status.request", _SHORT) for name in ADJUSTABLE}
+        changes = {name: _text(request, name, "status.request", _MAX_TIME_LENGTH) for name in ADJUSTABLE}
         return cls(
             _phase(sent.get("phase")),
             "" if said == (before.get("review") or {}).get("message") else said,
-            _text(review, "digest", "status.review", _LONGEST),
+            _text(review, "digest", "status.review", _MAX_MESSAGE_LENGTH),
             {name: text for name, text in changes.items() if text and text != stored.get(name)},
         )
 
 
 def adjust(request: Manifest, wish: StatusPatch, now: datetime) -> Manifest:
-    """The snapshot as the reviewer wants it. Raises Refused (422), naming the field, for what the template does not allow."""
+    """Apply the reviewer's changes to the snapshot. Raises Refused (422) with the field if the template forbids a change."""
     changes = dict(wish.request)
     try:
         if "duration" in changes:
@@ -66,7 +66,7 @@ def adjust(request: Manifest, wish: StatusPatch, now: datetime) -> Manifest:
 
 def _check_duration(text: str, longest: str | None) -> None:
     length = _length(text, "duration")
-    if longest and not 0 < length <= extended_seconds(longest):  # 0 is no end
+    if longest and not 0 < length <= extended_seconds(longest):  # 0 means no end
         raise ValueError(f"duration: {text} is not within the template's maxDuration: set at most {longest}")
 
 

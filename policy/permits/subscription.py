@@ -35,7 +35,7 @@ class InvalidKey(ValueError):
 
 @dataclass(frozen=True, slots=True)
 class Subscription:
-    """`namespaces` and `templates` are patterns, and select everything if they are empty. `delays` are seconds."""
+    """A receiver's selection. `namespaces` and `templates` are patterns, and select all if empty. `delays` are in seconds."""
 
     chat: bool
     namespaces: tuple[str, ...]

@@ -19,7 +19,7 @@ AUTOMATIC_START_DELAY = "24h"
 """The default of `approvals.maxStartDelay` for an automatic approval, which relies on the groups at the time of the request."""
 
 TOO_LONG = "status.request.duration: "
-"""Starts the refusal of an approval that a shorter duration would make valid. A client gets nothing but the message."""
+"""The prefix of the error for an approval that needs a shorter duration. Clients receive only the message, so they match it."""
 
 
 def check_approval(permit: Manifest, present: Manifest | None, reviewer: Manifest, now: datetime) -> None:
@@ -95,7 +95,7 @@ def quorum(request: Manifest, present: Manifest | None, given: Sequence[Manifest
 
 
 def objection(permit: Manifest, present: Manifest) -> str:
-    """Why the approvals of an Approved permit do not satisfy the present terms. Empty if they do."""
+    """Why the approvals of an Approved permit do not satisfy the current terms. Empty if they do."""
     given = _approvals(permit)
     if refusal := next(filter(None, (_refusal(permit, present, each) for each in given)), ""):
         return refusal

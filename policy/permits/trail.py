@@ -23,29 +23,29 @@ from policy.kube.timestamps import format_time
 from policy.permits.transition import Transition
 
 Sign = Callable[[bytes], tuple[str, str]]
-"""Signs: answers the id of the key, and the signature in base64."""
+"""Signs bytes. Returns the ID of the key, and the signature in base64."""
 
 Verify = Callable[[str, bytes, str], bool | None]
-"""Is this (key id, signed bytes, signature in base64) right? None when the key is not known."""
+"""Verifies (key ID, signed bytes, signature in base64). Returns None if the key is unknown."""
 
-_OUTSIDE = frozenset({"hash", "key", "signature", "eventTime"})
-"""Fields that the hash does not cover: what follows from it, and when the Event was written."""
+_UNHASHED_FIELDS = frozenset({"hash", "key", "signature", "eventTime"})
+"""The hash, its signature, and the time of the Event are all set after the hash is computed."""
 
 
 class Flaw(StrEnum):
-    """What is wrong with a link."""
+    """The reason why an entry of the audit trail fails verification."""
 
-    SHAPE = "shape"  # it is no object
-    INDEX = "index"  # it is not where it was made
-    PREVIOUS = "previous"  # it follows another one than the one before it
-    HASH = "hash"  # its content is not what was hashed
+    SHAPE = "shape"  # the entry is not an object
+    INDEX = "index"  # its index does not match its position
+    PREVIOUS = "previous"  # `previous` is not the hash of the previous entry
+    HASH = "hash"  # its content does not match its hash
     UNSIGNED = "unsigned"
     UNKNOWN_KEY = "unknown key"
     SIGNATURE = "signature"
-    CUT = "cut"  # a transition that is known to have been is missing
+    CUT = "cut"  # a transition with a known hash is missing
 
 
-_SAYS = {
+_MESSAGES = {
     Flaw.SHAPE: "it is not a transition",
     Flaw.INDEX: "its index is wrong: a transition was removed, inserted or moved",
     Flaw.PREVIOUS: "it does not contain the hash of the previous transition",
@@ -59,7 +59,7 @@ _SAYS = {
 
 @dataclass(frozen=True, slots=True)
 class Broken:
-    """The first broken link: where, and what is wrong."""
+    """The index and the flaw of the first entry that fails verification."""
 
     index: int
     flaw: Flaw
@@ -67,11 +67,11 @@ class Broken:
     @property
     def message(self) -> str:
         """A sentence that names the field."""
-        return f"status.transitions[{self.index}] fails verification: {_SAYS[self.flaw]}"
+        return f"status.transitions[{self.index}] fails verification: {_MESSAGES[self.flaw]}"
 
 
 def append(status: Manifest, uid: str, step: Transition, now: datetime, sign: Sign | None) -> Manifest:
-    """The status with one more transition. Without `sign` (a dry run) it has no signature, and no manager would act on it."""
+    """Return the status with one more transition. Without `sign` (a dry run) it is unsigned, and would fail verification."""
     transitions = list(status.get("transitions") or [])
     made: Manifest = {
         "index": len(transitions),
@@ -101,12 +101,12 @@ def head(status: Manifest) -> str:
 
 def hash_of(uid: str, transition: Manifest) -> str:
     """The hash that a transition of the permit with this UID must carry."""
-    covered = {key: value for key, value in transition.items() if key not in _OUTSIDE}
+    covered = {key: value for key, value in transition.items() if key not in _UNHASHED_FIELDS}
     return "sha256:" + sha256(canonical({"permit": uid, "transition": covered})).hexdigest()
 
 
 def verify(transitions: Sequence[Any], uid: str, verifier: Verify, *, known: str = "") -> Broken | None:
-    """The first broken link of a trail, or None. `known` is the hash of a transition that must be in it."""
+    """Return the first invalid entry of an audit trail, or None. `known` is the hash of a transition that must be in it."""
     previous = ""
     for index, transition in enumerate(transitions):
         flaw = _flaw(transition, index, previous, uid, verifier)
@@ -136,19 +136,20 @@ def _flaw(transition: Any, index: int, previous: str, uid: str, verifier: Verify
     return None if right else Flaw.SIGNATURE
 
 
-# The seal
+# The signature of the request (`spec.requester.seal`).
 
 
 def seal_text(permit: Manifest) -> bytes:
-    """What admission signs of a new permit: canonical JSON of its namespace, its name and its spec without key and signature.
+    """The text that the admission webhook signs for a new permit.
 
-    A permit that was made with `generateName` has no name at admission, so that an empty one is sealed.
+    It is the canonical JSON of the namespace, the name, and the spec without key and signature. A permit with `generateName` has
+    no name at admission, so an empty name is signed.
     """
     return _seal_text(permit, (permit.get("metadata") or {}).get("name") or "")
 
 
 def seal_texts(permit: Manifest) -> tuple[bytes, bytes]:
-    """The two texts that the seal of a stored permit may be over: with its name, and without the name that it got later."""
+    """The two texts that may have been signed for a stored permit: with its name, and with an empty name."""
     return seal_text(permit), _seal_text(permit, "")
 
 

@@ -8,7 +8,7 @@ from apis.meta import Manifest
 
 @dataclass(frozen=True, slots=True)
 class Transition:
-    """Who brought the permit into which phase, and why. `until` is the end of the access that it gives."""
+    """The new phase, the actor and the reason of a transition. `until` is the end of the access that it grants."""
 
     type: Phase
     actor: Manifest
@@ -19,9 +19,9 @@ class Transition:
 
 @dataclass(frozen=True, slots=True)
 class Change:
-    """What becomes of a request: the whole new status, without the step in its `transitions`, and the step.
+    """The result of a user's request: the new status, and the transition that is not yet appended to it.
 
-    No step: nothing changes. `warning` is for whoever asked; empty for none.
+    Without a transition, nothing changes. `warning` is returned to the user, and may be empty.
     """
 
     status: Manifest

@@ -1,6 +1,6 @@
 """The status of a permit that waits for its review or its start, after its template has changed (`policy.permits.terms`).
 
-This is no transition, so a permit is not harmed by an edit that is undone in time.
+This is not a transition, so an edit that is reverted in time does not affect the permit.
 """
 
 from collections.abc import Iterator

@@ -39,12 +39,12 @@ TRANSIENT = frozenset({Reason.UNAVAILABLE, Reason.STALE, Reason.PROGRESSING, Rea
 """Reasons for which a target is tried again before the activation counts as failed."""
 
 RETRY_DELAY = 1.0
-"""Seconds until then."""
+"""Seconds until such a target is tried again."""
 
 
 @dataclass(frozen=True, slots=True)
 class StepOutcome:
-    """The status and the step that came of it, and in how many seconds to look again if nothing else happens."""
+    """The new status, its transition, and the seconds until the next reconcile if no event triggers one earlier."""
 
     status: Manifest
     step: Transition | None = None
@@ -52,7 +52,10 @@ class StepOutcome:
 
 
 async def examine(ctx: ReconcileContext, state: ParentState, permits: Permits, status: Manifest, now: datetime) -> StepOutcome:
-    """Is what was approved still what would happen? Then it begins; else it goes back to review, or has failed."""
+    """Check that the approval is still valid, and begin the activation.
+
+    Otherwise the permit returns to review, fails or expires.
+    """
     parent = state.parent
     if extends := status["request"].get("extends"):
         resource = await ctx.cluster.resource(parent.kind.api_version, parent.kind.kind)
@@ -74,7 +77,7 @@ async def examine(ctx: ReconcileContext, state: ParentState, permits: Permits, s
     except Blocked as problem:
         return StepOutcome(*manager_steps.fail(status, str(problem.reason), str(problem), now))
     found = await recheck_snapshot(ctx.cluster, ctx.scheduler.plan_context(parent), parent.object, clear, now)
-    return _judged(status, found, objection(parent.object, present), now)
+    return _begin_unless_changed(status, found, objection(parent.object, present), now)
 
 
 async def offered_spec(ctx: ReconcileContext, parent: Parent, permits: Permits) -> Manifest | str:
@@ -94,7 +97,7 @@ async def offered_spec(ctx: ReconcileContext, parent: Parent, permits: Permits) 
     return spec
 
 
-def _judged(status: Manifest, found: Prepared, outdated: str, now: datetime) -> StepOutcome:
+def _begin_unless_changed(status: Manifest, found: Prepared, outdated: str, now: datetime) -> StepOutcome:
     before = Snapshot.of(status)
     if found.failure:
         return StepOutcome(*manager_steps.fail(status, APPLY_FAILED, found.failure, now))
@@ -119,9 +122,9 @@ async def activate(ctx: ReconcileContext, state: ParentState, permits: Permits, 
     bad = [record for record in state.records.values() if not record.ok]
     lasting = [record for record in bad if record.reason not in TRANSIENT]
     if problem is not None or lasting:
-        return StepOutcome(*manager_steps.fail(status, APPLY_FAILED, str(problem or _said(lasting)), now)), result
+        return StepOutcome(*manager_steps.fail(status, APPLY_FAILED, str(problem or _describe_failures(lasting)), now)), result
     if bad:
-        waiting = with_ready(status, now, "False", Reason.PROGRESSING, f"activation is in progress: {_said(bad)}")
+        waiting = with_ready(status, now, "False", Reason.PROGRESSING, f"activation is in progress: {_describe_failures(bad)}")
         return StepOutcome(waiting, again=RETRY_DELAY), result
     return StepOutcome(*manager_steps.activate(status, now)), result
 
@@ -132,7 +135,7 @@ async def keep(ctx: ReconcileContext, state: ParentState, permits: Permits, writ
     status, now = without_inventory(state.parent.status), ctx.clock.now()
     bad = [record for record in state.records.values() if not record.ok]
     if problem is not None or bad:
-        reason, message = (problem.reason, str(problem)) if problem is not None else (bad[0].reason, _said(bad))
+        reason, message = (problem.reason, str(problem)) if problem is not None else (bad[0].reason, _describe_failures(bad))
         return StepOutcome(with_ready(status, now, "False", reason, message), again=30.0), result
     return StepOutcome(with_ready(status, now, *READY_BY_PHASE[Phase.ACTIVE])), result
 
@@ -165,13 +168,13 @@ async def _apply(
     return None, result
 
 
-def _said(records: list[Record]) -> str:
-    each = [_line(record) for record in records[:3]]
+def _describe_failures(records: list[Record]) -> str:
+    each = [_describe_failure(record) for record in records[:3]]
     more = f" and {len(records) - 3} more" if len(records) > 3 else ""
     return "; ".join(each) + more
 
 
-def _line(record: Record) -> str:
-    """What is wrong with a target. Many messages name it themselves."""
+def _describe_failure(record: Record) -> str:
+    """Return the target's error, prefixed with its key unless the message already starts with it."""
     said = record.message or str(record.reason)
     return said if said.startswith(f"{record.key}:") else f"{record.key}: {said}"

@@ -11,7 +11,7 @@ from manager.permits.validation.template import TemplateOf
 
 @dataclass(frozen=True, slots=True)
 class PermitObserver:
-    """Who hears of permits: of each transition once it is written, of the phase, and of what is measured in seconds."""
+    """Callbacks for each stored transition, a permit's phase, and the seconds that an approval or a removal took."""
 
     transition: Callable[[Manifest, Manifest], None] = lambda _permit, _transition: None
     stands: Callable[[Manifest, str, bool], None] = lambda _permit, _phase, _overdue: None
@@ -21,7 +21,10 @@ class PermitObserver:
 
 @dataclass(frozen=True, slots=True)
 class Permits:
-    """Shared by all permits of a replica. `namespace` is the manager's own, `heads` has the last proven head of each trail."""
+    """The state that all permits of a replica share.
+
+    `namespace` is the controller's namespace. `heads` has the last verified head of each audit trail.
+    """
 
     keyring: Keyring
     namespace: str
@@ -31,7 +34,7 @@ class Permits:
     notifier: Notifier | None = None
 
     def forget(self, uid: str) -> None:
-        """A permit is gone, or another replica's."""
+        """Drop the state of a permit that was deleted or has moved to another replica."""
         self.heads.pop(uid, None)
         if self.notifier is not None:
             self.notifier.forget(uid)

@@ -18,7 +18,7 @@ from policy.permits.summary import length_of, shorten, summarize
 ACTOR_LABEL = f"event.{GROUP}/actor"
 ACTOR_KIND_LABEL = f"event.{GROUP}/actor-kind"
 
-_LABEL_BOUND = 63  # of a label's value (Kubernetes)
+_MAX_LABEL_LENGTH = 63  # the Kubernetes limit for a label value
 _DIGITS = 8
 
 BY_PHASE = MappingProxyType(
@@ -34,7 +34,7 @@ BY_PHASE = MappingProxyType(
         Phase.EXPIRED: (EventType.NORMAL, Reason.EXPIRED),
     }
 )
-"""What a transition into a phase is told as."""
+"""The type and reason of the Event for a transition into each phase."""
 
 BY_REASON = MappingProxyType(
     {
@@ -47,7 +47,7 @@ BY_REASON = MappingProxyType(
         TransitionReason.APPROVAL_LAPSED: (EventType.WARNING, Reason.EXPIRED),
     }
 )
-"""Reasons of transitions that say more than the phase; they go first."""
+"""The Events for transition reasons that are more specific than the phase. They take precedence over `BY_PHASE`."""
 
 
 def notice(permit: Manifest, transition: Manifest) -> Notice:
@@ -87,9 +87,9 @@ def line(permit: Manifest, transition: Manifest) -> dict[str, Any]:
 
 
 def actor_label(name: str) -> str:
-    """The name of an actor as the value of a label, with eight digits of its SHA-256: two names never look the same."""
+    """Convert an actor's name to a label value. Eight digits of its SHA-256 keep similar names distinct."""
     digits = sha256(name.encode(errors="surrogatepass")).hexdigest()[:_DIGITS]
-    plain = re.sub(r"[^A-Za-z0-9_.-]+", "-", name)[: _LABEL_BOUND - _DIGITS - 1].strip("_.-")
+    plain = re.sub(r"[^A-Za-z0-9_.-]+", "-", name)[: _MAX_LABEL_LENGTH - _DIGITS - 1].strip("_.-")
     return f"{plain}-{digits}" if plain else digits
 
 
@@ -97,14 +97,14 @@ def _note(summary: Manifest) -> str:
     """Users' texts are quoted and shortened, so that the note always ends with the hash and stays within 1024 bytes."""
     transition = summary["transition"]
     actor = transition["actor"]
-    who = "the controller" if actor["type"] == "System" else f"{actor['type']} {_quoted(actor['name'], 100)}"
+    who = "the controller" if actor["type"] == "System" else f"{actor['type']} {_quote(actor['name'], 100)}"
     until = f" until {transition['until']}" if transition.get("until") else ""
-    template, length = _quoted(summary["template"].get("name") or "", 100), shorten(length_of(summary), 40, str)
-    parts = [f"{transition['type']}{until} by {who}: {_quoted(summary['requester'] or '', 100)} requested {template} {length}"]
+    template, length = _quote(summary["template"].get("name") or "", 100), shorten(length_of(summary), 40, str)
+    parts = [f"{transition['type']}{until} by {who}: {_quote(summary['requester'] or '', 100)} requested {template} {length}"]
     texts = (("reason", summary["reason"], 280), ("message", transition.get("message"), 170))
-    parts += [f"{label} {_quoted(text, limit)}" for label, text, limit in texts if text]
+    parts += [f"{label} {_quote(text, limit)}" for label, text, limit in texts if text]
     return f"{', '.join(parts)}; transition {transition['index']} of the trail is {transition['hash']}"
 
 
-def _quoted(text: str, limit: int) -> str:
+def _quote(text: str, limit: int) -> str:
     return '"' + shorten(text, limit, lambda char: f"\\{char}" if char in '"\\' else char) + '"'

@@ -45,7 +45,7 @@ from policy.ssa.permit_marks import PermitMarks, permit_marks
 log = structlog.get_logger("copyhold")
 
 LEFTOVERS = "leftovers"
-"""Stands for a parent's UID in the choice of the one replica that does this work."""
+"""Used instead of a parent's UID to choose the one replica that runs this loop."""
 
 TICK = 1.0
 """Seconds between two comparisons of the known targets with the time. A comparison sends no request unless one is due."""
@@ -65,16 +65,16 @@ RBAC_KINDS = tuple(Resource(RBAC, "v1", kind, f"{kind.lower()}s", not kind.start
 
 @dataclass(slots=True)
 class LeftoverLoop:
-    """The state of the search."""
+    """The loop that finds and revokes the targets of deleted permits."""
 
     elector: Elector
     observer: PermitObserver
     targets: TemporaryTargets = field(default_factory=TemporaryTargets)
-    standby: bool = False  # whether other replicas exist, for which this one revokes what they leave overdue
+    standby: bool = False  # whether other replicas exist; this one then revokes the targets that they leave overdue
     _deleted: set[str] = field(default_factory=set)  # the permits whose absence the API server has confirmed
     _finished: set[str] = field(default_factory=set)  # the permits that are only kept as a record
     _overdue: set[str] = field(default_factory=set)
-    _allowed: dict[Resource, tuple[bool, float]] = field(default_factory=dict)  # the answer, and when it was asked for
+    _allowed: dict[Resource, tuple[bool, float]] = field(default_factory=dict)  # the result, and its time
 
     async def run(self, controller: Controller) -> None:
         """Work until cancelled."""
@@ -88,7 +88,7 @@ class LeftoverLoop:
             await asyncio.sleep(delay)
             leads = self.elector.holds(LEFTOVERS)
             if not leads:
-                self._count(set())
+                self._report_overdue(set())
             if not leads and not always:
                 continue
             try:
@@ -119,7 +119,7 @@ class LeftoverLoop:
                 controller.informers.begin([resource])
 
     async def _may_watch(self, cluster: Cluster, resource: Resource) -> bool:
-        """Ask first, because a refused list of each kind would raise alerts on the audit log."""
+        """Check with an access review, because a refused list of each kind would raise alerts on the audit log."""
         known = self._allowed.get(resource)
         if known is None or monotonic() - known[1] >= REVIEW_PERIOD:
             kind = {"group": resource.group, "resource": resource.plural}
@@ -131,16 +131,18 @@ class LeftoverLoop:
         """Count the deleted permits that still have targets, and revoke the targets that are due. Raises Unavailable."""
         controller.informers.begin(RBAC_KINDS)
         await self._confirm_deleted(controller)
-        left = {key: target for key, target in self.targets.items() if self._of_deleted(target.permits)}
+        left = {key: target for key, target in self.targets.items() if self._deleted_permits(target.permits)}
         leads = not self.standby or self.elector.holds(LEFTOVERS)
         if leads:
-            self._count({one.uid for target in left.values() for one in self._of_deleted(target.permits) if not one.orphan})
+            self._report_overdue(
+                {one.uid for target in left.values() for one in self._deleted_permits(target.permits) if not one.orphan}
+            )
         for key, target in left.items():
-            due = any(has_ended(one, controller.ctx.clock.now()) for one in self._of_deleted(target.permits))
+            due = any(has_ended(one, controller.ctx.clock.now()) for one in self._deleted_permits(target.permits))
             if due and not leads and not target.retry_at:
                 target.retry_at = monotonic() + standby_delay(0)
             if due and monotonic() >= target.retry_at:
-                await self._attempt(controller, key, target)
+                await self._try_revoke(controller, key, target)
 
     async def _confirm_deleted(self, controller: Controller) -> None:
         """A permit that is not in the cache may just be new, so the permits are listed before one counts as deleted."""
@@ -152,13 +154,13 @@ class LeftoverLoop:
             missing -= {item["metadata"]["uid"] for item in listing.items}
         self._deleted = missing
 
-    def _of_deleted(self, permits: Iterable[PermitMarks]) -> list[PermitMarks]:
+    def _deleted_permits(self, permits: Iterable[PermitMarks]) -> list[PermitMarks]:
         finished, deleted = self._finished, self._deleted
         return [
             replace(one, until="") if one.uid in finished else one for one in permits if one.uid in finished or one.uid in deleted
         ]
 
-    def _count(self, overdue: set[str]) -> None:
+    def _report_overdue(self, overdue: set[str]) -> None:
         """Report a deleted permit under its UID, because a restored permit may have its name."""
         for uid in overdue ^ self._overdue:
             permit: Manifest = {"apiVersion": KIND.api_version, "kind": KIND.kind, "metadata": {"name": uid, "uid": uid}}
@@ -169,7 +171,7 @@ class LeftoverLoop:
                     log.warning("target of a deleted permit found", target=str(key), permit=one.title or one.uid, until=one.until)
         self._overdue = overdue
 
-    async def _attempt(self, controller: Controller, key: Key, target: TemporaryTarget) -> None:
+    async def _try_revoke(self, controller: Controller, key: Key, target: TemporaryTarget) -> None:
         target.retry_at = monotonic() + RETRY_DELAY
         try:
             await self._revoke_target(controller, key, target.resource)
@@ -181,12 +183,12 @@ class LeftoverLoop:
                 log.warning("target of a deleted permit not revoked", target=str(key), message=target.problem)
 
     async def _revoke_target(self, controller: Controller, key: Key, resource: Resource) -> None:
-        """Decide on the live object, and make at most one change. Its watch event leads to the next one."""
+        """Read the live object, and make at most one change. The resulting watch event triggers the next change."""
         found = await controller.cluster.get(resource, key.namespace, key.name, metadata=True)
         if found is None:
             return
         plan_ctx, live, now = controller.scheduler.plan_context(), observe(found), controller.ctx.clock.now()
-        deleted = self._of_deleted(permit_marks(key, found["metadata"]))
+        deleted = self._deleted_permits(permit_marks(key, found["metadata"]))
         ref = Ref(key.group, resource.version, key.kind, key.namespace, key.name)
         record = Record(ref, resource.plural, not resource.namespaced, "", "", uid=live.uid)
         item = Item(key, None, live, record, successor=await _is_continued(plan_ctx, key, live, now))

@@ -26,9 +26,9 @@ CONDITIONS_NOT_MET = "ApprovalConditionsNotMet"
 
 @dataclass(frozen=True, slots=True)
 class PrepareOutcome:
-    """The status and the step that came of it; without a step, `problem` is what keeps the permit where it is.
+    """The new status and its transition. If there is no transition, `problem` is the reason why the permit is blocked.
 
-    `sources` are what was read meanwhile: a change there is a reason to try again.
+    `sources` are the objects that were read. A change to one of them triggers another attempt.
     """
 
     status: Manifest
@@ -40,9 +40,9 @@ class PrepareOutcome:
 async def prepare_permit(
     ctx: ReconcileContext, parent: Parent, permits: Permits, status: Manifest, now: datetime
 ) -> PrepareOutcome:
-    """Render and try it. The clear values are kept before the snapshot is written."""
+    """Render the template and run a server-side dry run. Secret values are stored before the snapshot is written."""
     try:
-        template = await _template(permits, parent)
+        template = await _usable_template(permits, parent)
         found = await prepare(ctx.cluster, ctx.scheduler.plan_context(parent), template, parent.object, now)
     except Stuck as stuck:
         return PrepareOutcome(
@@ -55,14 +55,14 @@ async def prepare_permit(
     rules, manual = snapshot.request["approvals"], _why_not_automatic(parent, found, now)
     if not manual:
         return PrepareOutcome(*manager_steps.auto_approve(status, snapshot, now))
-    if refusal := _unmet(parent, found, now):
+    if refusal := _why_not_approvable(parent, found, now):
         return PrepareOutcome(*manager_steps.fail(status, *refusal, now, snapshot))
     message = f"not approved automatically: {manual}" if rules.get("autoIf") else ""
     return PrepareOutcome(*manager_steps.await_review(status, snapshot, now, message))
 
 
 async def retry(ctx: ReconcileContext, parent: Parent, permits: Permits, status: Manifest, now: datetime) -> PrepareOutcome:
-    """Try the stored snapshot again; after a failed activation the approval stands, and activation tries."""
+    """Repeat the dry run of the stored snapshot. After a failed activation, keep the approval and activate again."""
     if status["failure"]["stage"] == "Activation":
         return PrepareOutcome(*manager_steps.retry(status, now))
     try:
@@ -72,13 +72,13 @@ async def retry(ctx: ReconcileContext, parent: Parent, permits: Permits, status:
     found = await recheck_snapshot(ctx.cluster, ctx.scheduler.plan_context(parent), parent.object, clear, now)
     if found.failure:
         return PrepareOutcome(*manager_steps.fail(status, Reason.DRY_RUN_FAILED, found.failure, now, found.snapshot))
-    if refusal := _unmet(parent, found, now):
+    if refusal := _why_not_approvable(parent, found, now):
         return PrepareOutcome(*manager_steps.fail(status, *refusal, now, found.snapshot))
     return PrepareOutcome(*manager_steps.retry(status, now, found.snapshot))
 
 
-async def _template(permits: Permits, parent: Parent) -> Manifest:
-    """The template as it is now. Raises Stuck unless it is there, Ready, and selects the permit's namespace."""
+async def _usable_template(permits: Permits, parent: Parent) -> Manifest:
+    """Return the current template. Raises Stuck unless it exists, is Ready, and selects the permit's namespace."""
     wanted = parent.object["spec"]["template"]
     local = wanted["kind"] == "ResourcePermitTemplate"
     home = parent.namespace if local else ""
@@ -105,8 +105,8 @@ def _why_not_automatic(parent: Parent, found: Prepared, now: datetime) -> str:
     return ""
 
 
-def _unmet(parent: Parent, found: Prepared, now: datetime) -> tuple[str, str] | None:
-    """The reason and the message if the rendered request cannot be approved: with `auto` by the template, else by a reviewer."""
+def _why_not_approvable(parent: Parent, found: Prepared, now: datetime) -> tuple[str, str] | None:
+    """Return a reason and a message if the request cannot be approved: automatically with `auto`, otherwise by a reviewer."""
     permit, request = parent.object | {"status": found.snapshot.into(parent.status)}, found.snapshot.request
     try:
         if request["approvals"].get("auto"):

@@ -43,16 +43,16 @@ from policy.permits.waiting import while_waiting
 from policy.tenancy import terminating
 
 MAX_STEPS = 12
-"""Steps that one pass takes at most: more are a defect, and go on in the next."""
+"""The maximum number of steps in one reconcile. More steps indicate a bug, and continue in the next reconcile."""
 
 PREPARE_RETRY_DELAY = 30.0
-"""Seconds after which a permit that cannot be prepared is looked at again, should no event tell."""
+"""Seconds until a permit that cannot be prepared is reconciled again, unless an event triggers that earlier."""
 
 SILENT_ATTEMPTS = 3
-"""Attempts that fail before the permit says what it waits for."""
+"""The number of failed attempts before the status reports why the permit is blocked."""
 
-_AWAITED = frozenset({Phase.CREATED, Phase.RETRYING, Phase.APPROVED})
-"""Phases that lead on by themselves."""
+_TRANSIENT_PHASES = frozenset({Phase.CREATED, Phase.RETRYING, Phase.APPROVED})
+"""Phases that the controller leaves without any action by a user."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,7 +81,7 @@ class PermitReconciler:
 
 
 async def reconcile(ctx: ReconcileContext, state: ParentState, permits: Permits) -> Result:
-    """One pass. Raises Stale when somebody else wrote the permit meanwhile, and the problems of writing it."""
+    """Reconcile a permit once. Raises Stale if it was changed concurrently, and the errors of writing it."""
     work = _Reconcile(ctx, state, permits)
     for _ in range(MAX_STEPS):
         if not await work.step():
@@ -92,7 +92,7 @@ async def reconcile(ctx: ReconcileContext, state: ParentState, permits: Permits)
 
 
 async def verification_errors(permits: Permits, permit: Manifest) -> str:
-    """What speaks against a permit, in words; empty when everything is proved. Raises the problems of reading the keys."""
+    """Return the verification errors of a permit as text, or "" if it is valid. Raises the errors of reading the keys."""
     await permits.keyring.learn(verify.key_ids(permit))
     known = permits.heads.get(permit["metadata"]["uid"], "")
     return "; ".join(str(finding) for finding in verify.check(permit, permits.keyring.public, known=known)[:3])
@@ -113,7 +113,7 @@ async def requested_change(
 
 
 class _Reconcile:
-    """The permit in hand. Each action answers whether there may be more to do at once."""
+    """One reconcile of a permit. Each action returns True if another step may be due immediately."""
 
     def __init__(self, ctx: ReconcileContext, state: ParentState, permits: Permits) -> None:
         self.ctx = ctx
@@ -128,44 +128,41 @@ class _Reconcile:
 
     @property
     def status(self) -> Manifest:
-        """Its status, without what memory writes."""
+        """The permit's status without the inventory fields."""
         return without_inventory(self.state.parent.status)
 
     async def step(self) -> bool:
-        """Do what is due. False: nothing more now."""
+        """Perform the action that is due. Returns False if nothing more is due now."""
         parent, now = self.state.parent, self.ctx.clock.now()
         if parent.deleting and FINALIZER not in parent.finalizers:
             self.result.finished = True
             return False
-        found = due(self.permit, now, namespace_terminating=self._going())
+        found = due(self.permit, now, namespace_terminating=self._namespace_is_terminating())
         if self.state.records and found.action in (Action.RETAIN, Action.DELETE):
             found = Due(Action.TAKE_BACK)  # the status was wiped, and the records were recovered from the targets
-        self._stands(found, now)
+        self._report_phase(found, now)
         automatic = found.action in (Action.CREATE, Action.EXPIRE)
         asked = None if automatic else await requested_change(self.permits.keyring, parent, now, self.permits.template_of)
-        needs_proof = found.action not in _NEEDS_NO_PROOF if asked is None else phase_of(asked.status) is not Phase.EXPIRED
-        if not parent.deleting and needs_proof and (doubt := await self._doubt()):
-            return await self._distrust(doubt)
+        needs_proof = found.action not in _NEEDS_NO_VERIFICATION if asked is None else phase_of(asked.status) is not Phase.EXPIRED
+        if not parent.deleting and needs_proof and (doubt := await self._verify()):
+            return await self._revoke_unverified(doubt)
         if asked is not None:
             await self._write(asked.status, asked.step, at=now)
             return True
         try:
             return await _ACTIONS[found.action](self, found, now)
         except Unavailable as problem:
-            await self._tell_held(problem)
+            await self._report_blocked(problem)
             raise
 
-    async def _tell_held(self, problem: Unavailable) -> None:
-        """Who waits for the permit is told what holds it up, unless that passes at once."""
-        if phase_of(self.status) in _AWAITED and self.state.retries.attempts.get(WHOLE, 0) >= SILENT_ATTEMPTS:
+    async def _report_blocked(self, problem: Unavailable) -> None:
+        """Report in the status why the permit is blocked, unless the problem lasts only a few attempts."""
+        if phase_of(self.status) in _TRANSIENT_PHASES and self.state.retries.attempts.get(WHOLE, 0) >= SILENT_ATTEMPTS:
             message = f"the request is blocked, and will be retried: {problem}"
             await self._write(with_ready(self.status, self.ctx.clock.now(), "False", Reason.UNAVAILABLE, message))
 
-    async def _doubt(self) -> str:
-        """Why the permit is not to be believed; empty when everything is proved.
-
-        Raises Stale when it is only our copy that is behind.
-        """
+    async def _verify(self) -> str:
+        """Return the verification errors, or "" if there are none. Raises Stale if the cached permit is outdated."""
         findings = await verification_errors(self.permits, self.permit)
         if not findings:
             self.permits.heads[self.state.parent.uid] = head(self.status)
@@ -175,16 +172,16 @@ class _Reconcile:
             raise Stale(f"{self.state.parent} changed while it was reconciled")
         return findings
 
-    async def _distrust(self, doubt: str) -> bool:
-        """Nothing is applied, what was given is taken back, and somebody has to look."""
-        self.result.merge(await revoke(self.ctx, self.state, self._remember))
+    async def _revoke_unverified(self, doubt: str) -> bool:
+        """Revoke the targets of a permit that fails verification, and report the errors in its status."""
+        self.result.merge(await revoke(self.ctx, self.state, self._save_inventory))
         message = f"nothing is applied, because verification failed: {doubt}; expire the permit, and request a new one"
         await self._write(with_ready(self.status, self.ctx.clock.now(), "False", Reason.TRAIL_BROKEN, message))
         return False
 
     async def _create(self, _: Due, now: datetime) -> bool:
-        """The finalizer first: from here on there may be something to take back."""
-        copy = is_copy(self.permit)  # before the finalizer is added, which is one of the signs
+        """Add the finalizer first, because any later step may create targets that must be revoked."""
+        copy = is_copy(self.permit)  # checked before the finalizer is added, because a finalizer is one sign of a copy
         if FINALIZER not in self.state.parent.finalizers:
             await set_finalizer(self.ctx, self.state, present=True)
         at = min(parse_time(self.permit["metadata"]["creationTimestamp"]), now)
@@ -197,13 +194,13 @@ class _Reconcile:
 
     async def _prepare(self, _: Due, now: datetime) -> bool:
         made = await prepare_permit(self.ctx, self.state.parent, self.permits, self.status, now)
-        return await self._made(made, now)
+        return await self._save_prepared(made, now)
 
     async def _retry(self, _: Due, now: datetime) -> bool:
-        return await self._made(await retry(self.ctx, self.state.parent, self.permits, self.status, now), now)
+        return await self._save_prepared(await retry(self.ctx, self.state.parent, self.permits, self.status, now), now)
 
-    async def _made(self, made: PrepareOutcome, now: datetime) -> bool:
-        # The time that its approval says, however long the trial took: the trail proves approvals by it.
+    async def _save_prepared(self, made: PrepareOutcome, now: datetime) -> bool:
+        # Use the time that the approval records, however long the dry run took, because verification relies on that time.
         await self._write(made.status, made.step, at=now)
         self.state.note(sources=dict.fromkeys(made.sources, ALL_UNITS))
         if made.problem is not None:
@@ -215,71 +212,74 @@ class _Reconcile:
 
     async def _wait(self, found: Due, _: datetime) -> bool:
         await self._write(self.status)
-        self._look_at(found.at)
+        self._requeue_at(found.at)
         return False
 
-    async def _await(self, found: Due, now: datetime) -> bool:
+    async def _await_review_or_start(self, found: Due, now: datetime) -> bool:
         """Wait for the review or the start, and report whether the template still allows it."""
         present = await offered_spec(self.ctx, self.state.parent, self.permits)
-        # The conditions are a tenant's CEL, so other work goes on meanwhile.
+        # The conditions are CEL written by a tenant and may be slow, so they run in a thread.
         await self._write(await asyncio.to_thread(while_waiting, self.permit | {"status": self.status}, present, now))
-        self._look_at(found.at)
+        self._requeue_at(found.at)
         return False
 
     async def _activate(self, found: Due, now: datetime) -> bool:
         if not self.status.get("active"):
             examined = await examine(self.ctx, self.state, self.permits, self.status, now)
             await self._write(examined.status, examined.step, at=now)
-            return self._after(examined, found)
-        outcome, result = await activate(self.ctx, self.state, self.permits, self._remember)
+            return self._schedule_next(examined, found)
+        outcome, result = await activate(self.ctx, self.state, self.permits, self._save_inventory)
         self.result.merge(result)
         if outcome.step is not None and outcome.step.type != "Active":
-            self.result.merge(await revoke(self.ctx, self.state, self._remember))
+            self.result.merge(await revoke(self.ctx, self.state, self._save_inventory))
         await self._write(outcome.status, outcome.step)
-        return self._after(outcome, found)
+        return self._schedule_next(outcome, found)
 
-    async def _keep(self, found: Due, _: datetime) -> bool:
-        """Repair drift, and try again what was left out by its condition."""
-        outcome, result = await keep(self.ctx, self.state, self.permits, self._remember)
+    async def _repair(self, found: Due, _: datetime) -> bool:
+        """Repair drift, and evaluate the conditions of skipped targets again."""
+        outcome, result = await keep(self.ctx, self.state, self.permits, self._save_inventory)
         self.result.merge(result)
         await self._write(outcome.status, outcome.step)
-        return self._after(outcome, found)
+        return self._schedule_next(outcome, found)
 
-    def _after(self, outcome: StepOutcome, found: Due) -> bool:
+    def _schedule_next(self, outcome: StepOutcome, found: Due) -> bool:
         self.result.requeue_after(WHOLE, outcome.again)
-        self._look_at(found.at)
+        self._requeue_at(found.at)
         return outcome.step is not None
 
     async def _expire(self, found: Due, _: datetime) -> bool:
-        """The access goes first: that it is over is written down afterwards."""
+        """Revoke the access first, and then record the expiry."""
         gone = await self._revoke()
         status, step = manager_steps.expire(self.status, found.reason, self.ctx.clock.now())
-        await self._write(self._told_left(status), step)
+        await self._write(self._with_revocation_result(status), step)
         self._measure_removal(gone)
         return True
 
-    async def _take_back(self, found: Due, now: datetime) -> bool:
-        """Nothing is desired: what is recorded goes, and the permit says what does not."""
+    async def _revoke_remaining(self, found: Due, now: datetime) -> bool:
+        """Revoke the recorded targets, and report those that remain in the status."""
         if not self.state.records:
             return await self._wait(found, now)
         gone = await self._revoke()
-        await self._write(self._told_left(self.status))
+        await self._write(self._with_revocation_result(self.status))
         self._measure_removal(gone)
         return not self.state.records
 
     async def _revoke(self) -> datetime | None:
-        """Take back; answers when the last of it went, None unless that was now."""
-        there = self._stays()
-        self.result.merge(await revoke(self.ctx, self.state, self._remember))
-        return self.ctx.clock.now() if there and not self._stays() else None
+        """Revoke the targets. Returns the current time if this call removed the last one, otherwise None."""
+        there = self._has_targets()
+        self.result.merge(await revoke(self.ctx, self.state, self._save_inventory))
+        return self.ctx.clock.now() if there and not self._has_targets() else None
 
-    def _stays(self) -> bool:
-        """Is anything still there? What went is only remembered, for a write of a replica before us that may still land."""
+    def _has_targets(self) -> bool:
+        """Whether any target still exists.
+
+        The record of a deleted target is kept only because a write of the previous replica may still arrive.
+        """
         return any(not record.gone for record in self.state.records.values())
 
-    def _told_left(self, status: Manifest) -> Manifest:
+    def _with_revocation_result(self, status: Manifest) -> Manifest:
         now = self.ctx.clock.now()
-        if self._stays():
+        if self._has_targets():
             message = f"the permit has ended, but these targets still exist: {describe_remaining(self.state.records)}"
             return with_ready(status, now, "False", Reason.REVOCATION_INCOMPLETE, message)
         return with_ready(status, now, *PRUNED) if phase_of(status) is Phase.EXPIRED else status
@@ -288,13 +288,13 @@ class _Reconcile:
         await self._write(
             with_ready(self.status, now, *OLD_DENIAL) if is_old_denial(self.permit) else manager_steps.retain(self.status, now)
         )
-        self._look_at(found.at)
+        self._requeue_at(found.at)
         return False
 
     async def _delete(self, _: Due, now: datetime) -> bool:
-        """Everything is gone, and the record need not be kept any longer."""
+        """Delete a permit that has no targets left and does not need to be kept any longer."""
         parent, permits = self.state.parent, self.permits
-        if self._untold() or CURSOR in self.status:
+        if self._has_unreported_transitions() or CURSOR in self.status:
             await self._write(self.status if parent.deleting else manager_steps.retain(self.status, now))
         if self._awaits_outbox(now):
             return False
@@ -310,20 +310,23 @@ class _Reconcile:
         return False
 
     def _awaits_outbox(self, now: datetime) -> bool:
-        """Whether the permit is the only copy of a notification. The notifier triggers a reconcile when it is not any more."""
+        """Whether a notification of the permit is not in the outboxes yet. The notifier triggers a reconcile once it is."""
         parent, notifier = self.state.parent, self.permits.notifier
         deadline = None if notifier is None else notifier.deadline(parent.uid)
         if deadline is None or (parent.deleting and now >= deadline):
             return False
         if parent.deleting:
-            self._look_at(deadline)
+            self._requeue_at(deadline)
         return True
 
-    async def _remember(self) -> None:
+    async def _save_inventory(self) -> None:
         await self._write(self.status)
 
     async def _write(self, status: Manifest, step: Transition | None = None, *, at: datetime | None = None) -> None:
-        """One write, if anything differs: the step, signed, with status and records. What was written is told afterwards."""
+        """Save the signed transition, the status and the records in one write, if anything has changed.
+
+        New transitions are reported to the observer after the write.
+        """
         now = self.ctx.clock.now()
         if step is not None:
             status = append(status, self.state.parent.uid, step, at or now, self.permits.keyring.sign)
@@ -346,12 +349,12 @@ class _Reconcile:
             self.permits.observer.transition(self.permit, each)
             self._measure_approval(each)
 
-    def _untold(self) -> bool:
+    def _has_unreported_transitions(self) -> bool:
         return any(not each.get("eventTime") for each in self.status.get("transitions") or ())
 
-    def _stands(self, found: Due, now: datetime) -> None:
+    def _report_phase(self, found: Due, now: datetime) -> None:
         until = (self.status.get("active") or {}).get("until")
-        overdue = self._stays() and (
+        overdue = self._has_targets() and (
             found.action in (Action.EXPIRE, Action.TAKE_BACK) or bool(until and now >= parse_time(until))
         )
         self.permits.observer.stands(self.permit, str(phase_of(self.status) or ""), overdue)
@@ -373,11 +376,11 @@ class _Reconcile:
         end = min(ended, parse_time(until)) if until else ended
         self.permits.observer.removed(max((gone - end).total_seconds(), 0.0))
 
-    def _look_at(self, at: datetime | None) -> None:
+    def _requeue_at(self, at: datetime | None) -> None:
         if at is not None:
             self.result.requeue_after(WHOLE, max((at - self.ctx.clock.now()).total_seconds(), 0.0))
 
-    def _going(self) -> bool:
+    def _namespace_is_terminating(self) -> bool:
         return terminating(self.ctx.scheduler.plan_context(self.state.parent).tenancy.namespaces.get(self.state.parent.namespace))
 
     async def _resource(self) -> Resource:
@@ -385,19 +388,19 @@ class _Reconcile:
         return await self.ctx.cluster.resource(kind.api_version, kind.kind)
 
 
-_NEEDS_NO_PROOF = frozenset({Action.EXPIRE, Action.TAKE_BACK, Action.RETAIN, Action.DELETE})
-"""Taking back must not depend on what could be damaged."""
+_NEEDS_NO_VERIFICATION = frozenset({Action.EXPIRE, Action.TAKE_BACK, Action.RETAIN, Action.DELETE})
+"""Revocation must not depend on an audit trail that could be damaged."""
 
 _ACTIONS: dict[Action, Callable[[_Reconcile, Due, datetime], Awaitable[bool]]] = {
     Action.CREATE: _Reconcile._create,
     Action.PREPARE: _Reconcile._prepare,
     Action.RETRY: _Reconcile._retry,
-    Action.AWAIT_REVIEW: _Reconcile._await,
-    Action.AWAIT_START: _Reconcile._await,
+    Action.AWAIT_REVIEW: _Reconcile._await_review_or_start,
+    Action.AWAIT_START: _Reconcile._await_review_or_start,
     Action.ACTIVATE: _Reconcile._activate,
-    Action.KEEP: _Reconcile._keep,
+    Action.KEEP: _Reconcile._repair,
     Action.EXPIRE: _Reconcile._expire,
-    Action.TAKE_BACK: _Reconcile._take_back,
+    Action.TAKE_BACK: _Reconcile._revoke_remaining,
     Action.RETAIN: _Reconcile._retain,
     Action.DELETE: _Reconcile._delete,
 }

@@ -27,10 +27,12 @@ from policy.plan.order import RBAC
 from policy.ssa.ownership import observe
 
 RECHECK_DELAY = 2.0
-"""Seconds after which something that is on its way out is looked at again, should no watch tell."""
+"""Seconds until a terminating target is checked again, unless a watch event arrives earlier."""
 
 _CONTENT = {"Role": "rules", "ClusterRole": "rules", "RoleBinding": "subjects", "ClusterRoleBinding": "subjects"}
-_HINDERED = frozenset({Reason.FORBIDDEN, Reason.REFUSED, Reason.UNRESOLVED, Reason.ACCOUNT_MISSING, Reason.ACCOUNT_REFUSED})
+_BLOCKED_REASONS = frozenset(
+    {Reason.FORBIDDEN, Reason.REFUSED, Reason.UNRESOLVED, Reason.ACCOUNT_MISSING, Reason.ACCOUNT_REFUSED}
+)
 
 
 async def revoke(ctx: ReconcileContext, state: ParentState, write: Save) -> Result:
@@ -39,11 +41,11 @@ async def revoke(ctx: ReconcileContext, state: ParentState, write: Save) -> Resu
         return Result()
     result = await prune_all(ctx, state, write)
     for record in list(state.records.values()):
-        if record.reason in _HINDERED:
+        if record.reason in _BLOCKED_REASONS:
             result.merge(await _remove_as_controller(ctx, state, record))
     for record in list(state.records.values()):
         if record.reason == Reason.TERMINATING:
-            await _empty(ctx, state, record)
+            await _empty_terminating(ctx, state, record)
     if state.records:
         result.requeue_after(WHOLE, RECHECK_DELAY)
     return result
@@ -78,11 +80,11 @@ async def _remove_as_controller(ctx: ReconcileContext, state: ParentState, recor
     return result
 
 
-async def _empty(ctx: ReconcileContext, state: ParentState, record: Record) -> None:
+async def _empty_terminating(ctx: ReconcileContext, state: ParentState, record: Record) -> None:
     try:
         await empty(ctx.cluster, record, state.parent.uid)
     except (Gone, Stale):
-        return  # it went, or changed: the next look tells
+        return  # the object was deleted or changed, so the next reconcile decides again
     except Problem as problem:
         message = f"waiting until the object is deleted; emptying it failed ({problem})"
         state.put(record.key, replace(record, message=message))
@@ -96,10 +98,10 @@ async def empty(cluster: Cluster, record: Record, permit: str) -> None:
         return
     found = await cluster.get(resource_of(record), key.namespace, key.name)
     if found is not None and found["metadata"]["uid"] == record.uid and not _is_empty(found, field):
-        await cluster.json_patch(resource_of(record), key.namespace, key.name, _emptying(found, field), proof=permit)
+        await cluster.json_patch(resource_of(record), key.namespace, key.name, _emptying_patch(found, field), proof=permit)
 
 
-def _emptying(found: Manifest, field: str) -> list[Manifest]:
+def _emptying_patch(found: Manifest, field: str) -> list[Manifest]:
     operations = [
         {"op": "test", "path": "/metadata/resourceVersion", "value": found["metadata"]["resourceVersion"]},
         {"op": "add", "path": f"/{field}", "value": []},
@@ -125,7 +127,7 @@ async def _metadata(ctx: ReconcileContext, record: Record) -> Manifest | None:
 
 
 def describe_remaining(records: dict[Key, Record]) -> str:
-    """What is still there after the end, in words; empty when nothing is."""
+    """Describe the targets that still exist after the permit has ended. Returns "" if there are none."""
     there = {key: record for key, record in records.items() if not record.gone}
     shown = [f"{key} ({record.reason}{f': {record.message}' if record.message else ''})" for key, record in there.items()]
     return "; ".join(shown[:3]) + (f" and {len(shown) - 3} more" if len(shown) > 3 else "")

@@ -56,13 +56,13 @@ class Runners:
             runner = resolve_account(named and Identity(home or named["namespace"], named["name"]), home, self._accounts, FIELD)
         except Blocked as problem:
             return problem
-        self._watch(self._event, self._listed)
+        self._watch(self._on_event, self._on_list)
         if uid not in self._checks or self._checks[uid].runner != runner:
             self._checks[uid] = _Check(runner)
             self._templates.put(uid, [runner])
         check = self._checks[uid]  # an event during the requests drops it, so that their result is not used again
         if monotonic() >= check.valid_until:
-            check.problem, check.delay = await self._ask(runner), min(check.delay * 2, LAST_DELAY)
+            check.problem, check.delay = await self._find_problem(runner), min(check.delay * 2, LAST_DELAY)
             check.valid_until = monotonic() + check.delay if check.problem else inf
         if check.problem:
             self._later(uid, max(check.valid_until - monotonic(), FIRST_DELAY))
@@ -73,13 +73,13 @@ class Runners:
         self._checks.pop(uid, None)
         self._templates.put(uid, ())
 
-    def _event(self, event: Event) -> None:
+    def _on_event(self, event: Event) -> None:
         metadata = event.object["metadata"]
         for uid in tuple(self._templates.get(Identity(metadata["namespace"], metadata["name"]))):
             self._check_again(uid)
 
-    def _listed(self) -> None:
-        """A runner that was deleted before the list causes no event."""
+    def _on_list(self) -> None:
+        """Check all runners again, because a runner that was deleted before the list causes no event."""
         for uid in tuple(self._checks):
             self._check_again(uid)
 
@@ -87,7 +87,7 @@ class Runners:
         self.forget(uid)
         self._later(uid, 0.0)
 
-    async def _ask(self, runner: Identity) -> Blocked | None:
+    async def _find_problem(self, runner: Identity) -> Blocked | None:
         title, other = f"ServiceAccount {runner.namespace}/{runner.name}", f"or name another in {FIELD}"
         remedy = f"grant it the verbs get and impersonate on that ServiceAccount, {other}"
         try:

@@ -32,7 +32,7 @@ class PermitStandby:
     _overdue: dict[str, tuple[int, float]] = field(default_factory=dict)  # by UID: the attempts, and when the next is due
 
     async def __call__(self, ctx: ReconcileContext, uid: str, permit: Parent | None) -> float | None:
-        """Wait for the end of a permit, leave its own replica a moment, and then revoke it until its status has no targets."""
+        """Wait until a permit ends and its own replica has had time to act. Then revoke until the status has no targets."""
         if permit is None or not permit.kind.gated:
             self._overdue.pop(uid, None)
             return None

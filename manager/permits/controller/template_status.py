@@ -18,7 +18,7 @@ from policy.kube.conditions import condition
 from policy.kube.timestamps import format_time
 
 REVALIDATE_DELAY = 600.0
-"""Seconds after which a template that is not Ready is looked at again: a worker may only have been slow."""
+"""Seconds until a template that is not Ready is validated again, because the cause may be only a slow worker."""
 
 LOCAL_CAVEAT = (
     "this template does not restrict users with the role edit or admin in its namespace, who can impersonate its ServiceAccount: "
@@ -74,7 +74,7 @@ class PermitTemplateLoop(StatusLoop[str]):
         await self._write_status(KINDS[manifest["kind"]], manifest, status)
 
     async def _validate(self, uid: str, template: Manifest) -> Invalid | None:
-        """What is wrong with a template. A valid generation is validated only once. Raises Unavailable."""
+        """Return the template's error, if any. A valid generation is validated only once. Raises Unavailable."""
         generation = template["metadata"].get("generation", 0)
         if self._sound.get(uid) == generation:
             return None
@@ -101,9 +101,9 @@ class PermitTemplateLoop(StatusLoop[str]):
 def template_status(
     template: Manifest, problem: Invalid | Blocked | None, namespaces: Mapping[str, Manifest], now: str
 ) -> Manifest:
-    """The status of a template with a `problem` in its spec (Invalid) or with its runner (Blocked), or with none. Pure.
+    """Build the status of a template. `problem` concerns its spec (Invalid) or its runner (Blocked), or is None.
 
-    While a global template is not Ready its list of namespaces is empty, so that what it once allowed gives nothing.
+    While a global template is not Ready, its list of namespaces is empty, so that no namespace can use it.
     """
     ready = "True" if problem is None else "False"
     before = next((each for each in (template.get("status") or {}).get("conditions") or () if each["type"] == "Ready"), None)
@@ -120,7 +120,7 @@ def template_status(
 
 
 def where(template: Manifest, namespaces: Mapping[str, Manifest]) -> list[str]:
-    """The names of the namespaces that a sound global template selects, sorted; `*` alone for all."""
+    """Return the sorted names of the namespaces that a valid global template selects, or only `*` if it has no selectors."""
     if template["spec"].get("namespaceSelectors") is None:
         return [EVERYWHERE]
     selected = selects(template)

@@ -1,4 +1,4 @@
-"""The permits of all shards as notifications read them: from the controller's cache, and verified before they are sent."""
+"""Reads the permits of all shards from the controller's cache, and verifies them before a notification is sent."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass, field
@@ -15,7 +15,7 @@ log = structlog.get_logger("copyhold")
 
 @dataclass(slots=True)
 class KnownPermits:
-    """`cache` is set when the controller has filled it."""
+    """Access to the cached permits. `cache` is set after the controller has filled it."""
 
     keyring: Keyring
     cache: Cache = field(default_factory=Cache)

@@ -36,7 +36,7 @@ GRACE = timedelta(minutes=5)
 """How long an outbox that cannot be written may block the deletion of a permit, and so of its namespace."""
 
 SENDER = "notifications"
-"""Stands for a parent where the shard of the senders is asked for."""
+"""Used instead of a parent's UID to choose the one replica that sends the notifications."""
 
 
 class Notifier:
@@ -64,7 +64,7 @@ class Notifier:
         self._metrics = metrics
         self._now = now
         self._waiting: dict[str, Manifest] = {}  # by UID
-        self._since: dict[str, datetime] = {}  # by UID: since when it waits
+        self._since: dict[str, datetime] = {}  # by UID: when the permit began to wait
         self._copied: dict[str, dict[str, int]] = {}  # by UID and receiver: the index of the next transition
         self._wake = asyncio.Event()
         for name in receivers:
@@ -80,21 +80,21 @@ class Notifier:
         return first if first < len(transitions) else None
 
     def submit(self, permit: Manifest) -> None:
-        """Take a permit as the API server has stored it. Does not wait and does not raise."""
+        """Queue the new transitions of a permit that the API server has stored. Does not wait and does not raise."""
         uid = permit["metadata"]["uid"]
         if CURSOR in (permit.get("status") or {}):
             self._waiting[uid] = permit
             self._since.setdefault(uid, self._now())
             self._wake.set()
         else:
-            self._done(uid)
+            self._stop_waiting(uid)
 
     def deadline(self, uid: str) -> datetime | None:
-        """Until when a deleted permit keeps its finalizer for the outboxes; None if none of its transitions waits."""
+        """The time until which a deleted permit keeps its finalizer for the outboxes; None if no transition is waiting."""
         return self._since[uid] + GRACE if uid in self._since else None
 
     def forget(self, uid: str) -> None:
-        """The permit is deleted. If its transitions are not in the outboxes yet, the attempts to copy them continue."""
+        """Forget a deleted permit. If its transitions are not in the outboxes yet, the attempts to copy them continue."""
         self._copied.pop(uid, None)
 
     async def run(self, holds: Callable[[str], bool], requeue: Callable[[str], None], cache: Cache) -> None:
@@ -125,14 +125,14 @@ class Notifier:
                 log.exception("notification not stored: internal error", permit=Ref.of(permit))
             else:
                 if self._waiting.get(uid) is permit:
-                    self._done(uid)
+                    self._stop_waiting(uid)
                 requeue(uid)
                 continue
             complete = False
             self._count(DeliveryResult.NOT_STORED)
         return complete
 
-    def _done(self, uid: str) -> None:
+    def _stop_waiting(self, uid: str) -> None:
         self._waiting.pop(uid, None)
         self._since.pop(uid, None)
 

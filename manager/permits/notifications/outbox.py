@@ -35,7 +35,7 @@ _MAX_PAYLOAD = 1 << 20
 
 @dataclass(frozen=True, slots=True)
 class Outbox:
-    """`receiver` is the name of the receiver's Secret. Each method raises the problems of the API server."""
+    """The outbox of the receiver whose Secret is named `receiver`. Each method raises the errors of the API server."""
 
     cluster: Cluster
     namespace: str

@@ -73,7 +73,7 @@ def parse_receiver(secret: Manifest | None, place: str) -> Receiver:
 
 
 def _parse(values: Mapping[str, str]) -> Receiver:
-    """A misspelt key could send messages to the wrong readers. Other unknown keys are allowed, as in earlier releases."""
+    """Refuse a misspelt key, because messages could reach the wrong readers. Other unknown keys are allowed, as before."""
     unknown = tuple(key for key in values if key not in FIELDS)
     for key in unknown:
         if meant := closest(key, set(FIELDS).difference(values)):

@@ -24,7 +24,7 @@ log = structlog.get_logger("copyhold")
 
 @dataclass(frozen=True, slots=True)
 class Reminders:
-    """Each method raises the problems of the API server."""
+    """The reminders of one receiver. Each method raises the errors of the API server."""
 
     outbox: Outbox
     permits: KnownPermits
@@ -45,7 +45,7 @@ class Reminders:
         return changed
 
     async def read(self, entry: Entry, subscription: Subscription) -> Notification | None:
-        """The message of an entry, or None if it is not true any more."""
+        """The message of an entry, or None if the reminder no longer applies."""
         permit = self.permits.get(entry.permit)
         if permit is None or (due := self._due(permit, subscription)) is None:
             return None

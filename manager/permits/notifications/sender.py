@@ -55,7 +55,7 @@ class Sender:
         self._failures = 0  # in a row
         self._failures_by_permit: Counter[str] = Counter()
         self._not_before = EARLIEST
-        self._doubts: set[str] = set()  # about the Secret, so that each is logged once
+        self._logged_warnings: set[str] = set()  # warnings about the Secret, so that each is logged once
         self._delivered: set[str] = set()  # UIDs of entries, so that a failed delete does not repeat a message
 
     async def run(self, leads: Callable[[], bool]) -> None:
@@ -139,9 +139,9 @@ class Sender:
             raise
         self._metrics.configured(self._name, valid=True)
         doubts = {f"Secret {place}: {doubt}" for doubt in receiver.doubts(self._permits.cache)}
-        for doubt in sorted(doubts - self._doubts):
+        for doubt in sorted(doubts - self._logged_warnings):
             log.error("notifications may be misconfigured", receiver=self._name, message=doubt)
-        self._doubts = doubts
+        self._logged_warnings = doubts
         return receiver
 
     async def _cluster(self) -> str:
@@ -151,7 +151,7 @@ class Sender:
             self._cluster_name = namespace["metadata"]["uid"] if namespace else "unknown"
         return self._cluster_name
 
-    def _linked(self, message: Notification) -> Notification:
+    def _with_link(self, message: Notification) -> Notification:
         """The message with a link to its permit, if there is a console."""
         if not self._console_url:
             return message
@@ -166,7 +166,7 @@ class Sender:
                     await self.outbox.remove(entry)
                     self._metrics.count(self._name, DeliveryResult.SKIPPED)
                     return
-                message = self._linked(message.in_cluster(await self._cluster()))
+                message = self._with_link(message.in_cluster(await self._cluster()))
                 # Ranking the grants of a large permit would block the event loop.
                 body, headers = await asyncio.to_thread(receiver.request, message, int(time.time()))
             except (KeyError, ValueError):

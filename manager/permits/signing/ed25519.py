@@ -40,7 +40,7 @@ def public_pem(public: bytes) -> str:
 
 
 def load(pem: bytes) -> Ed25519PrivateKey | None:
-    """The private key of a PEM, or None when it holds no Ed25519 key."""
+    """Load a private key from PEM. Returns None if it is not an Ed25519 key."""
     try:
         private = load_pem_private_key(pem, password=None)
     except (ValueError, TypeError, UnsupportedAlgorithm):
@@ -49,7 +49,7 @@ def load(pem: bytes) -> Ed25519PrivateKey | None:
 
 
 def decode(text: object) -> bytes | None:
-    """The bytes of a base64 text, or None when it is none or could be written otherwise."""
+    """Decode base64. Returns None unless the text is valid base64 in its canonical form."""
     if not isinstance(text, str):
         return None
     try:
@@ -65,7 +65,7 @@ def sign(private: Ed25519PrivateKey, data: bytes) -> str:
 
 
 def verify(public: Mapping[str, bytes], key: str, data: bytes, signature: str) -> bool | None:
-    """Is `signature` (base64) by the key with that id over `data`? None when the key is not known."""
+    """Whether the base64 `signature` of `data` was made by the key with the ID `key`. None if the key is unknown."""
     known = public.get(key)
     if known is None:
         return None

@@ -31,13 +31,13 @@ from policy.kube.timestamps import format_time
 
 NAME = "copyhold-permit-keys"
 LIFETIME = timedelta(days=90)
-"""How long a key signs."""
+"""How long a key is used for signing."""
 
 ATTEMPTS = 5
-"""How often other replicas may be first, before that counts as a problem."""
+"""How many write conflicts with other replicas are tolerated before an error is raised."""
 
 STRANGE_BOUND = 1000
-"""Ids of unknown keys that are remembered, before they are forgotten all at once."""
+"""The maximum number of unknown key IDs that are cached. At this limit the cache is cleared."""
 
 
 log = structlog.get_logger()
@@ -45,7 +45,7 @@ log = structlog.get_logger()
 
 @dataclass(frozen=True, slots=True)
 class Keys:
-    """The key that signs, and all public ones by id."""
+    """The current signing key, and all public keys by ID."""
 
     current: str
     since: datetime
@@ -54,7 +54,7 @@ class Keys:
 
     @classmethod
     def made(cls, now: datetime, older: Mapping[str, bytes]) -> "Keys":
-        """A new key, and the public ones that were before it."""
+        """Generate a new signing key, and keep the `older` public keys."""
         private = Ed25519PrivateKey.generate()
         public = ed25519.raw(private)
         current = ed25519.key_id(public)
@@ -62,9 +62,9 @@ class Keys:
 
 
 class Keyring:
-    """Signs, and verifies what any replica has signed. `lifetime` is how long a key signs; `now` gives the time in UTC.
+    """Signs data, and verifies the signatures of all replicas.
 
-    `refresh` must have been awaited before anything is signed.
+    `lifetime` is how long a key is used for signing. `now` returns the time in UTC. Await `refresh` before signing anything.
     """
 
     def __init__(self, cluster: Cluster, namespace: str, now: Callable[[], datetime], *, lifetime: timedelta = LIFETIME) -> None:
@@ -73,49 +73,52 @@ class Keyring:
         self._now = now
         self._lifetime = lifetime
         self._keys: Keys | None = None
-        self._strange: frozenset[str] = frozenset()  # ids that were looked for and not found
+        self._strange: frozenset[str] = frozenset()  # IDs that were still unknown after a refresh
         self._reading = asyncio.Lock()
 
     @property
     def current(self) -> str:
-        """The id of the key that signs."""
-        return self._known.current
+        """The ID of the current signing key."""
+        return self._loaded_keys.current
 
     @property
     def public(self) -> Mapping[str, bytes]:
         """The raw public keys, by id."""
-        return self._known.public
+        return self._loaded_keys.public
 
     def sign(self, data: bytes) -> tuple[str, str]:
-        """The id of the key, and the signature in base64."""
-        keys = self._known
+        """Sign the data. Returns the ID of the key, and the signature in base64."""
+        keys = self._loaded_keys
         return keys.current, ed25519.sign(keys.private, data)
 
     def verify(self, key: str, data: bytes, signature: str) -> bool | None:
-        """Is the signature (base64) right? None when the key is not known: `learn` may help."""
+        """Whether the base64 signature is valid. None if the key is unknown; `learn` may then find it."""
         return ed25519.verify(self.public, key, data, signature)
 
     async def there(self) -> bool:
-        """Were keys made before? No, too, where they may not be read."""
+        """Whether the Secret with the keys exists. Also False if it cannot be read."""
         try:
             return await self._cluster.get(SECRETS, self._namespace, NAME, metadata=True) is not None
         except (Blocked, Gone):
             return False
 
     async def refresh(self) -> None:
-        """Read the keys; make them where there are none, renew them where it is time, publish what is not published."""
+        """Read the keys. Create them if there are none, rotate an expired key, and publish the public keys."""
         async with self._reading:
-            await self._settle(lambda keys: self._now() >= keys.since + self._lifetime)
+            await self._sync(lambda keys: self._now() >= keys.since + self._lifetime)
 
     async def rotate(self) -> None:
-        """Sign with a new key from now on. The old private key is gone, the old public key stays."""
+        """Switch to a new signing key. The old private key is deleted, and the old public key is kept."""
         before = self.current
         async with self._reading:
-            # Another replica may have been first: one new key is enough.
-            await self._settle(lambda keys: keys.current == before)
+            # If another replica has already rotated the key, do not rotate it again.
+            await self._sync(lambda keys: keys.current == before)
 
     async def learn(self, keys: Iterable[str]) -> None:
-        """Read again when one of these ids is not known; once for each, or forged ids would cost a request each time."""
+        """Read the keys again if one of these IDs is unknown.
+
+        This happens once for each ID. Otherwise a forged ID would cause a request every time.
+        """
         unknown = frozenset(keys) - self.public.keys() - self._strange
         if unknown:
             await self.refresh()
@@ -123,42 +126,42 @@ class Keyring:
             self._strange = strange | (self._strange if len(self._strange) < STRANGE_BOUND else frozenset())
 
     @property
-    def _known(self) -> Keys:
+    def _loaded_keys(self) -> Keys:
         if self._keys is None:
             raise RuntimeError("the keys were not read: await refresh() first")
         return self._keys
 
-    async def _settle(self, old: Callable[[Keys], bool]) -> None:
+    async def _sync(self, old: Callable[[Keys], bool]) -> None:
         for _ in range(ATTEMPTS):
             try:
-                keys = await self._stored(old)
+                keys = await self._read_or_rotate(old)
                 await self._publish(keys)
             except Stale as problem:
                 if isinstance(problem, Gone) and problem.what != "object":
                     raise
-                continue  # somebody else was first: theirs it is
+                continue  # another replica wrote first, so read its keys
             if self._keys is None or self._keys.current != keys.current:
                 log.info("permit key", key=keys.current, since=format_time(keys.since), known=len(keys.public))
             self._keys = keys
             return
         raise Stale(f"Secret {self._namespace}/{NAME} and the ConfigMap of that name keep changing: find the other writer")
 
-    async def _stored(self, old: Callable[[Keys], bool]) -> Keys:
-        """The keys that the Secret holds when this returns. Raises Stale when somebody else wrote it meanwhile."""
+    async def _read_or_rotate(self, old: Callable[[Keys], bool]) -> Keys:
+        """Return the keys in the Secret, after creating or rotating them if necessary. Raises Stale on a write conflict."""
         secret = await self._cluster.get(SECRETS, self._namespace, NAME)
         if secret is None:
             published = await self._cluster.get(CONFIG_MAPS, self._namespace, NAME)
             keys = Keys.made(self._now(), public_keys(published or {}))
             await self._cluster.create(SECRETS, self._namespace, _secret(keys, self._metadata()))
             return keys
-        keys = _read(secret, f"{self._namespace}/{NAME}")
+        keys = _parse_secret(secret, f"{self._namespace}/{NAME}")
         if old(keys):
             keys = Keys.made(self._now(), keys.public)
             await self._cluster.replace(SECRETS, _secret(keys, secret["metadata"]))
         return keys
 
     async def _publish(self, keys: Keys) -> None:
-        wanted = _published(keys)
+        wanted = _config_map_data(keys)
         found = await self._cluster.get(CONFIG_MAPS, self._namespace, NAME)
         if found is None:
             await self._cluster.create(CONFIG_MAPS, self._namespace, _config_map(wanted, self._metadata()))
@@ -170,30 +173,30 @@ class Keyring:
 
 
 def public_keys(config_map: Manifest) -> dict[str, bytes]:
-    """The raw public keys of a ConfigMap `copyhold-permit-keys`, by id. What is no key, or has another id, is left out."""
-    return _public(config_map.get("data") or {}, "")
+    """The raw public keys in the ConfigMap `copyhold-permit-keys`, by ID. Skips invalid keys and keys with a wrong ID."""
+    return _decode_public_keys(config_map.get("data") or {}, "")
 
 
-def _public(data: Mapping[str, object], ending: str) -> dict[str, bytes]:
+def _decode_public_keys(data: Mapping[str, object], ending: str) -> dict[str, bytes]:
     found = {name.removesuffix(ending): ed25519.decode(text) for name, text in data.items() if name.endswith(ending)}
     return {name: key for name, key in found.items() if key and len(key) == ed25519.RAW and ed25519.key_id(key) == name}
 
 
-def _read(secret: Manifest, name: str) -> Keys:
+def _parse_secret(secret: Manifest, name: str) -> Keys:
     data: dict[str, str] = secret.get("data") or {}
     try:
         texts = {key: b64decode(value).decode() for key, value in data.items()}
         current, since = texts["current"], datetime.fromisoformat(texts["since"])
         private = ed25519.load(texts[f"{current}.key"].encode())
     except (KeyError, ValueError) as error:
-        raise _damaged(name) from error
-    public = _public(texts, ".pub")
+        raise _damaged_secret_error(name) from error
+    public = _decode_public_keys(texts, ".pub")
     if private is None or public.get(current) != ed25519.raw(private) or since.tzinfo is None:
-        raise _damaged(name)
+        raise _damaged_secret_error(name)
     return Keys(current, since, private, public)
 
 
-def _damaged(name: str) -> Blocked:
+def _damaged_secret_error(name: str) -> Blocked:
     remedy = "delete it: Copyhold then creates a new key, and keeps the public keys from the ConfigMap of the same name"
     return Blocked(Reason.INVALID, f"Secret {name} no longer contains the signing keys; restore it, or {remedy}")
 
@@ -208,7 +211,7 @@ def _secret(keys: Keys, metadata: Manifest) -> Manifest:
     return {"apiVersion": "v1", "kind": "Secret", "type": "Opaque", "metadata": metadata, "data": data}
 
 
-def _published(keys: Keys) -> dict[str, str]:
+def _config_map_data(keys: Keys) -> dict[str, str]:
     raw = {key: b64encode(public).decode() for key, public in keys.public.items()}
     pem = {f"{key}.pem": ed25519.public_pem(public) for key, public in keys.public.items()}
     return {"current": keys.current, **raw, **pem}

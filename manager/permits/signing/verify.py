@@ -31,7 +31,7 @@ from policy.permits.trail import seal_texts, verify
 
 
 class FindingPart(StrEnum):
-    """What of a permit is not as it should be."""
+    """The part of a permit that fails verification."""
 
     SEAL = "seal"
     TRAIL = "trail"
@@ -44,7 +44,7 @@ class FindingPart(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """Something that is not as it should be. `index` is that of the transition, where it is one."""
+    """A verification error. `index` is the index of the transition that it concerns, if any."""
 
     part: FindingPart
     message: str
@@ -55,29 +55,32 @@ class Finding:
 
 
 def check(permit: Manifest, public: Mapping[str, bytes], *, known: str = "") -> list[Finding]:
-    """Everything that speaks against a permit; empty when all of it is proved.
+    """Return all verification errors of a permit. The list is empty if the permit is valid.
 
-    `public` has the raw public keys by id, and `known` the hash of a transition that must be in the trail.
+    `public` has the raw public keys by ID. `known` is the hash of a transition that must be in the audit trail.
     """
-    permit = {field: _of(permit, field) for field in ("metadata", "spec", "status")}
-    found = list(_seal(permit, public))
-    transitions = _list(permit["status"].get("transitions"))
+    permit = {field: _dict_field(permit, field) for field in ("metadata", "spec", "status")}
+    found = list(_check_seal(permit, public))
+    transitions = _as_list(permit["status"].get("transitions"))
     verifier = partial(ed25519.verify, public)
     broken = verify(transitions, str(permit["metadata"].get("uid") or ""), verifier, known=known)
     if broken is not None:
-        # Nothing that a broken trail says is worth a comparison.
+        # A broken audit trail is unreliable, so nothing is compared with it.
         return [*found, Finding(FindingPart.TRAIL, broken.message, broken.index)]
     return found + [finding for compare in _COMPARISONS for finding in compare(permit, transitions)]
 
 
 def key_ids(permit: Manifest) -> frozenset[str]:
     """The ids of the keys that a permit was signed with."""
-    links = [_of(_of(permit, "spec"), "requester").get("seal"), *_list(_of(permit, "status").get("transitions"))]
+    links = [
+        _dict_field(_dict_field(permit, "spec"), "requester").get("seal"),
+        *_as_list(_dict_field(permit, "status").get("transitions")),
+    ]
     return frozenset(link["key"] for link in links if isinstance(link, dict) and isinstance(link.get("key"), str))
 
 
-def _seal(permit: Manifest, public: Mapping[str, bytes]) -> Iterator[Finding]:
-    seal = _of(_of(permit["spec"], "requester"), "seal")
+def _check_seal(permit: Manifest, public: Mapping[str, bytes]) -> Iterator[Finding]:
+    seal = _dict_field(_dict_field(permit["spec"], "requester"), "seal")
     key, signature = seal.get("key"), seal.get("signature")
     if not isinstance(key, str) or not isinstance(signature, str):
         yield Finding(FindingPart.SEAL, "spec.requester.seal is missing: the permit bypassed admission: request a new one")
@@ -89,38 +92,40 @@ def _seal(permit: Manifest, public: Mapping[str, bytes]) -> Iterator[Finding]:
         yield Finding(FindingPart.SEAL, "spec does not match spec.requester.seal: it was changed, or copied from another permit")
 
 
-def _requester(permit: Manifest, transitions: list[Manifest]) -> Iterator[Finding]:
-    requester = {key: value for key, value in _of(permit["spec"], "requester").items() if key != "seal"}
+def _check_requester(permit: Manifest, transitions: list[Manifest]) -> Iterator[Finding]:
+    requester = {key: value for key, value in _dict_field(permit["spec"], "requester").items() if key != "seal"}
     if transitions and canonical(transitions[0]["actor"]) != canonical({"groups": [], **requester}):
         yield Finding(FindingPart.REQUESTER, "spec.requester is not the actor of status.transitions[0]", 0)
 
 
-def _phase(permit: Manifest, transitions: list[Manifest]) -> Iterator[Finding]:
+def _check_phase(permit: Manifest, transitions: list[Manifest]) -> Iterator[Finding]:
     phase, last = permit["status"].get("phase"), transitions[-1].get("type") if transitions else None
     if phase != last:
         told = f"the last transition leads to {last}" if last else "there is no transition"
-        yield Finding(FindingPart.PHASE, f"status.phase is {phase or 'empty'}, and {told}", _last(transitions))
+        yield Finding(FindingPart.PHASE, f"status.phase is {phase or 'empty'}, and {told}", _last_index(transitions))
 
 
-def _snapshot(permit: Manifest, transitions: list[Manifest]) -> Iterator[Finding]:
+def _check_snapshot(permit: Manifest, transitions: list[Manifest]) -> Iterator[Finding]:
     status = permit["status"]
-    request = _of(status, "request")
+    request = _dict_field(status, "request")
     signed = transitions[-1].get("digest") if transitions else None
     if request.get("digest") != signed:
         told = "names another" if signed else "names none"
         message = f"status.request.digest is not the signed digest: the last transition {told}"
-        yield Finding(FindingPart.SNAPSHOT, message, _last(transitions))
-    if request.get("digest") and request["digest"] != digest(request, _list(status.get("grants")), _list(status.get("roles"))):
+        yield Finding(FindingPart.SNAPSHOT, message, _last_index(transitions))
+    if request.get("digest") and request["digest"] != digest(
+        request, _as_list(status.get("grants")), _as_list(status.get("roles"))
+    ):
         message = "status.request, status.grants or status.roles does not match status.request.digest: the snapshot was changed"
         yield Finding(FindingPart.SNAPSHOT, message)
 
 
-def _end(permit: Manifest, transitions: list[Manifest]) -> Iterator[Finding]:
+def _check_end(permit: Manifest, transitions: list[Manifest]) -> Iterator[Finding]:
     given = [each for each in transitions if each["type"] == Phase.ACTIVE or each["reason"] == TransitionReason.ACTIVATION_BEGUN]
     active = permit["status"].get("active")
     if active is None and not (given and given[-1] is transitions[-1]):
-        return  # no access, and none on its way
-    signed, says = given[-1].get("until") if given else None, _of({"active": active}, "active").get("until")
+        return  # the permit is not active, and no activation is in progress
+    signed, says = given[-1].get("until") if given else None, _dict_field({"active": active}, "active").get("until")
     if not given or says != signed:
         told = f"{signed or 'no end'} was signed" if given else "no transition activated the permit"
         yield Finding(
@@ -128,13 +133,16 @@ def _end(permit: Manifest, transitions: list[Manifest]) -> Iterator[Finding]:
         )
 
 
-def _approvals(permit: Manifest, transitions: list[Manifest]) -> Iterator[Finding]:
+def _check_approvals(permit: Manifest, transitions: list[Manifest]) -> Iterator[Finding]:
     status = permit["status"]
-    approvals, rules = _list(_of(status, "review").get("approvals")), _of(_of(status, "request"), "approvals")
-    said = [_said(each) for each in _since_review(transitions) if _approves(each, auto=bool(rules.get("auto")))]
+    approvals, rules = (
+        _as_list(_dict_field(status, "review").get("approvals")),
+        _dict_field(_dict_field(status, "request"), "approvals"),
+    )
+    said = [_transition_key(each) for each in _since_review(transitions) if _is_approval(each, auto=bool(rules.get("auto")))]
     proved = []
     for index, approval in enumerate(approvals):
-        mine = _approval(approval if isinstance(approval, dict) else {})
+        mine = _approval_key(approval if isinstance(approval, dict) else {})
         if mine in said:
             said.remove(mine)  # one transition is one approval
             proved.append(approval)
@@ -147,43 +155,43 @@ def _approvals(permit: Manifest, transitions: list[Manifest]) -> Iterator[Findin
         )
 
 
-def _last(transitions: list[Manifest]) -> int | None:
+def _last_index(transitions: list[Manifest]) -> int | None:
     return len(transitions) - 1 if transitions else None
 
 
 def _since_review(transitions: list[Manifest]) -> list[Manifest]:
-    """What came after the last transition that began a review, and so cleared the approvals before it."""
+    """The transitions after the start of the last review. Starting a review clears the earlier approvals."""
     asked = [at for at, each in enumerate(transitions) if each["type"] == Phase.REQUESTED]
     begun = [at for at in asked if transitions[at]["reason"] != TransitionReason.APPROVAL_RECORDED]
     return transitions[begun[-1] + 1 :] if begun else transitions
 
 
-def _approves(transition: Manifest, *, auto: bool) -> bool:
-    """Who approves is its actor. Where the template approves, so does a retry that succeeds."""
+def _is_approval(transition: Manifest, *, auto: bool) -> bool:
+    """Whether a transition is an approval by its actor. With `auto`, a successful retry also counts as an approval."""
     reason = transition["reason"]
     return reason in (TransitionReason.APPROVAL_RECORDED, approved_by(transition["actor"])) or (
         auto and reason == TransitionReason.RETRY_SUCCEEDED
     )
 
 
-def _said(transition: Manifest) -> bytes:
+def _transition_key(transition: Manifest) -> bytes:
     return canonical([transition["actor"], transition["timestamp"], transition.get("digest")])
 
 
-def _approval(approval: Manifest) -> bytes:
+def _approval_key(approval: Manifest) -> bytes:
     return canonical([approval.get("reviewer"), approval.get("time"), approval.get("digest")])
 
 
-_COMPARISONS = (_requester, _phase, _snapshot, _end, _approvals)
+_COMPARISONS = (_check_requester, _check_phase, _check_snapshot, _check_end, _check_approvals)
 
 
-# A file may hold anything: what has another shape counts as absent.
+# An exported file may contain anything, so a value of the wrong type is treated as absent.
 
 
-def _of(holder: Manifest, field: str) -> Manifest:
+def _dict_field(holder: Manifest, field: str) -> Manifest:
     found = holder.get(field)
     return found if isinstance(found, dict) else {}
 
 
-def _list(value: Any) -> list[Any]:
+def _as_list(value: Any) -> list[Any]:
     return value if isinstance(value, list) else []

@@ -38,14 +38,14 @@ from policy.plan.failures import located
 from policy.plan.placement import check_document
 from policy.ssa.masking import mask_targets
 
-_OWN_WORDS = frozenset({Reason.SECRET_IN_PLAIN_TARGET, Reason.SNAPSHOT_TOO_LARGE})
-"""Reasons that a condition says as they are."""
+_SPECIFIC_REASONS = frozenset({Reason.SECRET_IN_PLAIN_TARGET, Reason.SNAPSHOT_TOO_LARGE})
+"""Reasons that the Ready condition reports unchanged, instead of the reason of the failed step."""
 
 
 class Stuck(Exception):
-    """The permit stays Created. `reason` is that of its condition; `problem` says who must act.
+    """The permit stays in the phase Created. `reason` is the reason of its Ready condition, and `problem` is the cause.
 
-    `sources` is what was read: a change there is a reason to try again.
+    `sources` are the objects that were read. A change to one of them triggers another attempt.
     """
 
     def __init__(self, reason: Reason, problem: Problem, sources: Collection[Source] = ()) -> None:
@@ -57,34 +57,37 @@ class Stuck(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Prepared:
-    """What was found. `clear` are the targets with the values of Secrets; `failure` is why the preflight failed, or empty."""
+    """A snapshot and the result of its dry run.
+
+    `clear` has the targets with their Secret values. `failure` is the reason why the dry run failed, or empty.
+    """
 
     snapshot: Snapshot
-    clear: Sequence[Manifest] = field(repr=False)  # nobody prints it by accident
+    clear: Sequence[Manifest] = field(repr=False)  # keeps Secret values out of logs
     failure: str = ""
 
 
 async def prepare(cluster: Cluster, plan_ctx: PlanContext, template: Manifest, permit: Manifest, now: datetime) -> Prepared:
-    """Render a template for a permit, and find out what that would do and give.
+    """Render a template for a permit, dry-run the targets, and resolve the permissions that they grant.
 
-    Raises Stuck for what somebody must mend first, and Unavailable.
+    Raises Stuck if a user must fix something first, and Unavailable.
     """
-    with _step(Reason.TEMPLATE_RESOLUTION_FAILED):
+    with _stuck_on_error(Reason.TEMPLATE_RESOLUTION_FAILED):
         case = PermitRequest.of(template, permit)
         terms = case.terms
-    with _step(Reason.IMPERSONATION_FAILED):
+    with _stuck_on_error(Reason.IMPERSONATION_FAILED):
         identity = case.account(plan_ctx.accounts)
-    with _step(Reason.IMPERSONATION_FAILED, [Source(SERVICE_ACCOUNTS, identity.namespace, identity.name, "")]):
-        await _check_there(plan_ctx, identity, f"name another in {case.account_field}, or create it")
+    with _stuck_on_error(Reason.IMPERSONATION_FAILED, [Source(SERVICE_ACCOUNTS, identity.namespace, identity.name, "")]):
+        await _check_account_exists(plan_ctx, identity, f"name another in {case.account_field}, or create it")
     reader = SourceReader(plan_ctx, case, case.actor(identity))
-    with _step(Reason.TEMPLATE_CONTEXT_FAILED, reader.sources):
+    with _stuck_on_error(Reason.TEMPLATE_CONTEXT_FAILED, reader.sources):
         readings = await reader.readings()
-    with _step(Reason.TEMPLATE_RENDERING_FAILED, reader.sources):
-        groups = await _rendered(plan_ctx, case, identity, readings, now)
+    with _stuck_on_error(Reason.TEMPLATE_RENDERING_FAILED, reader.sources):
+        groups = await _render_groups(plan_ctx, case, identity, readings, now)
     targets: Sequence[Manifest] = [whole(target.manifest) for group in groups for target in group.targets]
     wanted = _intent(groups, targets, identity)
     parent, home = Parent(KIND, permit | {"status": {"request": terms}}), plan_ctx.accounts.manager_namespace
-    with _step(Reason.TEMPLATE_RENDERING_FAILED):
+    with _stuck_on_error(Reason.TEMPLATE_RENDERING_FAILED):
         before = await find_predecessor(cluster, home, parent, targets)
         if before is not None:
             targets = before.clear
@@ -99,7 +102,7 @@ async def prepare(cluster: Cluster, plan_ctx: PlanContext, template: Manifest, p
     if has_secrets(clear):
         request["secret"] = secrets.name_of(permit)
     snapshot = Snapshot(request, trial.rows if before is None else before.preview(trial.rows), grants, roles)
-    with _step(Reason.SNAPSHOT_TOO_LARGE):
+    with _stuck_on_error(Reason.SNAPSHOT_TOO_LARGE):
         check_size([snapshot.request, *snapshot.preview, *snapshot.grants, *snapshot.roles])
     return Prepared(snapshot, clear, trial.failure)
 
@@ -107,25 +110,26 @@ async def prepare(cluster: Cluster, plan_ctx: PlanContext, template: Manifest, p
 async def recheck_snapshot(
     cluster: Cluster, plan_ctx: PlanContext, permit: Manifest, clear: Sequence[Manifest], now: datetime
 ) -> Prepared:
-    """The stored snapshot, with what applying it would do and give by now; nothing is rendered.
+    """Repeat the dry run of the stored snapshot, and resolve its grants again. Nothing is rendered.
 
-    `clear` are its targets with the values of Secrets (`vault.read`). Raises Unavailable, and Invalid for a foreign status.
+    `clear` has the targets with their Secret values, from `secrets.read`. Raises Unavailable, and Invalid for a status that
+    Copyhold did not write.
     """
     before = Snapshot.of(permit["status"])
     account = before.request["impersonation"]
     identity, parent = Identity(account["namespace"], account["name"]), Parent(KIND, permit)
     try:
-        await _check_there(plan_ctx, identity, "expire the permit, or create the ServiceAccount")
+        await _check_account_exists(plan_ctx, identity, "expire the permit, or create the ServiceAccount")
         trial = await preview_again(cluster, plan_ctx, parent, clear, now)
-    except Blocked as problem:  # the account, or a kind
+    except Blocked as problem:  # the ServiceAccount or a kind is missing
         trial = DryRunResult(tuple(before.preview), str(problem))
     grants, roles = await permissions.resolve(plan_ctx.reader, clear, Actor(identity, parent.uid))
     return Prepared(Snapshot(before.request, trial.rows, grants, roles), tuple(clear), trial.failure)
 
 
 @contextmanager
-def _step(reason: Reason, sources: Collection[Source] = ()) -> Iterator[None]:
-    """What fails within keeps the permit where it is, for this reason."""
+def _stuck_on_error(reason: Reason, sources: Collection[Source] = ()) -> Iterator[None]:
+    """Convert an error in the block to Stuck with this reason. A temporary error becomes Unavailable."""
     try:
         yield
     except Unavailable:
@@ -133,24 +137,24 @@ def _step(reason: Reason, sources: Collection[Source] = ()) -> Iterator[None]:
     except Stale as problem:
         raise Unavailable(f"{problem}: it changed while it was read: retrying") from problem
     except Problem as problem:
-        raise Stuck(problem.reason if problem.reason in _OWN_WORDS else reason, problem, sources) from problem
+        raise Stuck(problem.reason if problem.reason in _SPECIFIC_REASONS else reason, problem, sources) from problem
 
 
-async def _check_there(plan_ctx: PlanContext, identity: Identity, remedy: str) -> None:
-    """RBAC asks for names alone: rights are there although the account is not, and nobody would answer for what it does."""
+async def _check_account_exists(plan_ctx: PlanContext, identity: Identity, remedy: str) -> None:
+    """RBAC only compares names, so a ServiceAccount that does not exist can still have permissions. It must not be used."""
     found = await plan_ctx.reader.get(SERVICE_ACCOUNTS, identity.namespace, identity.name, metadata=True)
     if found is None:
         message = f"ServiceAccount {identity.namespace}/{identity.name} does not exist: {remedy}{SEE_RBAC}"
         raise Blocked(Reason.ACCOUNT_MISSING, message)
 
 
-async def _rendered(
+async def _render_groups(
     plan_ctx: PlanContext, case: PermitRequest, identity: Identity, readings: Sequence[GroupContext], now: datetime
 ) -> list[Rendered]:
-    """What each group comes to, placed. Raises Invalid, and what looking up kinds raises."""
+    """Render each group and assign namespaces to its targets. Raises Invalid, and the errors of looking up kinds."""
     answers = await plan_ctx.renderer.render([Job(one.group, one.variables, place=one.title) for one in readings], now)
     documents = [_documents(reading, answer) for reading, answer in zip(readings, answers, strict=True)]
-    await _keep_secret(plan_ctx, readings, documents, now)
+    await _check_no_secret_leaks(plan_ctx, readings, documents, now)
     groups = await place_targets(plan_ctx, case, identity, list(zip(readings, documents, strict=True)))
     if not any(group.targets for group in groups):
         raise Invalid(
@@ -170,10 +174,10 @@ def _documents(reading: GroupContext, answer: list[Document] | Problem) -> list[
     return answer
 
 
-async def _keep_secret(
+async def _check_no_secret_leaks(
     plan_ctx: PlanContext, readings: Sequence[GroupContext], documents: Sequence[list[Document]], now: datetime
 ) -> None:
-    """Render once more, without the values of Secrets, what could read them: nothing that is seen may come out otherwise."""
+    """Render the groups that read Secrets again, with replaced values. No visible field may differ."""
     pairs = [(reading, found) for reading, found in zip(readings, documents, strict=True) if reading.blind is not None]
     blind = await plan_ctx.renderer.render([Job(one.group, one.blind or {}) for one, _ in pairs], now) if pairs else []
     for (reading, found), answer in zip(pairs, blind, strict=True):

@@ -1,23 +1,23 @@
-"""Compares two previews of a snapshot, and describes what the newer one does beyond what the reviewers saw. Pure."""
+"""Compares two previews of a snapshot, and describes the changes that the reviewers have not seen. Pure."""
 
 from collections.abc import Iterator, Sequence
 
 from apis.meta import Key, Manifest
 
 CHANGES = frozenset({"Adopt", "Patch"})
-"""The verbs that change what is there already."""
+"""The verbs that change an existing object."""
 
 
 def describe_growth(before: Sequence[Manifest], after: Sequence[Manifest]) -> str:
-    """What the newer preview does beyond the older one; empty when nothing. Less is no growth, nor is a lost right.
+    """Describe the additional changes in the newer preview, or return "". Fewer changes and a lost permission do not count.
 
-    Both are lists of rows as `status.preview` has them.
+    Both arguments are lists of rows of `status.preview`.
     """
     seen = {key_of(row): row for row in before}
-    return "; ".join(filter(None, (_grown(seen.get(key_of(row)), row) for row in after)))
+    return "; ".join(filter(None, (_describe_row_growth(seen.get(key_of(row)), row) for row in after)))
 
 
-def _grown(before: Manifest | None, after: Manifest) -> str:
+def _describe_row_growth(before: Manifest | None, after: Manifest) -> str:
     if before is None:
         return f"{key_of(after)}: was not in the preview"
     return next(_reasons(before, after), "")
@@ -33,10 +33,10 @@ def _reasons(before: Manifest, after: Manifest) -> Iterator[str]:
         for field, words in (("paths", "changes"), ("taken", "overwrites")):
             more = sorted(set(after.get(field) or ()) - set(before.get(field) or ()))
             if more:
-                yield f"{key}: {words} {_listed(more)}, too"
+                yield f"{key}: {words} {_join_paths(more)}, too"
 
 
-def _listed(paths: Sequence[str]) -> str:
+def _join_paths(paths: Sequence[str]) -> str:
     return ", ".join(paths[:5]) + (f" and {len(paths) - 5} more" if len(paths) > 5 else "")
 
 

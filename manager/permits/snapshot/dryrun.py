@@ -36,34 +36,34 @@ from policy.plan.decide import Decision, Verb
 from policy.plan.remedies import field_taken
 
 MAX_CONCURRENT_DRY_RUNS = 16
-"""Targets that are tried at once."""
+"""The maximum number of concurrent dry runs."""
 
 LONGEST = 1024
-"""Characters of a message in a row."""
+"""The maximum length of the message in a row."""
 
 _VERBS = {Verb.CREATE: "Create", Verb.ADOPT: "Adopt", Verb.APPLY: "Patch", Verb.SKIP: "Skip", Verb.CONFLICT: "Conflict"}
 _BINDINGS = frozenset((RBAC, kind) for kind in BINDINGS)
 _HARMLESS = frozenset({Reason.CONDITION_NOT_MET, Reason.UNCHANGED})
-"""Why a target is skipped without anything being wrong."""
+"""Reasons for skipping a target that are not errors."""
 
 
 @dataclass(frozen=True, slots=True)
 class DryRunResult:
-    """The rows of `status.preview`, and what first stands against applying the snapshot: empty when nothing does."""
+    """The rows of `status.preview`, and the first error that prevents applying the snapshot, or ""."""
 
     rows: tuple[Manifest, ...]
     failure: str = ""
 
 
 async def dry_run(cluster: Cluster, plan_ctx: PlanContext, parent: Parent, intent: Intent, now: datetime) -> DryRunResult:
-    """Try everything that a permit's snapshot wants, as its account; the values of Secrets in `intent` are clear.
+    """Dry-run all targets of a snapshot as the permit's ServiceAccount. `intent` has the real Secret values.
 
-    Nothing is written. Raises Unavailable when a server does not answer, or the world moved meanwhile: nothing is known then.
+    Nothing is written. Raises Unavailable if a server does not respond, or if an object changed during the dry run.
     """
     targets = [target for group in intent.groups for target in group.rendered]
-    rows = await _untried(plan_ctx, targets)
+    rows = await _rows_without_dry_run(plan_ctx, targets)
     proposal = await propose(replace(plan_ctx, optimistic=False), parent, {}, PlanRequest(now), _without(intent, rows.keys()))
-    rows |= _faulty(proposal) | await _tried(cluster, proposal)
+    rows |= _unplaceable_rows(proposal) | await _dry_run_rows(cluster, proposal)
     ordered = tuple(rows[Ref.of(target).key] for target in targets)
     return DryRunResult(ordered, next((row["message"] for row in ordered if "message" in row), ""))
 
@@ -71,12 +71,12 @@ async def dry_run(cluster: Cluster, plan_ctx: PlanContext, parent: Parent, inten
 async def preview_again(
     cluster: Cluster, plan_ctx: PlanContext, parent: Parent, targets: Sequence[Manifest], now: datetime
 ) -> DryRunResult:
-    """The same over the snapshot in the permit's status; `targets` are its manifests with clear values (`vault.read`)."""
+    """Dry-run the snapshot in the permit's status. `targets` are its manifests with the Secret values, from `secrets.read`."""
     return await dry_run(cluster, plan_ctx, parent, with_targets(parent.intent(), targets), now)
 
 
-async def _untried(plan_ctx: PlanContext, targets: Sequence[Manifest]) -> dict[Key, Manifest]:
-    """The targets whose kind or namespace is not there: what makes it is in the snapshot, or something stands against them."""
+async def _rows_without_dry_run(plan_ctx: PlanContext, targets: Sequence[Manifest]) -> dict[Key, Manifest]:
+    """The rows of targets whose kind or namespace does not exist: Create if the snapshot adds it, otherwise Skip."""
     kinds = await kinds_of(plan_ctx.reader, targets)
     refs = [Ref.of(target) for target in targets]
     made = {ref.name for ref in refs if (ref.group, ref.kind) == ("", "Namespace")}
@@ -96,7 +96,7 @@ async def _untried(plan_ctx: PlanContext, targets: Sequence[Manifest]) -> dict[K
 
 
 def _without(intent: Intent, keys: Collection[Key]) -> Intent:
-    """The intent without some of its targets, and without its gate: what if it were open?"""
+    """The intent without these targets and without its gate, so that it is planned as if the permit were active."""
     groups = (
         replace(group, rendered=tuple(target for target in group.rendered if Ref.of(target).key not in keys))
         for group in intent.groups
@@ -104,14 +104,14 @@ def _without(intent: Intent, keys: Collection[Key]) -> Intent:
     return replace(intent, groups=tuple(group for group in groups if group.rendered), gate=None)
 
 
-def _faulty(proposal: Proposal) -> dict[Key, Manifest]:
-    """The targets that could not be placed any more."""
+def _unplaceable_rows(proposal: Proposal) -> dict[Key, Manifest]:
+    """The rows of targets that can no longer be placed."""
     for unit_problem in proposal.problems:
-        _lasting(unit_problem.problem)
+        _raise_if_transient(unit_problem.problem)
     return {key: row(record.ref, "Skip", message=record.message) for key, record in proposal.noted.items()}
 
 
-async def _tried(cluster: Cluster, proposal: Proposal) -> dict[Key, Manifest]:
+async def _dry_run_rows(cluster: Cluster, proposal: Proposal) -> dict[Key, Manifest]:
     dry_run, slots = DryRun(cluster), asyncio.Semaphore(MAX_CONCURRENT_DRY_RUNS)
 
     decisions = proposal.plan.decisions
@@ -119,25 +119,24 @@ async def _tried(cluster: Cluster, proposal: Proposal) -> dict[Key, Manifest]:
 
     async def tried(decision: Decision) -> Manifest:
         if isinstance(decision.item.condition, Problem):
-            _lasting(decision.item.condition)
+            _raise_if_transient(decision.item.condition)
         async with slots:
             preview = await dry_run(decision, proposal.plan.owner)
-        if isinstance(preview.problem, Gone) and (role := _role(decision)) is not None:
-            # To whom may not `bind` it, the server says of a missing role that the binding is not there.
-            preview = Preview() if role in made else Preview(problem=_missing(decision, role))
+        if isinstance(preview.problem, Gone) and (role := _role_of_new_binding(decision)) is not None:
+            # If the role is missing and the user may not `bind` it, the API server reports that the binding is not found.
+            preview = Preview() if role in made else Preview(problem=_missing_role_error(decision, role))
         if preview.problem is not None:
-            _lasting(preview.problem)
+            _raise_if_transient(preview.problem)
         return foreseen(decision, preview)
 
-    answers = await asyncio.gather(*map(tried, decisions), return_exceptions=True)  # none is left running when another failed
+    answers = await asyncio.gather(*map(tried, decisions), return_exceptions=True)  # waits for all, even if one fails
     for answer in answers:
         if isinstance(answer, BaseException):
             raise answer
     return {decision.key: answer for decision, answer in zip(decisions, answers, strict=True) if isinstance(answer, dict)}
 
 
-def _role(decision: Decision) -> Key | None:
-    """The role of a binding that is to be made; None for everything else."""
+def _role_of_new_binding(decision: Decision) -> Key | None:
     desired = decision.item.desired
     if desired is None or decision.verb != Verb.CREATE or (desired.ref.group, desired.ref.kind) not in _BINDINGS:
         return None
@@ -145,15 +144,15 @@ def _role(decision: Decision) -> Key | None:
     return Key(RBAC, role.kind, role.namespace, role.name)
 
 
-def _missing(decision: Decision, role: Key) -> Blocked:
+def _missing_role_error(decision: Decision, role: Key) -> Blocked:
     return Blocked(
         Reason.SOURCE_MISSING,
         f"{decision.key}: {role}, which its roleRef names, does not exist: create it, or add it to the template",
     )
 
 
-def _lasting(problem: Problem) -> None:
-    """Raise what passes by itself, so that the whole trial is made again; what somebody must mend stays in its row."""
+def _raise_if_transient(problem: Problem) -> None:
+    """A temporary error repeats the whole dry run. An error that a user must fix is reported in the target's row."""
     if isinstance(problem, Unavailable):
         raise problem
     if isinstance(problem, Stale):
@@ -164,16 +163,16 @@ def _lasting(problem: Problem) -> None:
 
 
 def foreseen(decision: Decision, preview: Preview) -> Manifest:
-    """The row of a target that was tried: paths, and never a value."""
+    """The row of a target after its dry run. It has field paths, but never a value."""
     desired, problem = decision.item.desired, _problem(decision, preview)
-    assert desired is not None  # noqa: S101 - a trial is made of what is desired
+    assert desired is not None  # noqa: S101 - only desired targets are dry-run
     paths = [change.path for change in preview.changes]
     taken = sorted(preview.taken)
     if isinstance(problem, Forbidden):
         return row(desired.ref, "Forbidden", message=str(problem))
     if taken and not desired.policy.force:
         held = "; ".join(f"{path} is owned by field manager {manager}" for path, manager in sorted(preview.taken.items()))
-        remedy = field_taken(desired, preview.taken.values(), permit=False)  # the failure of the permit says the rest
+        remedy = field_taken(desired, preview.taken.values(), permit=False)  # the permit's failure message adds the rest
         return row(desired.ref, "Conflict", taken=taken, message=f"{held}: {remedy}")
     message = str(problem) if problem is not None else _objection(decision)
     return row(desired.ref, _VERBS[decision.verb], paths=paths, taken=taken, message=message)
@@ -185,14 +184,14 @@ def _problem(decision: Decision, preview: Preview) -> Problem | None:
 
 
 def _objection(decision: Decision) -> str:
-    """What the decision itself has against the target; empty when it may go ahead, or is rightly skipped."""
+    """The reason why the plan refuses the target. Empty if it can be applied, or if skipping it is not an error."""
     if decision.verb == Verb.CONFLICT or (decision.verb == Verb.SKIP and decision.reason not in _HARMLESS):
         return decision.message or "its namespace is being deleted: wait until that has finished"
     return ""
 
 
 def row(ref: Ref, verb: str, *, paths: Sequence[str] = (), taken: Sequence[str] = (), message: str = "") -> Manifest:
-    """A row of `status.preview`; the message, which names the object, says what stands against it."""
+    """Build a row of `status.preview`. The message names the object, and explains why it cannot be applied."""
     if message and not message.startswith((f"{ref.key}:", f"{ref.kind} ")):
         message = f"{ref.key}: {message}"
     found = {

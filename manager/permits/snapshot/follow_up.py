@@ -40,9 +40,9 @@ class Predecessor:
 async def find_predecessor(
     reader: ClusterReader, namespace: str, permit: Parent, rendered: Sequence[Manifest]
 ) -> Predecessor | None:
-    """The predecessor, if it shares a target with the new rendering, was rendered from the same inputs, and verifies.
+    """The predecessor, if it shares a target with the new rendering, was rendered from the same inputs, and passes verification.
 
-    `namespace` is the controller's. Raises the problems of reading.
+    `namespace` is the controller's namespace. Raises the errors of the API server.
     """
     name = permit.status["request"].get("extends")
     found = await reader.get(await reader.resource(KIND.api_version, KIND.kind), permit.namespace, name) if name else None

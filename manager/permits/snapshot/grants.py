@@ -19,7 +19,7 @@ from policy.permits.indirect_grants import display_name, indirect_grants, needs_
 from policy.permits.roles import BINDINGS, ROLES, Binding, Role, RoleKey, laid_over, role_status
 
 MOST_ROLES: Final = 100
-"""Roles that are read for one permit; the rights of further ones count as unresolved."""
+"""The maximum number of roles that are read for one permit. The permissions of further roles count as unresolved."""
 
 RBAC_RESOURCES: Final = {
     kind: Resource(RBAC, "v1", kind, f"{kind.lower()}s", not kind.startswith("Cluster")) for kind in (*ROLES, *BINDINGS)
@@ -29,17 +29,18 @@ RBAC_RESOURCES: Final = {
 async def resolve(
     reader: ClusterReader, targets: Sequence[Manifest], actor: Actor | None = None
 ) -> tuple[list[Manifest], list[Manifest]]:
-    """The rows of `status.grants` and `status.roles` for rendered targets that bear their namespaces.
+    """The rows of `status.grants` and `status.roles` for rendered targets whose namespaces are set.
 
-    RBAC is read as the manager; a workload that keeps the account of a live one is read as `actor`. Raises Unavailable.
+    The controller reads RBAC objects with its own permissions. If a workload keeps the ServiceAccount of the live object, that
+    object is read as `actor`. Raises Unavailable.
     """
-    snapshot = await _snapshot(reader, targets, actor)
-    there = await _existing(reader, snapshot)
+    snapshot = await _snapshot_rbac(reader, targets, actor)
+    there = await _read_existing(reader, snapshot)
     own = {role.key: role for role in snapshot.roles}
     given = resolve_bindings(snapshot, there.bindings, there.roles | own)
     wanted = sorted({one.role for one in given} - own.keys())
     looked_at, too_many = wanted[:MOST_ROLES], wanted[MOST_ROLES:]
-    read, why = await _roles(reader, [key for key in looked_at if key not in there.roles])
+    read, why = await _read_roles(reader, [key for key in looked_at if key not in there.roles])
     why |= dict.fromkeys(too_many, f"more than {MOST_ROLES} roles are granted: request fewer in one permit")
     known = there.roles | read | own
     found = sort_grants([*snapshot.rows, *there.rows, *rows(given, known, why)])
@@ -47,12 +48,12 @@ async def resolve(
     return found, [role_status(key, known) for key in sorted(used)]
 
 
-# What the targets would be.
+# The RBAC objects of the snapshot.
 
 
-async def _snapshot(reader: ClusterReader, targets: Sequence[Manifest], actor: Actor | None) -> RbacObjects:
-    """Roles, bindings and lent accounts, each as it would be once it lies over what is there."""
-    parts = await asyncio.gather(*(_part(reader, target, actor) for target in targets))
+async def _snapshot_rbac(reader: ClusterReader, targets: Sequence[Manifest], actor: Actor | None) -> RbacObjects:
+    """The roles, bindings and indirect grants of the targets, as they would be after the targets are applied."""
+    parts = await asyncio.gather(*(_target_rbac(reader, target, actor) for target in targets))
     return RbacObjects(
         tuple(role for part in parts for role in part.roles),
         tuple(binding for part in parts for binding in part.bindings),
@@ -61,7 +62,7 @@ async def _snapshot(reader: ClusterReader, targets: Sequence[Manifest], actor: A
     )
 
 
-async def _part(reader: ClusterReader, target: Manifest, actor: Actor | None) -> RbacObjects:
+async def _target_rbac(reader: ClusterReader, target: Manifest, actor: Actor | None) -> RbacObjects:
     ref = Ref.of(target)
     told = otherwise(target)
     if told is not None:
@@ -82,12 +83,12 @@ async def _part(reader: ClusterReader, target: Manifest, actor: Actor | None) ->
     return RbacObjects(roles=(Role.of(whole),)) if ref.kind in ROLES else RbacObjects(bindings=(Binding.of(whole),))
 
 
-# What is there.
+# The RBAC objects that exist in the cluster.
 
 
 @dataclass(frozen=True, slots=True)
 class _Existing:
-    """The bindings and ClusterRoles of the cluster that matter, and rows for what could not be read."""
+    """The relevant bindings and ClusterRoles of the cluster, and unresolved rows for those that could not be read."""
 
     bindings: tuple[Binding, ...]
     roles: dict[RoleKey, Role]
@@ -95,41 +96,41 @@ class _Existing:
 
 
 _UNREADABLE: Final = (Blocked, Invalid)
-"""What asking again does not mend."""
+"""Errors that a retry does not fix."""
 
 
-async def _existing(reader: ClusterReader, snapshot: RbacObjects) -> _Existing:
+async def _read_existing(reader: ClusterReader, snapshot: RbacObjects) -> _Existing:
     places = ("",) if snapshot.everywhere else snapshot.places
     asked = [("RoleBinding", place) for place in places]
     asked += [("ClusterRoleBinding", "")] if snapshot.everywhere else []
-    answers = await asyncio.gather(*(_all(reader, kind, place) for kind, place in asked))
-    roles = await _all(reader, "ClusterRole", "") if snapshot.widens else []
+    answers = await asyncio.gather(*(_list_or_problem(reader, kind, place) for kind, place in asked))
+    roles = await _list_or_problem(reader, "ClusterRole", "") if snapshot.widens else []
     unread = [f"the existing bindings could not be read: {answer}" for answer in answers if isinstance(answer, Problem)]
     if isinstance(roles, Problem):
         unread.append(f"the existing ClusterRoles could not be read: {roles}")
         roles = []
-    read = [_role(manifest) for manifest in roles]
+    read = [_parse_role(manifest) for manifest in roles]
     return _Existing(
         tuple(Binding.of(each) for answer in answers if not isinstance(answer, Problem) for each in answer),
         {role.key: role for role in read},
-        tuple(row for why in unread for row in _unread(snapshot, why)),
+        tuple(row for why in unread for row in _unresolved_rows(snapshot, why)),
     )
 
 
-def _unread(snapshot: RbacObjects, why: str) -> list[Manifest]:
-    """Whoever is bound to a role of the snapshot, or whatever an account may do, is not known then."""
+def _unresolved_rows(snapshot: RbacObjects, why: str) -> list[Manifest]:
+    """Without the existing RBAC objects, the subjects of the roles and the permissions of the ServiceAccounts are unknown."""
     wider = [unresolved(ANYBODY, why, namespace=role.key.namespace, via=str(role.key)) for role in snapshot.roles]
     return [*wider, *(unresolved(one.subject, why, via=one.via) for one in snapshot.lent)]
 
 
-async def _roles(reader: ClusterReader, keys: Sequence[RoleKey]) -> tuple[dict[RoleKey, Role], dict[RoleKey, str]]:
+async def _read_roles(reader: ClusterReader, keys: Sequence[RoleKey]) -> tuple[dict[RoleKey, Role], dict[RoleKey, str]]:
     """The roles that could be read, and why the others could not."""
-    answers = dict(zip(keys, await asyncio.gather(*(_one(reader, key) for key in keys)), strict=True))
-    read = {key: _role(answer) for key, answer in answers.items() if isinstance(answer, dict)}
+    answers = dict(zip(keys, await asyncio.gather(*(_read_role(reader, key) for key in keys)), strict=True))
+    read = {key: _parse_role(answer) for key, answer in answers.items() if isinstance(answer, dict)}
     return read, {key: answer for key, answer in answers.items() if isinstance(answer, str)}
 
 
-async def _one(reader: ClusterReader, key: RoleKey) -> Manifest | str:
+async def _read_role(reader: ClusterReader, key: RoleKey) -> Manifest | str:
     """The role, or why its rules are not known."""
     if key.kind not in ROLES:
         return f"{key}: a binding refers to a Role or a ClusterRole"
@@ -140,12 +141,12 @@ async def _one(reader: ClusterReader, key: RoleKey) -> Manifest | str:
     return found or f"{key} does not exist, so its permissions are unknown: create it first, or add it to the template"
 
 
-async def _all(reader: ClusterReader, kind: str, namespace: str) -> list[Manifest] | Problem:
+async def _list_or_problem(reader: ClusterReader, kind: str, namespace: str) -> list[Manifest] | Problem:
     try:
         return (await reader.list(RBAC_RESOURCES[kind], namespace)).items
     except _UNREADABLE as problem:
         return problem
 
 
-def _role(manifest: Manifest) -> Role:
+def _parse_role(manifest: Manifest) -> Role:
     return Role.of(manifest, uid=manifest["metadata"].get("uid") or "")

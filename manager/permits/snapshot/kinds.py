@@ -20,30 +20,30 @@ class Kinds:
     coming: dict[tuple[str, str], Resource] = field(default_factory=dict)
 
     def find(self, ref: Ref) -> Resource:
-        """Where objects of this kind live."""
+        """The API resource of the object's kind."""
         kind = ref.api_version, ref.kind
         return self.served[kind] if kind in self.served else self.coming[kind]
 
     def is_coming(self, ref: Ref) -> bool:
-        """True for a kind that is not served before the same snapshot is applied."""
+        """Whether the kind is not served yet, because its CRD is in the same snapshot."""
         return (ref.api_version, ref.kind) in self.coming
 
 
 async def kinds_of(reader: ClusterReader, manifests: Sequence[Manifest]) -> Kinds:
-    """Look the kinds up. Raises Blocked(KindUnknown) for one that is neither served nor defined by these very manifests."""
+    """Look up the kinds. Raises Blocked(KindUnknown) if one is neither served nor defined by a CRD among these manifests."""
     found = Kinds()
     for kind in dict.fromkeys((one["apiVersion"], one["kind"]) for one in manifests):
         try:
             found.served[kind] = await reader.resource(*kind)
         except Blocked as problem:
-            defined = _defined(manifests)
+            defined = _kinds_from_crds(manifests)
             if problem.reason != Reason.KIND_UNKNOWN or kind not in defined:
                 raise
             found.coming[kind] = defined[kind]
     return found
 
 
-def _defined(manifests: Sequence[Manifest]) -> dict[tuple[str, str], Resource]:
+def _kinds_from_crds(manifests: Sequence[Manifest]) -> dict[tuple[str, str], Resource]:
     definitions = [one for one in manifests if one["kind"] == DEFINITION]
     try:
         return {(resource.api_version, resource.kind): resource for resource in declared_kinds(definitions)}

@@ -14,19 +14,19 @@ from policy.ssa.masking import is_secret
 from policy.ssa.payload import Desired
 
 LARGEST = 512 * 1024
-"""Bytes of a snapshot as JSON: it shares one object with the records and the trail, and etcd takes 1.5 MiB."""
+"""The maximum bytes of a snapshot as JSON. It is stored with the inventory and the audit trail, and etcd allows 1.5 MiB."""
 
 
 @dataclass(frozen=True, slots=True)
 class Rendered:
-    """A group of the template, and what it rendered to."""
+    """A group of the template, and its rendered targets."""
 
     group: Group
     targets: tuple[Desired, ...]
 
 
 def has_secrets(targets: Iterable[Manifest]) -> bool:
-    """Is there a Secret among the targets?"""
+    """Whether one of the targets is a Secret."""
     return any(map(is_secret, targets))
 
 
@@ -36,12 +36,16 @@ def resources(groups: Iterable[Rendered], targets: Sequence[Manifest]) -> list[M
 
 
 def stored_groups(groups: Iterable[Group], targets: Sequence[Manifest]) -> list[Manifest]:
-    """`status.request.resources`: each group with its policy and, of `targets`, as many as it rendered."""
-    filled = _filled(groups, iter(targets))
-    return [{"name": one.name, "policy": _written(one.policy), "targets": list(one.rendered)} for one in filled if one.rendered]
+    """Build `status.request.resources`: each group with its policy and its share of `targets`, in order."""
+    filled = _replace_targets(groups, iter(targets))
+    return [
+        {"name": one.name, "policy": _policy_manifest(one.policy), "targets": list(one.rendered)}
+        for one in filled
+        if one.rendered
+    ]
 
 
-def _written(policy: Policy) -> Manifest:
+def _policy_manifest(policy: Policy) -> Manifest:
     words: Manifest = {
         "creation": policy.creation.value,
         "protect": policy.protect,
@@ -52,16 +56,16 @@ def _written(policy: Policy) -> Manifest:
 
 
 def targets_of(request: Manifest) -> list[Manifest]:
-    """The manifests of a stored snapshot, in order and as they are shown: the values of Secrets are masked."""
+    """The manifests of a stored snapshot, in order. Their Secret values are masked."""
     return [target for group in request["resources"] for target in group["targets"]]
 
 
 def with_targets(intent: Intent, targets: Sequence[Manifest]) -> Intent:
-    """What a snapshot wants, with these manifests in the places of those that it shows: the values of Secrets are clear."""
-    return replace(intent, groups=tuple(_filled(intent.groups, iter(targets))))
+    """Replace the masked manifests in a snapshot's intent with `targets`, which have the real Secret values."""
+    return replace(intent, groups=tuple(_replace_targets(intent.groups, iter(targets))))
 
 
-def _filled(groups: Iterable[Group], clear: Iterator[Manifest]) -> Iterator[Group]:
+def _replace_targets(groups: Iterable[Group], clear: Iterator[Manifest]) -> Iterator[Group]:
     for group in groups:
         yield replace(group, rendered=tuple(next(clear) for _ in group.rendered))
 

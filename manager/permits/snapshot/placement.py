@@ -30,11 +30,14 @@ KUBE_SYSTEM = "kube-system"
 async def place_targets(
     plan_ctx: PlanContext, case: PermitRequest, identity: Identity, rendered: Sequence[tuple[GroupContext, Sequence[Document]]]
 ) -> list[Rendered]:
-    """The targets of each group, in order. Raises Invalid, naming source, object and remedy, and what looking up kinds raises."""
+    """Return the targets of each group, in order.
+
+    Raises Invalid with the source, the object and a remedy. Also raises the errors of looking up kinds.
+    """
     documents = [(reading, document) for reading, several in rendered for document in several]
     refs = [check_document(document.manifest, _source(reading, document)) for reading, document in documents]
     known = await kinds_of(plan_ctx.reader, [document.manifest for _, document in documents])
-    placing = _Placing(case, plan_ctx.accounts, identity)
+    placing = _Placer(case, plan_ctx.accounts, identity)
     targets = []
     for ref, (reading, document) in zip(refs, documents, strict=True):
         manifest, nullable = document.manifest, []
@@ -42,15 +45,15 @@ async def place_targets(
             manifest = await plan_ctx.schemas.coerce(ref, manifest, document.scalars, _source(reading, document))
             nullable = await plan_ctx.schemas.nullable(ref, manifest)
         targets.append(placing.place(ref, manifest, known.find(ref), reading.group, _source(reading, document), nullable))
-    return list(_grouped([reading.group for reading, _ in rendered], [reading.group for reading, _ in documents], targets))
+    return list(_group_targets([reading.group for reading, _ in rendered], [reading.group for reading, _ in documents], targets))
 
 
 def _source(reading: GroupContext, document: Document) -> str:
     return f"{reading.title}.{document.source}"
 
 
-def _grouped(groups: Sequence[Group], origins: Sequence[Group], targets: Sequence[Desired]) -> Iterator[Rendered]:
-    """Each target once, in the group that renders it first. Raises Invalid(DuplicateTarget) for two that disagree."""
+def _group_targets(groups: Sequence[Group], origins: Sequence[Group], targets: Sequence[Desired]) -> Iterator[Rendered]:
+    """Put each target in the first group that renders it. Raises Invalid(DuplicateTarget) if two versions of it differ."""
     chosen, clashes = distinct(targets)
     if clashes:
         raise next(iter(clashes.values()))
@@ -62,7 +65,7 @@ def _grouped(groups: Sequence[Group], origins: Sequence[Group], targets: Sequenc
 
 
 @dataclass(frozen=True, slots=True)
-class _Placing:
+class _Placer:
     case: PermitRequest
     accounts: Accounts
     identity: Identity
@@ -83,7 +86,7 @@ class _Placing:
 
 
 def check_local(ref: Ref, namespace: str, *, namespaced: bool, what: str) -> None:
-    """A template of a namespace gives what is in that namespace. Raises Invalid."""
+    """Raise Invalid if a namespaced template renders an object outside its own namespace."""
     remedy = "use a GlobalResourcePermitTemplate"
     if not namespaced:
         message = f"{what}: the kind is cluster-scoped, and a ResourcePermitTemplate is limited to its own namespace: {remedy}"
@@ -97,18 +100,18 @@ def check_local(ref: Ref, namespace: str, *, namespaced: bool, what: str) -> Non
 
 
 def check_allowed(ref: Ref, accounts: Accounts, identity: Identity, what: str) -> None:
-    """Refuse what would let a permit change the manager, its policies or the system. Raises Invalid."""
-    why = _why_not(ref, accounts, identity)
+    """Raise Invalid for a target that could change Copyhold, admission policies or the system namespace."""
+    why = _why_forbidden(ref, accounts, identity)
     if why:
         raise Invalid(Reason.INVALID, f"{what}: {why}: remove it from the template")
 
 
-def _why_not(ref: Ref, accounts: Accounts, identity: Identity) -> str:
-    if _is_ours(ref.group):
+def _why_forbidden(ref: Ref, accounts: Accounts, identity: Identity) -> str:
+    if _is_copyhold_group(ref.group):
         return f"a permit cannot apply objects of {ref.group}"
     if ref.group == ADMISSION:
         return "a permit cannot change admission configurations"
-    if ref.kind in (DEFINITION, "APIService") and _is_ours(ref.name.partition(".")[2]):
+    if ref.kind in (DEFINITION, "APIService") and _is_copyhold_group(ref.name.partition(".")[2]):
         return "a permit cannot change Copyhold's CRDs or APIServices"
     namespace = ref.name if (ref.group, ref.kind) == ("", "Namespace") else ref.namespace
     if namespace == accounts.manager_namespace:
@@ -121,7 +124,7 @@ def _why_not(ref: Ref, accounts: Accounts, identity: Identity) -> str:
     return ""
 
 
-def _is_ours(group: str) -> bool:
+def _is_copyhold_group(group: str) -> bool:
     return group.endswith(f".{GROUP}") or group in {GROUP, *(kind.group for kind in kinds())}
 
 
@@ -129,9 +132,9 @@ def _is_ours(group: str) -> bool:
 
 
 def check_secrecy(reading: GroupContext, documents: Sequence[Document], blind: Sequence[Document] | Problem) -> None:
-    """A group that reads Secrets renders Secrets only, and their values stand in nothing but data. Raises Invalid.
+    """Raise Invalid unless a group that reads Secrets renders only Secrets, and uses the values only in their data.
 
-    `blind` is what it renders to when it sees other values.
+    `blind` is the result of rendering the group with replaced Secret values.
     """
     for document in documents:
         manifest = document.manifest
@@ -139,24 +142,24 @@ def check_secrecy(reading: GroupContext, documents: Sequence[Document], blind: S
             name = (manifest.get("metadata") or {}).get("name", "")
             message = f"{_source(reading, document)}: {manifest['kind']} {name} is in a group that reads Secrets"
             shared = "a Secret in spec.context counts for all groups, so move that query to the context of its group"
-            raise _in_plain(message, f"render only Secrets in it, and everything else in another group; {shared}")
-    if isinstance(blind, Problem) or list(_plain(documents)) != list(_plain(blind)):
+            raise _leak_error(message, f"render only Secrets in it, and everything else in another group; {shared}")
+    if isinstance(blind, Problem) or list(_visible_fields(documents)) != list(_visible_fields(blind)):
         message = f"{reading.title}: a field outside data and stringData depends on the Secrets that the group reads"
-        raise _in_plain(message, "use their values in data and stringData only")
+        raise _leak_error(message, "use their values in data and stringData only")
 
 
-def _in_plain(message: str, remedy: str) -> Invalid:
+def _leak_error(message: str, remedy: str) -> Invalid:
     return Invalid(Reason.SECRET_IN_PLAIN_TARGET, f"{message}, whose content must stay hidden: {remedy}")
 
 
-def _plain(documents: Iterable[Document]) -> Iterator[Manifest]:
-    """What is seen of Secrets: everything but the values."""
+def _visible_fields(documents: Iterable[Document]) -> Iterator[Manifest]:
+    """The rendered Secrets without their values."""
     for document in documents:
         manifest = document.manifest
         keys = {name: _keys(manifest.get(name)) for name in ("data", "stringData")}
         metadata = manifest.get("metadata")
         annotations = metadata.get("annotations") if isinstance(metadata, dict) else None
-        if isinstance(annotations, dict) and LAST_APPLIED in annotations:  # it goes before anything is stored
+        if isinstance(annotations, dict) and LAST_APPLIED in annotations:  # it is removed before anything is stored
             metadata = {**manifest["metadata"], "annotations": {**annotations, LAST_APPLIED: ""}}
         yield {**manifest, **keys, "metadata": metadata}
 

@@ -31,14 +31,17 @@ class PermitRequest:
 
     @classmethod
     def of(cls, template: Manifest, permit: Manifest) -> "PermitRequest":
-        """Raises Invalid, naming object, field and remedy, for what is not as its kind, or for parameters the template, says."""
+        """Parse a permit and its template, and validate the parameters.
+
+        Raises Invalid with the object, the field and a remedy.
+        """
         spec = KINDS[template["kind"]].parse(template).spec
         asked: ResourcePermitSpec = KIND.parse(permit).spec
         return cls(template, permit, spec, asked, validate(spec.param_schema, asked.params))
 
     @property
     def local(self) -> bool:
-        """True for a template of the permit's own namespace, which reaches nothing else."""
+        """Whether the template is namespaced, and therefore limited to the permit's namespace."""
         return isinstance(self.spec, ResourcePermitTemplateSpec)
 
     @property
@@ -57,15 +60,15 @@ class PermitRequest:
         return tuple(group.lower(position) for position, group in enumerate(self.spec.resources))
 
     def actor(self, identity: Identity) -> Actor:
-        """In whose name requests are sent."""
+        """The actor for requests that are sent as this ServiceAccount on behalf of the permit."""
         return Actor(identity, self.parent.uid)
 
     @property
     def variables(self) -> Manifest:
-        """What every template of the case sees: `params`, `request` and `parent`.
+        """The variables that all templates of the permit can use: `params`, `request` and `parent`.
 
-        `parent` is no more than the identity of the permit: its spec, labels and annotations are the requester's own words,
-        which templates get as `params` and `request`, marked as foreign.
+        `parent` only identifies the permit. The requester writes its spec, labels and annotations, so templates get the
+        requester's input only through `params` and `request`, which are marked as untrusted.
         """
         metadata = self.permit["metadata"]
         requester = self.asked.requester
@@ -83,27 +86,27 @@ class PermitRequest:
         }
 
     def account(self, accounts: Accounts) -> Identity:
-        """The ServiceAccount that acts: the template's, else its default. Raises Blocked for one that is never lent."""
-        return resolve_account(self._named(), self.namespace if self.local else "", accounts, self.account_field)
+        """The template's ServiceAccount, or the default one. Raises Blocked if it must not be impersonated."""
+        return resolve_account(self._named_account(), self.namespace if self.local else "", accounts, self.account_field)
 
     @property
     def account_field(self) -> str:
-        """Where the account is named, for messages."""
+        """The field that names the ServiceAccount, for use in messages."""
         return f"spec.impersonation of {KINDS[self.template['kind']].title(self.template)}"
 
-    def _named(self) -> Identity | None:
+    def _named_account(self) -> Identity | None:
         if isinstance(self.spec, ResourcePermitTemplateSpec):
             return None if self.spec.impersonation is None else Identity(self.namespace, self.spec.impersonation.name)
         named = self.spec.impersonation
         return None if named is None else Identity(named.namespace, named.name)
 
     def owner(self, identity: Identity) -> Owner:
-        """Who decides about the targets."""
+        """The permit as the owner of its targets."""
         return Owner(self.parent.manager, self.parent.uid, f"{identity.namespace}/{identity.name}")
 
     @property
     def terms(self) -> Manifest:
-        """The part of the snapshot that the template and the spec say: template, approvals, durations, start."""
+        """The fields of the snapshot that come from the template and the spec: template, approvals, durations and start time."""
         metadata, spec = self.template["metadata"], self.spec
         duration = self.asked.duration or spec.default_duration or spec.max_duration
         found = {

@@ -20,7 +20,7 @@ from manager.permits.snapshot.layout import has_secrets, targets_of
 from policy.ssa.masking import matches
 
 PERMIT_LABEL = f"{GROUP}/permit"
-"""On the Secret, as a label: the UID of the permit whose values it holds; as an annotation: `namespace/name` of that permit."""
+"""A label with the permit's UID, and an annotation with the permit's `namespace/name`. Both are set on the Secret."""
 
 FIELD = "targets"
 KEY_FIELD = "key"
@@ -44,15 +44,15 @@ async def with_key(reader: ClusterReader, namespace: str, permit: Manifest, targ
 
 
 def name_of(permit: Manifest) -> str:
-    """The name of the Secret that holds the clear values of a permit."""
+    """The name of the Secret that stores a permit's Secret values."""
     return f"permit-{permit['metadata']['uid']}"
 
 
 async def keep(cluster: Cluster, namespace: str, permit: Manifest, targets: Sequence[Manifest]) -> str:
-    """Store the clear targets in the manager's `namespace`, if there is a Secret among them; answers the Secret's name, else "".
+    """Store the unmasked targets in the controller's `namespace` if one of them is a Secret. Returns the Secret's name, or "".
 
-    What an earlier preparation left, and no status shows, is replaced: the template may render differently by now. Raises Stale
-    when the permit has a snapshot by now, which nothing may replace.
+    A Secret from an earlier attempt that never reached the status is replaced, because the template may now render differently.
+    Raises Stale if the permit already has a snapshot, because its values must not be replaced.
     """
     if not has_secrets(targets):
         return ""
@@ -73,7 +73,7 @@ async def keep(cluster: Cluster, namespace: str, permit: Manifest, targets: Sequ
         "data": {field: base64.b64encode(value).decode() for field, value in data.items() if value},
     }
     there = await cluster.get(SECRETS, namespace, name)
-    if there is not None and (_content(there), _key(there)) == (wanted, key) and there.get("immutable") is True:
+    if there is not None and (_stored_targets(there), _key(there)) == (wanted, key) and there.get("immutable") is True:
         return name
     if there is not None:
         await _check_unused(cluster, permit)
@@ -83,9 +83,9 @@ async def keep(cluster: Cluster, namespace: str, permit: Manifest, targets: Sequ
 
 
 async def read(reader: ClusterReader, namespace: str, permit: Manifest) -> list[Manifest]:
-    """The targets of a permit's snapshot with their clear values, as they were reviewed.
+    """Return the reviewed targets of a permit's snapshot with their Secret values.
 
-    Raises Blocked(TrailBroken) when the Secret is not there, or does not hold what the status shows: then nothing may be applied.
+    Raises Blocked(TrailBroken) if the Secret is missing or does not match the status. Nothing may be applied then.
     """
     shown = targets_of(permit["status"]["request"])
     if not has_secrets(shown):
@@ -93,34 +93,36 @@ async def read(reader: ClusterReader, namespace: str, permit: Manifest) -> list[
     name = name_of(permit)
     secret = await reader.get(SECRETS, namespace, name)
     if secret is None:
-        raise _broken(permit, f"Secret {namespace}/{name}, which stores the Secret values of its snapshot, does not exist")
-    targets = _content(secret)
+        raise _trail_broken_error(
+            permit, f"Secret {namespace}/{name}, which stores the Secret values of its snapshot, does not exist"
+        )
+    targets = _stored_targets(secret)
     if not matches(shown, targets, _key(secret)):
-        raise _broken(permit, f"Secret {namespace}/{name} does not match the digests in its snapshot")
+        raise _trail_broken_error(permit, f"Secret {namespace}/{name} does not match the digests in its snapshot")
     return targets
 
 
 async def drop(cluster: Cluster, namespace: str, permit: Manifest) -> None:
-    """Remove the clear values of a permit; nothing happens where there are none."""
+    """Delete the Secret with the values of a permit, if it exists."""
     there = await cluster.get(SECRETS, namespace, name_of(permit), metadata=True)
     if there is not None:
         await _delete(cluster, there)
 
 
 async def sweep(cluster: Cluster, namespace: str, living: Collection[str]) -> int:
-    """Remove the clear values of permits that are gone; answers how many. `living` are the UIDs of the permits that are known.
+    """Delete the Secrets of deleted permits, and return their number. `living` has the UIDs of the known permits.
 
-    One that is not known may have been made meanwhile: it is asked for before its values go.
+    An unknown permit may be new, so it is looked up before its Secret is deleted.
     """
     listing = await cluster.list(SECRETS, namespace, labels=PERMIT_LABEL, metadata=True)
     strays = [item for item in listing.items if item["metadata"]["labels"][PERMIT_LABEL] not in living]
-    gone = [item for item in strays if not await _lives(cluster, item)]
+    gone = [item for item in strays if not await _permit_exists(cluster, item)]
     for secret in gone:
         await _delete(cluster, secret)
     return len(gone)
 
 
-async def _lives(cluster: Cluster, secret: Manifest) -> bool:
+async def _permit_exists(cluster: Cluster, secret: Manifest) -> bool:
     metadata = secret["metadata"]
     namespace, _, name = (metadata.get("annotations") or {}).get(PERMIT_LABEL, "").partition("/")
     if not namespace or not name:
@@ -136,8 +138,8 @@ async def _check_unused(cluster: Cluster, permit: Manifest) -> None:
         raise Stale(f"{KIND.title(permit)} changed while it was prepared")
 
 
-def _content(secret: Manifest) -> list[Manifest]:
-    """The targets that a Secret holds; empty when it holds none, or not in our form."""
+def _stored_targets(secret: Manifest) -> list[Manifest]:
+    """The targets in a Secret. Empty if there are none, or if they are malformed."""
     try:
         found = orjson.loads(base64.b64decode((secret.get("data") or {}).get(FIELD) or "", validate=True))
     except ValueError:  # not base64, or not JSON
@@ -149,7 +151,7 @@ def _key(secret: Manifest) -> bytes:
     return base64.b64decode((secret.get("data") or {}).get(KEY_FIELD) or "")
 
 
-def _broken(permit: Manifest, why: str) -> Blocked:
+def _trail_broken_error(permit: Manifest, why: str) -> Blocked:
     remedy = "nothing is applied: expire the permit, and request a new one"
     return Blocked(Reason.TRAIL_BROKEN, f"{KIND.title(permit)}: {why}: {remedy}")
 
@@ -161,4 +163,4 @@ async def _delete(cluster: Cluster, secret: Manifest) -> None:
             SECRETS, metadata["namespace"], metadata["name"], uid=metadata["uid"], resource_version=metadata["resourceVersion"]
         )
     except (Gone, Stale):
-        return  # somebody else was faster
+        return  # it was deleted or changed concurrently

@@ -23,22 +23,25 @@ from manager.render.requests import query_problem
 from policy.ssa.masking import is_secret
 
 Found = dict[str, list[Manifest]]
-"""Objects by the index under which templates see them."""
+"""The objects for each `index` of a template's context."""
 
 
 @dataclass(frozen=True, slots=True)
 class GroupContext:
-    """A group and what its templates see; `blind` is the same without the values of Secrets, None where it reads none."""
+    """A group and its template variables.
+
+    `blind` has the same variables with replaced Secret values, or is None without Secrets.
+    """
 
     group: Group
     title: str  # "spec.resources[0]"
-    variables: Manifest = field(repr=False)  # it may hold Secrets
+    variables: Manifest = field(repr=False)  # may contain Secrets
     blind: Manifest | None = field(default=None, repr=False)
 
 
 @dataclass(slots=True)
 class SourceReader:
-    """The reader of one case. `sources` is what was read, and what came of it."""
+    """Reads the context of one permit. `sources` has each source that was read, with its objects."""
 
     plan_ctx: PlanContext
     case: PermitRequest
@@ -46,11 +49,16 @@ class SourceReader:
     sources: dict[Source, list[Manifest]] = field(default_factory=dict, repr=False)
 
     async def readings(self) -> list[GroupContext]:
-        """What each group sees. Raises Invalid (the template), Blocked (a source is missing, or the account may not read it)."""
+        """Read the context of each group.
+
+        Raises Invalid for a wrong template, and Blocked if a source is missing or the ServiceAccount may not read it.
+        """
         variables = {**self.case.variables, "namespace": self._namespace()}
         shared = _queries(self.case.spec.context)
-        common = await self._found(shared, variables, "spec.context.resources")
-        return [await self._reading(index, group, variables, shared, common) for index, group in enumerate(self.case.groups)]
+        common = await self._read_queries(shared, variables, "spec.context.resources")
+        return [
+            await self._group_context(index, group, variables, shared, common) for index, group in enumerate(self.case.groups)
+        ]
 
     def _namespace(self) -> Manifest:
         known = self.plan_ctx.tenancy.namespaces.get(self.case.namespace)
@@ -58,7 +66,7 @@ class SourceReader:
             raise Blocked(Reason.SOURCE_MISSING, f"Namespace {self.case.namespace}: is not in the cache yet: retrying")
         return visible(known)
 
-    async def _reading(
+    async def _group_context(
         self, index: int, group: Group, variables: Manifest, shared: Sequence[Query], common: Found
     ) -> GroupContext:
         place = f"spec.resources[{index}].context.resources"
@@ -66,20 +74,21 @@ class SourceReader:
             if query.index in common:
                 message = f"{place}[{at}].index: {query.index} is an index of spec.context too: rename one of them"
                 raise Invalid(Reason.INVALID, message)
-        context = common | await self._found(group.context, variables, place, group.engine)
+        context = common | await self._read_queries(group.context, variables, place, group.engine)
         secretive = any(map(_reads_secrets, (*shared, *group.context)))
         blind = {**variables, "context": mask_secrets(context)} if secretive else None
         return GroupContext(group, f"spec.resources[{index}]", {**variables, "context": context}, blind)
 
-    async def _found(self, queries: Sequence[Query], variables: Manifest, place: str, engine: Engine = Engine.JINJA) -> Found:
-        resolved = await self._resolved(queries, variables, place) if queries and engine is Engine.JINJA else queries
+    async def _read_queries(
+        self, queries: Sequence[Query], variables: Manifest, place: str, engine: Engine = Engine.JINJA
+    ) -> Found:
+        resolved = await self._render_queries(queries, variables, place) if queries and engine is Engine.JINJA else queries
         return {
             query.index: [visible(item) for item in await self._read(query, f"{place}[{at}]")]
             for at, query in enumerate(resolved)
         }
 
-    async def _resolved(self, queries: Sequence[Query], variables: Manifest, place: str) -> list[Query]:
-        """The queries with their templated strings filled in."""
+    async def _render_queries(self, queries: Sequence[Query], variables: Manifest, place: str) -> list[Query]:
         answers = await self.plan_ctx.renderer.queries([(query, variables) for query in queries])
         for at, answer in enumerate(answers):
             if isinstance(answer, Invalid):
@@ -127,15 +136,15 @@ def _reads_secrets(query: Query) -> bool:
 
 
 def mask_secrets(context: Found) -> Found:
-    """The same objects, with each value of a Secret replaced by another."""
-    return {index: [_blinded(item) for item in items] for index, items in context.items()}
+    """The same objects, with each Secret value replaced by a placeholder."""
+    return {index: [_mask_secret(item) for item in items] for index, items in context.items()}
 
 
-def _blinded(item: Manifest) -> Manifest:
+def _mask_secret(item: Manifest) -> Manifest:
     if not is_secret(item):
         return item
     data = {key: base64.b64encode(f"value of {key}".encode()).decode() for key in item.get("data") or {}}
     metadata = {**item["metadata"]}
     if LAST_APPLIED in (metadata.get("annotations") or {}):
-        metadata["annotations"] = {**metadata["annotations"], LAST_APPLIED: "{}"}  # it holds the values once more
+        metadata["annotations"] = {**metadata["annotations"], LAST_APPLIED: "{}"}  # it repeats the values
     return {**item, "metadata": metadata, "data": data}

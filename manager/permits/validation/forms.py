@@ -15,42 +15,42 @@ _Namespace = Annotated[str, Field(max_length=63, pattern=r"^(\*|[a-z0-9]([-a-z0-
 
 
 class _Source(Ruled):
-    """The objects to choose from; the form lists them as its user."""
+    """The objects that the user can choose from. The form lists them with the user's permissions."""
 
     api_version: ApiVersion
     """Their group and version."""
     kind: KindName
     """Their kind."""
     namespace: _Namespace | None = None
-    """`request` (that of the permit), `*`, or a name. Omitted: of cluster scope."""
+    """`request` for the permit's namespace, `*`, or a name. Omit it for a cluster-scoped kind."""
     label_selector: _Text | None = None
-    """Which of them, as in a list request."""
+    """A label selector, as in a list request."""
     field_selector: _Text | None = None
-    """Which of them, as in a list request."""
+    """A field selector, as in a list request."""
 
 
 class _Option(Ruled):
-    """How an object becomes a choice."""
+    """How the form turns an object into an option."""
 
     label_template: _Text | None = None
-    """What is shown."""
+    """The template for the text that the form shows."""
     value_template: _Text | None = None
-    """What becomes the parameter."""
+    """The template for the value of the parameter."""
 
 
 class _Form(Ruled):
-    """How a parameter is asked for."""
+    """The form field for one parameter."""
 
     widget: Literal["kubernetes-resource"]
-    """The only kind there is."""
+    """The only supported widget."""
     source: _Source
     """The objects to choose from."""
     option: _Option = _Option()
-    """How an object becomes a choice."""
+    """How the form turns an object into an option."""
 
 
 def problem(hints: Any, path: str) -> str:
-    """What is wrong with the hints at `path`, with the remedies; empty when nothing is."""
+    """Describe the errors in the hints at `path`, with remedies. Returns "" if they are valid."""
     try:
         _Form.model_validate(hints)
     except ValidationError as error:

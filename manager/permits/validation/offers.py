@@ -17,14 +17,14 @@ from policy.permits.template_roles import UNKNOWN_ROLE, bound_roles
 _PUBLIC = ("description", "paramSchema", "defaultDuration", "maxDuration", "keepFor", "approvals")
 
 LARGEST = 64 * 1024
-"""The bytes of one template, and the characters of all `template` texts of one list, that are searched for roles.
+"""The limit for the search for roles: the bytes of one template, and the total characters of the `template` texts in a list.
 
 A tenant can write text that is slow to parse, and the admission webhook parses it while a request waits.
 """
 
 
 def offers(templates: Iterable[Manifest], namespace: str) -> list[Manifest]:
-    """What a requester may see of the templates that permits in a namespace can use. Of their targets, that is only the roles."""
+    """The public fields of the templates that can be used in a namespace. Of their targets, only the roles are shown."""
     found, budget = [], LARGEST
     for template in sorted(templates, key=_text_length):
         try:

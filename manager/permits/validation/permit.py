@@ -25,7 +25,7 @@ from policy.permits.terms import check_start
 
 
 def spec_of(permit: Manifest) -> ResourcePermitSpec:
-    """The spec, read. Raises Refused (422), naming every wrong field: the API server has not held it against its schema yet."""
+    """Parse the spec. Raises Refused (422) with every invalid field, because the API server has not validated it yet."""
     try:
         spec: ResourcePermitSpec = KIND.parse(permit).spec
     except Invalid as problem:
@@ -34,7 +34,7 @@ def spec_of(permit: Manifest) -> ResourcePermitSpec:
 
 
 def check_creation(permit: Manifest, template: Manifest, now: datetime) -> None:
-    """Raise Refused unless the permit (with its requester) can be made from the template at `now`, the API server's time."""
+    """Raise Refused unless the permit, with its requester, can be created from the template. `now` is the API server's time."""
     spec, offer = spec_of(permit), template.get("spec") or {}
     check_offered(template, permit["metadata"]["namespace"])
     _check_params(template, permit["spec"].get("params"))
@@ -48,7 +48,7 @@ def check_creation(permit: Manifest, template: Manifest, now: datetime) -> None:
 
 
 def check_offered(template: Manifest, namespace: str) -> None:
-    """Raise Refused unless the template is Ready in its present generation, and may be named in the namespace."""
+    """Raise Refused unless the template's current generation is Ready, and the template may be used in the namespace."""
     metadata, status = template["metadata"], template.get("status") or {}
     name, everywhere = metadata["name"], template["kind"] == GLOBAL
     ready = ready_of(status)

@@ -12,7 +12,7 @@ from manager.apimachinery.meta.status import Cause
 from manager.permits.validation.forms import FORM, problem
 
 DEEPEST = 24
-"""Levels of schemas within schemas."""
+"""The maximum nesting depth of a schema."""
 
 PRESERVE = "x-kubernetes-preserve-unknown-fields"
 
@@ -20,7 +20,7 @@ _Check = Callable[[Any, str, int], Iterator[str]]
 
 
 def wrong(raw: Any, path: str, depth: int = 0) -> Iterator[str]:
-    """`<path>: <remedy>` for each word of the schema at `path` that cannot be there, or not with this value."""
+    """Yield `<path>: <remedy>` for each keyword of the schema at `path` that is unsupported or has an invalid value."""
     if not isinstance(raw, Mapping):
         yield f"{path}: must be a schema: a map with a type"
         return
@@ -38,10 +38,10 @@ def wrong(raw: Any, path: str, depth: int = 0) -> Iterator[str]:
 
 
 def plain(raw: Mapping[str, Any], *, combined: bool = False) -> dict[str, Any]:
-    """The schema in the words of structural schemas alone.
+    """Return the schema with only the keywords of structural schemas.
 
-    Hints go, and so does `additionalProperties: false`: what is not described is refused anyhow. `uniqueItems` is checked
-    separately, unless the schema is `combined` with others by `allOf`, `anyOf`, `oneOf` or `not`.
+    Form hints are removed. So is `additionalProperties: false`, because unknown parameters are always refused. `uniqueItems` is
+    checked separately, unless the schema is `combined` with others by `allOf`, `anyOf`, `oneOf` or `not`.
     """
     dropped = (FORM, "$schema", "$comment", *(() if combined else ("uniqueItems",)))
     kept = {word: value for word, value in raw.items() if word not in dropped and value is not None}
@@ -59,7 +59,7 @@ def plain(raw: Mapping[str, Any], *, combined: bool = False) -> dict[str, Any]:
 
 
 def remedy(cause: Cause) -> str:
-    """What to do about a keyword that CRD validation refuses, or "" if its own message says that."""
+    """The remedy for a keyword that CRD validation refuses, or "" if its message already has one."""
     *above, word = re.sub(r"\[[^\]]*\]", "", cause.field).split(".")
     if cause.reason == FORBIDDEN and {"allOf", "anyOf", "oneOf", "not"}.intersection(above):
         return f"move it out of {_COMBINING}"
@@ -160,7 +160,7 @@ def _rules(value: Any, path: str, depth: int) -> Iterator[str]:
             yield f"{at}: must be a rule: a map with rule and message"
             continue
         for word, said in rule.items():
-            check = _RULE.get(word)
+            check = _RULE_CHECKS.get(word)
             if check is None:
                 yield f"{child(at, word)}: {_INSTEAD_IN_RULES.get(word, 'unknown keyword: remove it, or correct its spelling')}"
             elif said is not None:
@@ -174,7 +174,7 @@ def _form(value: Any, path: str, depth: int) -> Iterator[str]:
         yield said
 
 
-_RULE: dict[str, _Check] = {
+_RULE_CHECKS: dict[str, _Check] = {
     "rule": _text,
     "message": _text,
     "messageExpression": _text,
@@ -212,16 +212,18 @@ _REMEDIES = {
     ("additionalProperties", FORBIDDEN): "remove additionalProperties or properties",
 }
 
-_NAMED = "not supported in structural schemas: write additionalProperties in place of properties, and a rule for the names"
-_RULED = f"not supported in structural schemas: write a rule in x-kubernetes-validations, outside {_COMBINING}"
-_WRITTEN_OUT = "not supported in structural schemas: write the schema out where it is used"
+_USE_ADDITIONAL_PROPERTIES = (
+    "not supported in structural schemas: write additionalProperties in place of properties, and a rule for the names"
+)
+_USE_RULE = f"not supported in structural schemas: write a rule in x-kubernetes-validations, outside {_COMBINING}"
+_USE_INLINE_SCHEMA = "not supported in structural schemas: write the schema out where it is used"
 _INSTEAD = {
     "const": "not supported in structural schemas: write enum with one value",
-    **dict.fromkeys(("$ref", "$defs", "definitions", "$dynamicRef"), _WRITTEN_OUT),
+    **dict.fromkeys(("$ref", "$defs", "definitions", "$dynamicRef"), _USE_INLINE_SCHEMA),
     **dict.fromkeys(("$anchor", "$dynamicAnchor", "$id", "id"), "not supported in structural schemas: remove it"),
-    **dict.fromkeys(("if", "then", "else", "dependentRequired", "dependentSchemas", "dependencies", "contains"), _RULED),
-    **dict.fromkeys(("minContains", "maxContains", "prefixItems", "additionalItems", "unevaluatedItems"), _RULED),
-    **dict.fromkeys(("patternProperties", "propertyNames"), _NAMED),
+    **dict.fromkeys(("if", "then", "else", "dependentRequired", "dependentSchemas", "dependencies", "contains"), _USE_RULE),
+    **dict.fromkeys(("minContains", "maxContains", "prefixItems", "additionalItems", "unevaluatedItems"), _USE_RULE),
+    **dict.fromkeys(("patternProperties", "propertyNames"), _USE_ADDITIONAL_PROPERTIES),
     "unevaluatedProperties": "not supported in structural schemas: remove it; unknown parameters are always refused",
     "examples": "not supported in structural schemas: write example",
     "contentEncoding": "not supported in structural schemas: write format: byte for base64",

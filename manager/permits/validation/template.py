@@ -31,26 +31,26 @@ EVERYWHERE = "*"
 GLOBAL = globalresourcepermittemplate.KIND.kind
 
 TemplateOf = Callable[[str, str, str], Awaitable[Manifest | None]]
-"""Reads a template as it is now, by kind, namespace (empty for a global one) and name; None when there is none."""
+"""Reads the live template by kind, namespace (empty for a global one) and name. Returns None if it does not exist."""
 
 RESERVED = "request"
-"""The name under which templates see the permit itself."""
+"""The name of the template variable that describes the permit itself."""
 
 UNNAMED = "spec.approvals.approvers is omitted: every user with the RBAC permission to review permits may approve"
 
 MOST = 10
-"""Problems that one message lists; more are counted."""
+"""The maximum number of errors that one message lists. Further errors are only counted."""
 
 Check = Callable[[Sequence[Group]], Awaitable[list[Invalid]]]
-"""What is wrong with the templates and conditions of groups: `manager.render.pool.Renderer.check`."""
+"""Returns the errors in the templates and conditions of groups. See `manager.render.pool.Renderer.check`."""
 
 
 async def judge(template: Manifest, check: Check) -> None:
-    """Raise Invalid, naming every problem with its field and remedy, unless permits can be made from the template."""
+    """Raise Invalid unless the template is valid. The message lists every error with its field and a remedy."""
     kind = KINDS[template["kind"]]
     spec: PermitTemplateSpec = kind.parse(template).spec
-    # Compiling what an author wrote takes its time: other work goes on meanwhile.
-    found = [*await asyncio.to_thread(_said, spec), *await _rendered(spec, check)]
+    # Compiling the author's expressions can be slow, so it runs in a thread.
+    found = [*await asyncio.to_thread(_spec_errors, spec), *await _render_errors(spec, check)]
     if found:
         more = [f"and {len(found) - MOST} more"] if len(found) > MOST else []
         said = "; ".join([str(problem) for problem in found[:MOST]] + more)
@@ -58,14 +58,14 @@ async def judge(template: Manifest, check: Check) -> None:
 
 
 async def present_spec(template_of: TemplateOf, permit: Manifest) -> Manifest | None:
-    """The spec of a permit's template as it is now, whether it is Ready or not. None if there is no such template."""
+    """The current spec of a permit's template, whether it is Ready or not. None if there is no such template."""
     named = permit["spec"]["template"]
     template = await template_of(named["kind"], "" if named["kind"] == GLOBAL else permit["metadata"]["namespace"], named["name"])
     return None if template is None else template["spec"]
 
 
 def warnings(template: Manifest) -> list[str]:
-    """What an author should know of a sound template."""
+    """The warnings for the author of a valid template."""
     approvals = (template.get("spec") or {}).get("approvals") or {}
     return [] if approvals.get("auto") or approvals.get("approvers") is not None else [UNNAMED]
 
@@ -80,12 +80,11 @@ def selects(template: Manifest) -> Callable[[Manifest], bool]:
     return lambda namespace: written is None or any(one.matches(namespace["metadata"].get("labels") or {}) for one in selectors)
 
 
-def _said(spec: PermitTemplateSpec) -> list[Invalid]:
-    return [*_names(spec), *_durations(spec), *_schema(spec), *_approvals(spec)]
+def _spec_errors(spec: PermitTemplateSpec) -> list[Invalid]:
+    return [*_ambiguous_name_errors(spec), *_duration_errors(spec), *_schema_errors(spec), *_approval_errors(spec)]
 
 
-def _names(spec: PermitTemplateSpec) -> Iterator[Invalid]:
-    """Names that would mean two things."""
+def _ambiguous_name_errors(spec: PermitTemplateSpec) -> Iterator[Invalid]:
     for name, count in Counter(group.name for group in spec.resources if group.name).items():
         if count > 1:
             yield _invalid(f"spec.resources: two groups are called {name}: give each its own name")
@@ -101,14 +100,14 @@ def _names(spec: PermitTemplateSpec) -> Iterator[Invalid]:
                 yield _invalid(f"{field}: {one.index} is an index of spec.context too: choose another name")
 
 
-def _durations(spec: PermitTemplateSpec) -> Iterator[Invalid]:
-    """A duration of nothing would be no end at all."""
+def _duration_errors(spec: PermitTemplateSpec) -> Iterator[Invalid]:
+    """A duration of 0 would mean that the permit never ends."""
     for field, length in (("defaultDuration", spec.default_duration), ("maxDuration", spec.max_duration)):
         if length is not None and extended_seconds(length) <= 0:
             yield _invalid(f"spec.{field}: must be more than 0: omit the field for no limit")
 
 
-def _schema(spec: PermitTemplateSpec) -> Iterator[Invalid]:
+def _schema_errors(spec: PermitTemplateSpec) -> Iterator[Invalid]:
     if spec.param_schema is not None:
         try:
             check_schema(spec.param_schema)
@@ -116,7 +115,7 @@ def _schema(spec: PermitTemplateSpec) -> Iterator[Invalid]:
             yield problem
 
 
-def _approvals(spec: PermitTemplateSpec) -> Iterator[Invalid]:
+def _approval_errors(spec: PermitTemplateSpec) -> Iterator[Invalid]:
     try:
         check_conditions(spec.approvals.conditions or (), spec.approvals.auto_if)
     except Invalid as problem:
@@ -127,8 +126,8 @@ def _approvals(spec: PermitTemplateSpec) -> Iterator[Invalid]:
         yield _invalid(f"spec.approvals.reasonPattern: {error}: use RE2 syntax, such as INC-[0-9]+")
 
 
-async def _rendered(spec: PermitTemplateSpec, check: Check) -> list[Invalid]:
-    """What the workers say of templates, queries and apply conditions."""
+async def _render_errors(spec: PermitTemplateSpec, check: Check) -> list[Invalid]:
+    """Let the render workers validate the templates, queries and apply conditions."""
     properties = (spec.param_schema or {}).get("properties")
     params = tuple(properties) if isinstance(properties, dict) else ()
     names = Names(tuple(one.index for one in spec.context.resources) if spec.context else (), params)
@@ -136,7 +135,7 @@ async def _rendered(spec: PermitTemplateSpec, check: Check) -> list[Invalid]:
     groups = [PermitGroup(**{one.name: getattr(group, one.name) for one in fields(Group)}, shared=names) for group in lowered]
     if spec.context is None:
         return await check(groups)
-    # The queries of all groups travel as a group of their own, whose place in messages is not the one in the spec.
+    # The shared queries are checked as an extra group. Its path in the messages is then replaced with `spec.context`.
     shared = PermitGroup("context", context=tuple(one.query(one.index) for one in spec.context.resources), shared=names)
     place = f"spec.resources[{len(groups)}].context"
     found = await check([*groups, shared])

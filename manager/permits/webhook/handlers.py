@@ -21,7 +21,7 @@ from policy.permits.trail import Sign
 
 
 def template_reader(reader: ClusterReader) -> TemplateOf:
-    """Reads templates as the manager, and live: an edit counts at once."""
+    """Return a function that reads live templates with the controller's permissions, so that an edit applies immediately."""
 
     async def template_of(kind: str, namespace: str, name: str) -> Manifest | None:
         return await reader.get(await reader.resource(f"{GROUP}/{VERSION}", kind), namespace, name)
@@ -38,7 +38,10 @@ def handlers(
     policies: Sequence[AdmissionPolicy] = (),
     cache: Cache | None = None,
 ) -> Mapping[str, Handler]:
-    """All paths. `now` is the API server's time; `policies` are those that it cannot evaluate itself, if it cannot."""
+    """The handler for each path.
+
+    `now` returns the API server's time. `policies` are the admission policies that the API server cannot evaluate itself.
+    """
     admission = PermitAdmission(template_reader(cluster), renderer.check, sign, now, Lookups(cluster, cache))
     asked: dict[str, Handler] = {
         PERMITS: admission.review,

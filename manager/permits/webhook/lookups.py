@@ -1,4 +1,4 @@
-"""What the permit webhook reads from the API server, with the controller's permissions. No decision uses a cache."""
+"""The permit webhook's reads from the API server, with the controller's permissions. No decision uses a cache."""
 
 from dataclasses import dataclass
 
@@ -15,7 +15,7 @@ from policy.permits.requester import refusal
 
 @dataclass(frozen=True, slots=True)
 class Lookups:
-    """Each method raises the problems of the cluster."""
+    """Reads objects for the webhook. Each method raises the errors of the API server."""
 
     cluster: Cluster
     cache: Cache | None = None

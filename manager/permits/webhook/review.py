@@ -41,37 +41,37 @@ from policy.permits.trail import Sign, append, seal_text
 from policy.permits.transition import Change
 
 REASONS = {400: "BadRequest", 403: "Forbidden", 409: "Conflict", 422: "Invalid"}
-"""The word of the API server for each code of a refusal."""
+"""The API server's `reason` for each status code of a denial."""
 
 OVERLAP_SECONDS = 2.0
 """How long a request waits for the warnings about other permits."""
 
-_LONGEST = 4096  # characters of a message to the client
+_MAX_MESSAGE_LENGTH = 4096  # the maximum length of a message to the client
 
 
 class PermitAdmission:
-    """Decides about requests; the only writes are the patches that it answers."""
+    """Allows or denies admission requests. It changes objects only through the patches in its responses."""
 
     def __init__(
         self, template_of: TemplateOf, check: Check, sign: Sign, now: Callable[[], datetime], lookups: Lookups | None = None
     ) -> None:
-        """`check` is the renderer's. `now` is the API server's time, in UTC."""
+        """`check` is `Renderer.check`. `now` returns the API server's time in UTC."""
         self._template_of = template_of
         self._check = check
         self._sign = sign
         self._now = now
-        self._given = lookups
+        self._optional_lookups = lookups
 
     @property
     def _lookups(self) -> Lookups:
-        if self._given is None:
+        if self._optional_lookups is None:
             raise Refused(400, "this webhook was built without `lookups`: remove spec.extends and Copyhold's annotations")
-        return self._given
+        return self._optional_lookups
 
     async def review(self, request: Manifest) -> Manifest:
-        """The response to a request about a permit. Raises the problems of reading its template."""
-        if _by_manager(request):
-            return _allowed(request)
+        """The response to a request about a permit. Raises the errors of reading its template."""
+        if _is_from_controller(request):
+            return _allow(request)
         try:
             match request.get("operation"), _resource(request):
                 case "CREATE", (KIND.group, KIND.plural, ""):
@@ -81,26 +81,26 @@ class PermitAdmission:
                     return await self._annotate(request)
                 case "UPDATE", (KIND.group, KIND.plural, "status"):
                     return await self._transition(request)
-            raise _strange(request)
+            raise _unhandled_error(request)
         except Refused as refused:
-            return _refused(request, refused)
+            return _deny(request, refused)
 
     async def template(self, request: Manifest) -> Manifest:
         """The response to a request about a template of either kind."""
         template = request.get("object") or {}
         try:
             if request.get("operation") not in ("CREATE", "UPDATE") or _resource(request) not in _TEMPLATES:
-                raise _strange(request)
+                raise _unhandled_error(request)
             if not needs_check(request):
-                return _allowed(request)
+                return _allow(request)
             await judge(template, self._check)
         except Invalid as problem:
-            return _refused(request, Refused(422, str(problem)))
+            return _deny(request, Refused(422, str(problem)))
         except Unavailable as problem:
-            return _allowed(request) | unchecked(problem)
+            return _allow(request) | unchecked(problem)
         except Refused as refused:
-            return _refused(request, refused)
-        return _allowed(request, said=warnings(template))
+            return _deny(request, refused)
+        return _allow(request, said=warnings(template))
 
     async def _create(self, request: Manifest) -> Manifest:
         sent = request["object"]
@@ -118,36 +118,40 @@ class PermitAdmission:
                 start = start_of(permit, await self._lookups.permit(request["namespace"], asked.extends), self._now())
                 permit["spec"]["startTime"] = patch["/spec/startTime"] = start
             template = await self._template(asked.template, request["namespace"])
-            # Parameters and conditions are other people's CEL: other work goes on meanwhile.
+            # Validation evaluates CEL that users wrote and that may be slow, so it runs in a thread.
             await asyncio.to_thread(check_creation, permit, template, self._now())
-            external = self._given is not None and await self._given.is_external(permit, request["userInfo"])
+            external = self._optional_lookups is not None and await self._optional_lookups.is_external(
+                permit, request["userInfo"]
+            )
         if not request.get("dryRun"):
             flags = {"restored": copy, "external": external}
             seal: Manifest = {"time": format_time(self._now())} | {name: True for name, value in flags.items() if value}
             requester["seal"] = seal
             seal["key"], seal["signature"] = self._sign(seal_text(permit))
-        return _allowed(
-            request, patch | {"/spec/requester": requester}, said=[restore.MESSAGE] if copy else await self._overlaps(permit)
+        return _allow(
+            request,
+            patch | {"/spec/requester": requester},
+            said=[restore.MESSAGE] if copy else await self._overlap_warnings(permit),
         )
 
     async def _offers(self, request: Manifest) -> Manifest:
-        """RBAC cannot grant a user who is bound in one namespace the global templates that select it."""
+        """List the usable templates. RBAC cannot let a user of one namespace read only the global templates that select it."""
         if not request.get("dryRun"):
             raise Refused(422, f"metadata.annotations[{LIST_TEMPLATES}] is valid only in a dry run: remove it")
         spec_of(request["object"])
         found = await asyncio.to_thread(offers, await self._lookups.templates(request["namespace"]), request["namespace"])
-        return _allowed(request, {"/spec/params": {"templates": found}})
+        return _allow(request, {"/spec/params": {"templates": found}})
 
     async def _annotate(self, request: Manifest) -> Manifest:
         permit, value = request["oldObject"], annotation.value_of(request["object"])
         if value == annotation.value_of(permit):
-            return _allowed(request)
+            return _allow(request)
         actor, now = actor_of(request.get("userInfo") or {}), self._now()
         patch = None if value is None else annotation.parse(value, permit)
         if (patch is None or patch["phase"] != Phase.EXPIRED) and await self._is_pending(permit, now):
             raise Refused(409, f"metadata.annotations[{TRANSITION}] has a request that is still pending: try again in a moment")
         if patch is None:
-            return _allowed(request)
+            return _allow(request)
         may_review = await self._lookups.may_review(request["userInfo"], request["namespace"], permit["spec"]["template"]["name"])
         annotation.authorize(permit, patch, actor, may_review=may_review)
         change = await self._apply(permit, patch, actor, now)
@@ -155,7 +159,7 @@ class PermitAdmission:
             raise Refused(422, f"metadata.annotations[{TRANSITION}]: {change.warning}: remove the annotation")
         value = annotation.signed(permit, patch, actor, now, None if request.get("dryRun") else self._sign)
         path = f"/metadata/annotations/{TRANSITION.replace('/', '~1')}"
-        return _allowed(request, {path: value}, said=await self._warnings(permit, change))
+        return _allow(request, {path: value}, said=await self._warnings(permit, change))
 
     async def _is_pending(self, permit: Manifest, now: datetime) -> bool:
         """Whether the controller will perform the request in the annotation. An edit of the template can prevent that."""
@@ -176,16 +180,16 @@ class PermitAdmission:
 
     async def _warnings(self, permit: Manifest, change: Change) -> list[str]:
         if change.step is not None and change.step.type == Phase.EXPIRED:
-            return await self._overlaps(permit | {"status": change.status})
+            return await self._overlap_warnings(permit | {"status": change.status})
         return [change.warning] if change.warning else []
 
-    async def _overlaps(self, permit: Manifest) -> list[str]:
+    async def _overlap_warnings(self, permit: Manifest) -> list[str]:
         """The warnings about permits that grant the same access. A failure must not keep a user from ending a permit."""
-        if self._given is None:
+        if self._optional_lookups is None:
             return []
         try:
             async with asyncio.timeout(OVERLAP_SECONDS):
-                others = await self._given.permits(permit["metadata"]["namespace"])
+                others = await self._optional_lookups.permits(permit["metadata"]["namespace"])
                 return await asyncio.to_thread(overlap_warnings, permit, others, self._now())
         except (TimeoutError, Problem, LookupError, TypeError, ValueError):  # the last three: a damaged status
             return ["could not check whether another permit grants the same access: run `copyhold permit list`"]
@@ -204,21 +208,21 @@ class PermitAdmission:
         permit, wanted = request["oldObject"], request["object"].get("status")
         actor, now = actor_of(request.get("userInfo") or {}), self._now()
         change = await self._apply(permit, wanted, actor, now)
-        status = change.status  # also when there is no step: what equals it in Python may differ from it in JSON
+        status = change.status  # also without a transition, because values that are equal in Python may differ in JSON
         if change.step is not None:
             sign = None if request.get("dryRun") else self._sign
             written = partial(append, status, permit["metadata"]["uid"], change.step, now, sign)
             status = await asyncio.to_thread(written)
-        return _allowed(request, {"/status": status}, said=await self._warnings(permit, change))
+        return _allow(request, {"/status": status}, said=await self._warnings(permit, change))
 
 
 _TEMPLATES = {(kind.group, kind.plural, "") for kind in KINDS.values()}
 
 
-def _by_manager(request: Manifest) -> bool:
-    """Does it carry the extra that only the manager may send, for this very permit?
+def _is_from_controller(request: Manifest) -> bool:
+    """Whether the request has this permit's UID in the `extra` that only the controller may send.
 
-    What the manager applies for other parents carries their UIDs: there it acts for whoever wrote them.
+    The controller's requests for other parents have the UIDs of those parents, and count as requests of their authors.
     """
     permit = (request.get("oldObject") or {}).get("metadata") or {}
     extra = (request.get("userInfo") or {}).get("extra") or {}
@@ -230,7 +234,7 @@ def _resource(request: Manifest) -> tuple[str, str, str]:
     return resource.get("group") or "", resource.get("resource") or "", request.get("subResource") or ""
 
 
-def _strange(request: Manifest) -> Refused:
+def _unhandled_error(request: Manifest) -> Refused:
     group, plural, subresource = _resource(request)
     what = f"{request.get('operation')} of {'/'.join(filter(None, (plural, subresource)))}.{group}"
     return Refused(
@@ -238,7 +242,7 @@ def _strange(request: Manifest) -> Refused:
     )
 
 
-def _allowed(request: Manifest, values: Manifest | None = None, *, said: list[str] | None = None) -> Manifest:
+def _allow(request: Manifest, values: Manifest | None = None, *, said: list[str] | None = None) -> Manifest:
     """Allow the request, and set `values` by their paths. JSON Patch's `add` replaces an existing value."""
     response: Manifest = {"uid": request.get("uid", ""), "allowed": True}
     if values:
@@ -247,7 +251,9 @@ def _allowed(request: Manifest, values: Manifest | None = None, *, said: list[st
     return response | ({"warnings": said} if said else {})
 
 
-def _refused(request: Manifest, refused: Refused) -> Manifest:
-    message = refused.message if len(refused.message) <= _LONGEST else refused.message[: _LONGEST - 4] + " ..."
+def _deny(request: Manifest, refused: Refused) -> Manifest:
+    message = (
+        refused.message if len(refused.message) <= _MAX_MESSAGE_LENGTH else refused.message[: _MAX_MESSAGE_LENGTH - 4] + " ..."
+    )
     status = {"code": refused.code, "reason": REASONS[refused.code], "message": message}
     return {"uid": request.get("uid", ""), "allowed": False, "status": status}
