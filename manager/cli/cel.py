@@ -25,9 +25,9 @@ from policy.cel.times import Duration, Timestamp, from_datetime, parse_duration,
 from policy.cel.types import Type
 from policy.cel.values import UINT_MAX, Opaque, Optional, TypeValue, UInt, entries, name_of, normal
 
-LARGEST = 4_000_000  # characters of a value, aliases expanded: an object has at most 1.5 MB
+LARGEST = 4_000_000  # maximum characters of a value with aliases expanded; an object has at most 1.5 MB
 SHOWN = 100  # characters of a line that an error shows
-BEFORE = 70  # and how many of them stand before the caret
+BEFORE = 70  # how many of them precede the caret
 NOW = "now"
 
 
@@ -41,7 +41,7 @@ class Variables:
 
 @dataclass(frozen=True, slots=True)
 class Evaluation:
-    """What an expression is: the type that the checker found, the value, and the units of the budget that it took."""
+    """The result of an expression: its checked type, its value and its cost."""
 
     type: Type
     value: Any
@@ -51,15 +51,15 @@ class Evaluation:
 def parse_variables(
     assignments: Sequence[str], declarations: Sequence[str], now: datetime, stdin: Callable[[], bytes]
 ) -> Variables:
-    """The variables of `--var NAME=VALUE` and `--type NAME=TYPE`. Raises click.UsageError for what is neither."""
+    """Parse `--var NAME=VALUE` and `--type NAME=TYPE`. Raises click.UsageError for an invalid one."""
     kinds = {NOW: types.TIMESTAMP}
     values: dict[str, Any] = {}
-    raw = {name: _raw(name, text, stdin) for name, text in (_pair("--var", "VALUE", each) for each in assignments)}
+    raw = {name: _load_value(name, text, stdin) for name, text in (_pair("--var", "VALUE", each) for each in assignments)}
     for name, text in (_pair("--type", "TYPE", each) for each in declarations):
         kinds |= _type(name, text)
     kinds = {**dict.fromkeys(raw, types.DYN), **kinds}
     for name, value in raw.items():
-        values[name] = _brought(name, kinds[name], value)
+        values[name] = _convert(name, kinds[name], value)
     return Variables(kinds, {NOW: from_datetime(now), **values} if kinds[NOW] == types.TIMESTAMP else values)
 
 
@@ -75,7 +75,7 @@ def _type(name: str, text: str) -> dict[str, Type]:
         kind = types.parse(text)
     except cel.CelError:
         kind = None
-    if kind is None or not _known(kind):
+    if kind is None or not _is_known_type(kind):
         known = "bool, bytes, double, duration, dyn, int, list(...), map(..., ...), null, string, timestamp, uint"
         raise click.UsageError(f"--type {name}: `{text}` is not a type: write one of {known}")
     return {name: kind}
@@ -90,12 +90,12 @@ NAMES = frozenset(
 )  # fmt: skip
 
 
-def _known(kind: Type) -> bool:
-    return kind.name in NAMES and all(map(_known, kind.parameters))
+def _is_known_type(kind: Type) -> bool:
+    return kind.name in NAMES and all(map(_is_known_type, kind.parameters))
 
 
-def _raw(name: str, text: str, stdin: Callable[[], bytes]) -> Any:
-    """The value of a text, or of the file that it names."""
+def _load_value(name: str, text: str, stdin: Callable[[], bytes]) -> Any:
+    """Parse the text as YAML, or the file that `@FILE` names."""
     try:
         if not text.startswith("@"):
             return parse_one("the value", text, LARGEST)
@@ -128,11 +128,11 @@ READERS: Mapping[Type, Callable[[Any], Any]] = {
     types.UINT: _unsigned,
     types.DOUBLE: _double,
 }
-"""Types that YAML has no values of. A timestamp is written as RFC 3339, a duration as `1h30m`, bytes in base64."""
+"""Parsers for types that YAML lacks. A timestamp is written as RFC 3339, a duration as `1h30m`, and bytes in base64."""
 
 
-def _brought(name: str, kind: Type, value: Any) -> Any:
-    """The value as one of the type. Only its outside is looked at: what a list or a map holds is believed."""
+def _convert(name: str, kind: Type, value: Any) -> Any:
+    """Convert the value to the type. The items of a list or a map are not checked."""
     try:
         brought = READERS[kind](value) if kind in READERS else value
         fits = kind == types.DYN or name_of(brought) == kind.name
@@ -144,30 +144,30 @@ def _brought(name: str, kind: Type, value: Any) -> Any:
 
 
 def answer(program: cel.Program, values: Mapping[str, Any]) -> Evaluation:
-    """Evaluate. Raises CelError."""
+    """Evaluate the program. Raises CelError."""
     budget = cel.Budget()
     value = program.value(values, budget)
     return Evaluation(program.result_type, value, budget.spent)
 
 
 def to_document(found: Evaluation) -> dict[str, Any]:
-    """The answer as a document. `valueType` is there where the checker does not know it beforehand."""
+    """The result as a document. It has `valueType` only if the checked type is `dyn`."""
     late = {"valueType": name_of(found.value)} if found.type == types.DYN else {}
-    return {"type": str(found.type), **late, "value": _json(found.value), "cost": found.cost}
+    return {"type": str(found.type), **late, "value": _to_json(found.value), "cost": found.cost}
 
 
-def _json(value: Any) -> Any:
-    """The value as JSON may hold it: bytes in base64, an absent optional as null, what only CEL has as its text."""
+def _to_json(value: Any) -> Any:
+    """Bytes become base64, an absent optional becomes null, and other values that JSON lacks become strings."""
     value = normal(value)
     match value:
         case bytes():
             return base64.b64encode(value).decode()
         case list() | tuple():
-            return [_json(item) for item in value]
+            return [_to_json(item) for item in value]
         case Mapping():
-            return {key if isinstance(key, str) else json.dumps(key): _json(item) for key, item in entries(value)}
+            return {key if isinstance(key, str) else json.dumps(key): _to_json(item) for key, item in entries(value)}
         case Optional():
-            return _json(value.value) if value.present else None
+            return _to_json(value.value) if value.present else None
         case TypeValue():
             return value.name
         case UInt():
@@ -180,21 +180,21 @@ def _json(value: Any) -> Any:
 
 
 def serialize(what: Mapping[str, Any], output: str) -> str:
-    """A document in the form that was asked for: `json`, or else YAML."""
+    """Format a document as JSON if `output` is `json`, otherwise as YAML."""
     if output == "json":
         return json.dumps(what, indent=2, ensure_ascii=False)
     return compact_yaml(dict(what), width=120).rstrip("\n")
 
 
 def complaint(error: cel.CelError, text: str) -> list[str]:
-    """The lines of an error: what is wrong, the line of the text, and a caret below the place."""
+    """Format an error as three lines: the message, the line of the expression, and a caret below the position."""
     lines = [f"copyhold: {error}"]
     if error.line:
-        lines += _pointed(text.split("\n")[error.line - 1], error.column - 1)
+        lines += _line_with_caret(text.split("\n")[error.line - 1], error.column - 1)
     return [plain(line) for line in lines]
 
 
-def _pointed(line: str, at: int) -> list[str]:
+def _line_with_caret(line: str, at: int) -> list[str]:
     from rich.cells import cell_len
 
     start = max(0, at - BEFORE) if len(line) > SHOWN else 0

@@ -35,7 +35,7 @@ MANAGER = "copyhold-cli"
 PATIENCE = 120.0
 """Seconds in which a command retries a request that the server has asked it to repeat."""
 PROGRESS_DELAY = 1.0
-"""Seconds after which a terminal is told what takes so long."""
+"""Seconds before a slow command shows its progress on a terminal."""
 
 
 # Options that commands share.
@@ -92,13 +92,13 @@ yes_option = click.option("--yes", is_flag=True, help="Do not ask for confirmati
 
 
 def timeout_option(default: float, what: str) -> Callable[[Callable[P, T]], Callable[P, T]]:
-    """`--timeout SECONDS`; `what` says what may take so long."""
+    """The option `--timeout SECONDS`. `what` is its help text."""
     seconds = click.FloatRange(min=1)
     return click.option("--timeout", type=seconds, default=default, show_default=True, metavar="SECONDS", help=what)
 
 
 def in_pod() -> bool:
-    """Does this process run in a Pod, with an account of its own?"""
+    """Whether this process runs in a Pod with a ServiceAccount token."""
     return (ACCOUNT / "token").exists()
 
 
@@ -123,14 +123,14 @@ namespace_option = click.option(
 
 
 class Misused(click.UsageError):
-    """A usage error where 2 is taken."""
+    """A usage error that exits with 1, for commands in which 2 has another meaning."""
 
     exit_code = 1
 
 
 @contextmanager
 def usage_is_1() -> Iterator[None]:
-    """Within the block, a usage error ends with 1 and not with 2."""
+    """Within the block, a usage error exits with 1 instead of 2."""
     try:
         yield
     except click.UsageError as error:
@@ -141,7 +141,7 @@ class Strict(click.Command):
     """A command in which a usage error exits with 1, because 2 means something else."""
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        """As click does."""
+        """Parse the arguments, and exit with 1 on a usage error."""
         with usage_is_1():
             return super().parse_args(ctx, args)
 
@@ -159,7 +159,7 @@ class Commands(Group):
     """The root group. The intended command may be `plan`, so a usage error exits with 1."""
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        """As click does; without a command, help."""
+        """Parse the arguments, and exit with 1 on a usage error. Without a command, show the help."""
         if not args and not ctx.resilient_parsing:
             click.echo(ctx.get_help(), err=True)
             ctx.exit(1)
@@ -167,13 +167,13 @@ class Commands(Group):
             return super().parse_args(ctx, args)
 
     def resolve_command(self, ctx: click.Context, args: list[str]) -> tuple[str | None, click.Command | None, list[str]]:
-        """As click does."""
+        """Find the command, and exit with 1 if it is unknown."""
         with usage_is_1():
             return super().resolve_command(ctx, args)
 
 
 def failing_plainly(command: Callable[P, int]) -> Callable[P, None]:
-    """Exit with what the command answers; a problem is one line on stderr and 1."""
+    """Exit with the command's return value. A Problem is printed as one line on stderr, and exits with 1."""
 
     @wraps(command)
     def wrapped(*args: P.args, **options: P.kwargs) -> None:
@@ -187,7 +187,7 @@ def failing_plainly(command: Callable[P, int]) -> Callable[P, None]:
                 say(f"copyhold: {line}")
             code = 1
         except (click.ClickException, click.Abort, click.exceptions.Exit, BrokenPipeError):
-            raise  # click's own: usage, Ctrl-C, --help, a reader that has seen enough
+            raise  # click handles these: usage errors, Ctrl-C, --help and a closed pipe
         except Exception as error:
             if debug:
                 raise
@@ -199,12 +199,12 @@ def failing_plainly(command: Callable[P, int]) -> Callable[P, None]:
 
 
 def say(text: str) -> None:
-    """One line on stderr."""
+    """Print one line on stderr."""
     click.echo(plain(text), err=True)
 
 
 def put(lines: Iterable[tuple[str, str]]) -> None:
-    """Lines with their styles, on stdout; a terminal is not obeyed to what stands in them."""
+    """Print styled lines on stdout, with control characters replaced."""
     from rich.console import Console
     from rich.text import Text
 
@@ -214,17 +214,17 @@ def put(lines: Iterable[tuple[str, str]]) -> None:
 
 
 def plain(text: str) -> str:
-    """One line that a terminal does not obey: names and messages come from manifests."""
+    """Return the text as one line without control characters, because names and messages come from manifests."""
     return "".join(letter if letter.isprintable() else "\N{REPLACEMENT CHARACTER}" for letter in text.replace("\n", " "))
 
 
 def at_terminal() -> bool:
-    """Is there somebody who can be asked?"""
+    """Whether standard input is a terminal, so that the user can be prompted."""
     return sys.stdin.isatty()
 
 
 def confirm(question: str, *, yes: bool) -> bool:
-    """Ask, unless that was answered beforehand. Without a terminal there is nobody to ask: say so and answer no."""
+    """Ask for confirmation, unless `yes` is set. Without a terminal, print an error and return False."""
     if yes:
         return True
     if not at_terminal():
@@ -237,7 +237,7 @@ def confirm(question: str, *, yes: bool) -> bool:
 
 
 class Progress:
-    """What is being done, on a terminal's stderr once it has taken a while. Nothing at all elsewhere."""
+    """Shows the current step on stderr if a command is slow. It prints nothing unless stderr is a terminal."""
 
     def __init__(self) -> None:
         from rich.console import Console
@@ -248,7 +248,7 @@ class Progress:
         self._timer: TimerHandle | None = None
 
     def __call__(self, text: str) -> None:
-        """Now doing this."""
+        """Set the text of the current step."""
         from rich.text import Text
 
         self._text = plain(text)
@@ -278,7 +278,7 @@ async def connect(
     allow_as: bool = False,
     warn: Callable[[str], None] | None = None,
 ) -> AsyncIterator[ApiCluster]:
-    """The cluster of a kubeconfig, within the block, as `user` if one is named. Raises Invalid, Unavailable.
+    """Connect to the cluster of a kubeconfig, and impersonate `user` if it is set. Raises Invalid and Unavailable.
 
     `allow_as` accepts a kubeconfig user with `as`; see `load`. `warn` replaces `say_warning` for the API server's warnings.
     """
@@ -303,7 +303,7 @@ def say_warning(text: str) -> None:
 
 
 async def until_signal(work: Coroutine[Any, Any, None]) -> None:
-    """Run it until it ends, or until SIGINT or SIGTERM cancels it. A second signal does not interrupt its cleanup."""
+    """Run a coroutine until it ends, or until SIGINT or SIGTERM cancels it. A second signal does not interrupt its cleanup."""
     import asyncio
     import signal
 
@@ -318,7 +318,7 @@ async def until_signal(work: Coroutine[Any, Any, None]) -> None:
 
 
 def in_loop(work: Coroutine[Any, Any, T]) -> T:
-    """Run it in an event loop of its own."""
+    """Run a coroutine in a new event loop."""
     import asyncio
 
     import uvloop

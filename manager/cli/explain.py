@@ -17,10 +17,10 @@ if TYPE_CHECKING:
     from manager.inspect.explain import Explanation, ParentClaim
 
 SHOWN = 5
-"""How many fields that a parameter reaches are named."""
+"""The maximum number of fields that are listed for one parameter."""
 
 LONGEST = 80
-"""Characters that are shown of what is written in a Template."""
+"""The maximum length of the Template source text that is shown."""
 
 
 @click.command()
@@ -73,11 +73,11 @@ def explain(place: str, output: str, word: str, field: str, **given: Any) -> int
     return 0
 
 
-# For people.
+# Text output.
 
 
 def lines(found: Explanation) -> Iterator[str]:
-    """The form that people read."""
+    """Format an explanation as lines of text."""
     yield str(found.key) if found.there else f"{found.key} (does not exist)"
     if found.field and found.there:
         yield _row("field", f"{found.field}: {json.dumps(found.value) if found.value is not None else '(none)'}")
@@ -88,14 +88,14 @@ def lines(found: Explanation) -> Iterator[str]:
         who = f"{owned.parent} ({owned.holder.manager})" if owned.parent else owned.holder.manager
         yield _row("owned by", f"{who}, {owned.holder.operation}{sub}")
     for claim in found.claims:
-        yield from _claim(claim, bool(found.field))
+        yield from _claim_lines(claim, bool(found.field))
     if found.there and not found.claims and found.parent is None:
         yield _row("managed by", "no parent")
     if found.parent is not None:
-        yield from _targets(found)
+        yield from _target_lines(found)
 
 
-def _claim(claim: ParentClaim, field: bool) -> Iterator[str]:
+def _claim_lines(claim: ParentClaim, field: bool) -> Iterator[str]:
     from apis.record import SHARED
     from manager.inspect.influence import Effect
 
@@ -133,8 +133,8 @@ def _more(count: int) -> str:
     return f" and {count - SHOWN} more" if count > SHOWN else ""
 
 
-def _targets(found: Explanation) -> Iterator[str]:
-    assert found.parent is not None  # noqa: S101 - of a parent
+def _target_lines(found: Explanation) -> Iterator[str]:
+    assert found.parent is not None  # noqa: S101 - only called for a parent
     for condition in found.parent.status.get("conditions") or ():
         if condition["type"] == "Ready":
             yield _row("ready", f"{condition['status']}, {condition['reason']}: {condition['message']}")
@@ -150,50 +150,50 @@ def _row(head: str, text: str) -> str:
     return f"  {head:11} {text}".rstrip()
 
 
-# For programs.
+# JSON and YAML output.
 
 
 def document(found: Explanation) -> Manifest:
-    """The form that programs read: `explain.copyhold.dev/v1`, to which fields are only ever added; empty ones are left out."""
-    return _filled(
+    """The explanation as an `explain.copyhold.dev/v1` document. Fields are never removed from it; empty ones are omitted."""
+    return _without_empty(
         apiVersion="explain.copyhold.dev/v1",
         kind="Explanation",
-        object=_filled(group=found.key.group, kind=found.key.kind, namespace=found.key.namespace, name=found.key.name),
+        object=_without_empty(group=found.key.group, kind=found.key.kind, namespace=found.key.namespace, name=found.key.name),
         there=found.there,
         field=found.field,
         value=found.value,
         owners=[
-            _filled(
+            _without_empty(
                 manager=one.holder.manager, operation=one.holder.operation, subresource=one.holder.subresource, parent=one.parent
             )
             for one in found.owned
         ],
-        parents=[_claimed(claim) for claim in found.claims],
-        targets=[_recorded(record) for record in found.targets],
+        parents=[_claim_document(claim) for claim in found.claims],
+        targets=[_record_document(record) for record in found.targets],
     )
 
 
-def _claimed(claim: ParentClaim) -> Manifest:
+def _claim_document(claim: ParentClaim) -> Manifest:
     problem = claim.problem
-    return _filled(
+    return _without_empty(
         parent=claim.parent,
         mark=claim.mark,
-        record=_recorded(claim.record) if claim.record is not None else None,
+        record=_record_document(claim.record) if claim.record is not None else None,
         sources=list(claim.sources),
-        written=_filled(place=claim.written.place, text=claim.written.text) if claim.written is not None else None,
+        written=_without_empty(place=claim.written.place, text=claim.written.text) if claim.written is not None else None,
         frozen=claim.frozen,
         deleting=claim.deleting,
-        problem=_filled(reason=str(problem.reason), message=str(problem)) if problem is not None else None,
+        problem=_without_empty(reason=str(problem.reason), message=str(problem)) if problem is not None else None,
         parameters=[
-            _filled(name=one.name, origin=one.origin, reach=one.reach.name.lower(), paths=list(one.paths))
+            _without_empty(name=one.name, origin=one.origin, reach=one.reach.name.lower(), paths=list(one.paths))
             for one in claim.influences
         ],
     )
 
 
-def _recorded(record: Record) -> Manifest:
+def _record_document(record: Record) -> Manifest:
     ref = record.ref
-    return _filled(
+    return _without_empty(
         group=ref.group,
         version=ref.version,
         kind=ref.kind,
@@ -210,5 +210,5 @@ def _recorded(record: Record) -> Manifest:
     )
 
 
-def _filled(**fields: Any) -> Manifest:
+def _without_empty(**fields: Any) -> Manifest:
     return {name: value for name, value in fields.items() if value not in ("", None, [], {}, False)}

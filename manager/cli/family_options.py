@@ -106,13 +106,13 @@ take_over_option = click.option(
 
 
 def resolve_kinds(words: Iterable[str], families: frozenset[Family]) -> frozenset[Kind]:
-    """The kinds of parents that are meant by kinds, plurals and short names, with or without `.GROUP`, and by groups.
+    """Resolve each word to kinds of parents. Raises BadParameter.
 
-    Raises BadParameter.
+    A word is an API group, or a kind, plural or short name with an optional `.GROUP`.
     """
     from apis.kind import parents
 
-    known = _known(families)
+    known = _kinds_by_name(families)
     unknown = [word for word in words if word.lower() not in known]
     if unknown:
         names = ", ".join(sorted({kind.kind for kind in parents(families)}))
@@ -120,7 +120,7 @@ def resolve_kinds(words: Iterable[str], families: frozenset[Family]) -> frozense
     return frozenset(kind for word in words for kind in known[word.lower()])
 
 
-def _known(families: frozenset[Family]) -> Mapping[str, list[Kind]]:
+def _kinds_by_name(families: frozenset[Family]) -> Mapping[str, list[Kind]]:
     from apis.kind import parents
 
     known: dict[str, list[Kind]] = {}

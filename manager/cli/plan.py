@@ -112,7 +112,7 @@ class PlanSources:
 
     @property
     def tenant_source(self) -> TenantSource:
-        """Whose Tenants are used. Without the flag, an example folder can state it."""
+        """The source of Tenants. Without the flag, an example folder can set it."""
         from manager.examples.load import example_tenants
 
         return self.tenants or example_tenants(self.paths)

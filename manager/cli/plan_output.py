@@ -51,7 +51,7 @@ from policy.plan.failures import counted, some
 API_VERSION = "plan.copyhold.dev/v1"
 
 
-# Writing it down, for people.
+# Text output.
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,13 +75,13 @@ STYLES = {
 STATES = {PlanState.DELETING: "deleting", PlanState.CORDONED: "cordoned", PlanState.HELD: "blocked"}
 WORDS = {word: f"to {word}" for word in COUNTS[:6]} | {"conflict": "in conflict"}
 WAVE_NAMES = 10
-"""Namespaces of a wave that are shown."""
+"""The maximum number of namespaces that are shown for a wave."""
 VALUE = 60
-"""Characters of a value that are shown."""
+"""The maximum length of a value that is shown."""
 
 
 def lines(reports: Sequence[PlanReport]) -> Iterator[PlanLine]:
-    """The form that people read. Targets that stay as they are are only counted."""
+    """Format the reports as lines of text. Unchanged targets are only counted."""
     for report in reports:
         shown = [target for target in report.targets if target.count != "unchanged"]
         account = f", as {report.account}" if report.account else ""
@@ -91,7 +91,7 @@ def lines(reports: Sequence[PlanReport]) -> Iterator[PlanLine]:
             yield PlanLine(f"  blocked   {report.problem.reason}: {report.problem}", "bold red")
         for unit_problem in report.problems:
             unit = f"{unit_problem.unit}: " if unit_problem.unit else ""
-            yield PlanLine(f"  failed    {unit}{_titled(unit_problem)} ({unit_problem.problem.reason})", "bold red")
+            yield PlanLine(f"  failed    {unit}{_message_with_source(unit_problem)} ({unit_problem.problem.reason})", "bold red")
         for target in shown:
             yield from _target_lines(target)
         for wave in report.waves:
@@ -104,7 +104,7 @@ def lines(reports: Sequence[PlanReport]) -> Iterator[PlanLine]:
     yield PlanLine(_total(reports), "bold")
 
 
-def _titled(unit_problem: UnitProblem) -> str:
+def _message_with_source(unit_problem: UnitProblem) -> str:
     message = str(unit_problem.problem)
     return message if not unit_problem.source or unit_problem.source in message else f"{unit_problem.source}: {message}"
 
@@ -139,7 +139,7 @@ def _values(change: FieldChange) -> str:
 def _value(value: Any) -> str:
     if value is None:
         return "(none)"
-    text = json.dumps(value)  # escapes whatever a terminal would obey
+    text = json.dumps(value)  # escapes terminal control characters
     return text if len(text) <= VALUE else f"{text[: VALUE - 4]} ..."
 
 
@@ -152,11 +152,11 @@ def _total(reports: Sequence[PlanReport]) -> str:
     return ", ".join(parts) or "nothing to do"
 
 
-# Writing it down, for programs.
+# JSON and YAML output.
 
 
 def document(reports: Sequence[PlanReport]) -> Manifest:
-    """The form that programs read; see the top of this module."""
+    """The reports as a document. The module docstring describes its format."""
     return {
         "apiVersion": API_VERSION,
         "kind": "Plan",
@@ -171,7 +171,7 @@ def failure(problem: Problem) -> Manifest:
     errors = [{"reason": str(problem.reason), "message": str(problem)}]
     if isinstance(problem, InputErrors):
         errors = [
-            _filled(file=item.file, document=item.document, reason=str(problem.reason), message=message)
+            _without_empty(file=item.file, document=item.document, reason=str(problem.reason), message=message)
             for item, message in problem.errors
         ]
     return document(()) | {"exitCode": 1, "errors": errors}
@@ -179,7 +179,7 @@ def failure(problem: Problem) -> Manifest:
 
 def _parent(report: PlanReport) -> Manifest:
     parent = report.parent
-    return _filled(
+    return _without_empty(
         kind=parent.kind.kind,
         namespace=parent.namespace,
         name=parent.name,
@@ -188,9 +188,12 @@ def _parent(report: PlanReport) -> Manifest:
         account=report.account,
         problem=_problem(report.problem),
         notes=list(report.notes),
-        waves=[_filled(wave=one.number, units=list(one.units), stage=one.stage, promotion=one.promotion) for one in report.waves],
+        waves=[
+            _without_empty(wave=one.number, units=list(one.units), stage=one.stage, promotion=one.promotion)
+            for one in report.waves
+        ],
         troubles=[
-            _filled(unit=one.unit, source=one.source, reason=str(one.problem.reason), message=str(one.problem))
+            _without_empty(unit=one.unit, source=one.source, reason=str(one.problem.reason), message=str(one.problem))
             for one in report.problems
         ],
         targets=[_target(target) for target in report.targets],
@@ -202,7 +205,7 @@ def _target(target: PlannedTarget) -> Manifest:
     desired, record = decision.item.desired, decision.item.record
     source = desired or record
     key = decision.key
-    return _filled(
+    return _without_empty(
         verb=str(target.verb),
         reason=str(target.reason),
         message=target.message,
@@ -233,5 +236,5 @@ def _problem(problem: Problem | None) -> Manifest | None:
     return None if problem is None else {"reason": str(problem.reason), "message": str(problem)}
 
 
-def _filled(**fields: Any) -> Manifest:
+def _without_empty(**fields: Any) -> Manifest:
     return {name: value for name, value in fields.items() if value not in ("", None, [], {}, False)}

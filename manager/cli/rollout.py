@@ -24,7 +24,7 @@ def _duration(text: str) -> float:
 
 _name = click.argument("name", metavar="[KIND/]NAME")
 _namespace = click.option("-n", "--namespace", default="", metavar="NAMESPACE", help="The namespace of a TenantResource.")
-_patience = click.option(
+_timeout = click.option(
     "--timeout", type=_duration, default="30s", show_default=True, metavar="DURATION", help="How long to wait for the controller."
 )
 
@@ -72,7 +72,7 @@ def status(name: str, namespace: str, timeout: float | None, kubeconfig: str | N
 @_namespace
 @click.option("--full", is_flag=True, help="Update all waiting namespaces at once, in spite of stages, health and a pause.")
 @click.option("--change", metavar="ID", help="Promote only this change. `copyhold rollout status` shows the ID.")
-@_patience
+@_timeout
 @kubeconfig_option
 @context_option
 @failing_plainly
@@ -112,7 +112,7 @@ def promote(
 @rollout.command()
 @_name
 @_namespace
-@_patience
+@_timeout
 @kubeconfig_option
 @context_option
 @failing_plainly
@@ -148,7 +148,7 @@ def pause(name: str, namespace: str, timeout: float, kubeconfig: str | None, con
 @rollout.command()
 @_name
 @_namespace
-@_patience
+@_timeout
 @kubeconfig_option
 @context_option
 @failing_plainly

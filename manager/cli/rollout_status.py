@@ -43,7 +43,7 @@ async def find_parent(cluster: ApiCluster, text: str, namespace: str) -> Parent:
 
 
 def outcome(parent: Parent) -> tuple[int | None, str]:
-    """The exit code, or None while the rollout goes on, and the line to show."""
+    """The exit code, or None while the rollout is in progress, and the line to show."""
     ready, progress = ready_of(parent.status), Progress.of(parent.status)
     if parent.deleting:
         return 1, f"{parent} is being deleted"
@@ -71,7 +71,7 @@ def _stage(parent: Parent, progress: Progress) -> str:
 
 
 def _step(parent: Parent) -> tuple[object, ...]:
-    """The facts whose change is worth a new line. The Ready message changes with every Pod."""
+    """The values whose change prints a new line. The Ready message is excluded, because it changes with every Pod."""
     status, progress = parent.status, Progress.of(parent.status)
     if not is_current(parent):
         return ()

@@ -18,7 +18,7 @@ from policy.plan.steering import Action, command, is_current, promotion_result
 
 async def caught_up(cluster: ApiCluster, parent: Parent, seconds: float) -> Parent:
     """The parent once its status is current, or its latest version after `seconds`. Raises Gone and Forbidden."""
-    return (await _until(cluster, parent, lambda one: one.deleting or is_current(one), seconds))[-1]
+    return (await _wait_until(cluster, parent, lambda one: one.deleting or is_current(one), seconds))[-1]
 
 
 async def perform(cluster: ApiCluster, parent: Parent, action: Action, seconds: float) -> int:
@@ -29,7 +29,7 @@ async def perform(cluster: ApiCluster, parent: Parent, action: Action, seconds: 
         return Progress.of(one.status).promoted == promotion if promotion else is_current(one)
 
     if action.annotations:
-        before, after = await _until(cluster, await _annotate(cluster, parent, action), is_answered, seconds)
+        before, after = await _wait_until(cluster, await _annotate(cluster, parent, action), is_answered, seconds)
         if not is_answered(after):
             ((key, value),) = action.annotations.items()
             effect = f"the annotation {key} is {'set' if value else 'removed'} and will take effect"
@@ -53,7 +53,9 @@ async def _annotate(cluster: ApiCluster, parent: Parent, action: Action) -> Pare
         raise Gone(f"{parent} was deleted or replaced, so nothing was changed: check it, and run this command again") from None
 
 
-async def _until(cluster: ApiCluster, parent: Parent, done: Callable[[Parent], bool], seconds: float) -> tuple[Parent, Parent]:
+async def _wait_until(
+    cluster: ApiCluster, parent: Parent, done: Callable[[Parent], bool], seconds: float
+) -> tuple[Parent, Parent]:
     """The last two versions of the parent, when `done` is true or after `seconds`."""
     versions = parent, parent
 
@@ -64,7 +66,7 @@ async def _until(cluster: ApiCluster, parent: Parent, done: Callable[[Parent], b
 
     if not done(parent):
         resource = await cluster.resource(parent.kind.api_version, parent.kind.kind)
-        with suppress(TimeoutError):  # the caller judges the latest version
+        with suppress(TimeoutError):  # the caller checks the latest version
             async with asyncio.timeout(seconds):
                 if await first_version(cluster, resource, parent.object, ended) is None:
                     raise Gone(f"{parent} was deleted")

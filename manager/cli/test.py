@@ -18,7 +18,7 @@ MARKS = {True: ("✗", "red"), False: ("✓", "green")}
 
 
 def read_all(folders: Sequence[str]) -> list[Example]:
-    """The examples of these folders, all read before the first is run. Raises a usage error for what cannot be read."""
+    """Read all example folders before the first one runs. Raises a usage error if one cannot be read."""
     try:
         return [example(Path(folder)) for folder in folders]
     except Invalid as problem:
@@ -28,7 +28,7 @@ def read_all(folders: Sequence[str]) -> list[Example]:
 async def run_examples(
     examples: Sequence[Example], output: str, run_options: RunOptions, kubeconfig: str | None, context: str | None
 ) -> int:
-    """Run them one after the other and tell of them; answers the exit code."""
+    """Run the examples in order, print their results, and return the exit code."""
     printer = Printer(Console(stderr=output == "junit", highlight=False, soft_wrap=True))
     results: list[ExampleResult] = []
     for one in examples:
@@ -43,37 +43,37 @@ async def run_examples(
 
 
 class Printer:
-    """Tells of examples as they are run: a line a step, and on a terminal which step is being taken."""
+    """Prints one line for each step of an example. On a terminal, it also shows the step that is running."""
 
     def __init__(self, console: Console) -> None:
         self._console = console
         self._status = console.status("")
-        self.progress = StepObserver(self._begins, self._ends)
+        self.progress = StepObserver(self._on_step_start, self._on_step_end)
 
     def opens(self, one: Example) -> None:
-        """An example begins."""
+        """Print the title of an example."""
         self._console.print(Text.assemble((plain(one.setup.name), "bold"), f": {plain(one.title)}"))
 
     def closes(self, result: ExampleResult) -> None:
-        """An example is over; what was not run for its sake is named."""
+        """Print the skipped steps of a finished example."""
         for step in result.steps:
             if step.skipped:
                 self._console.print(Text(f"  - {plain(step.title)} (skipped)", style="dim"))
 
     def sums_up(self, results: Sequence[ExampleResult]) -> None:
-        """The last line."""
+        """Print the summary line."""
         failed = [result.name for result in results if result.failed]
         took = sum(result.seconds for result in results)
         count = f"{len(results)} example{'s' if len(results) != 1 else ''}"
         said = f"{len(failed)} of {count} failed: {', '.join(map(plain, failed))}" if failed else f"{count} passed"
         self._console.print(Text(f"{said} ({took:.1f} s)", style="red" if failed else "green"))
 
-    def _begins(self, number: int, of: int, title: str) -> None:
+    def _on_step_start(self, number: int, of: int, title: str) -> None:
         if self._console.is_terminal:
             self._status.update(Text(f"step {number} of {of}: {plain(title)}"))
             self._status.start()
 
-    def _ends(self, step: StepResult) -> None:
+    def _on_step_end(self, step: StepResult) -> None:
         self._status.stop()
         mark, style = MARKS[bool(step.failure)]
         self._console.print(Text.assemble(f"  {mark} ", plain(step.title), (f" ({step.seconds:.1f} s)", "dim"), style=style))
@@ -82,7 +82,7 @@ class Printer:
 
 
 def _style(line: str) -> str:
-    """Colours of a diff."""
+    """The colour for a line of a diff."""
     if line.startswith(("---", "+++", "@@")):
         return "bold"
     return {"-": "red", "+": "green"}.get(line[:1], "")

@@ -131,7 +131,7 @@ def uninstall(
                 if not await run.confirm(f"scale Deployment {namespace}/{deployment} to zero"):
                     return 2
                 await run.stop()
-            if mode != REMOVE and not force and await _runs(cluster, namespace, families):
+            if mode != REMOVE and not force and await _report_running_controller(cluster, namespace, families):
                 return 1
             if mode == HAND_OVER:
                 return await _hand_over(cluster, families, yes=yes)
@@ -142,7 +142,7 @@ def uninstall(
 
 @dataclass(frozen=True, slots=True)
 class _Uninstall:
-    """The steps of one run. Those that return a number return the exit code."""
+    """The steps of one uninstall. A method that returns a number returns the exit code."""
 
     cluster: ApiCluster
     mode: str | None
@@ -153,14 +153,14 @@ class _Uninstall:
     now: Callable[[], datetime]
     keep_permits: bool
     yes: bool
-    announced: set[str] = field(default_factory=set)  # the UIDs of the permits that the user was told about
+    announced: set[str] = field(default_factory=set)  # the UIDs of the permits that a warning has named
 
     @property
     def ends_permits(self) -> bool:
         return not (self.keep_permits or self.families)
 
     async def confirm(self, what: str) -> bool:
-        """Name each active permit once, and ask."""
+        """Warn once about each active permit, and ask for confirmation."""
         from manager.install.permits import grants
         from manager.install.uninstall import every
 
@@ -187,7 +187,9 @@ class _Uninstall:
         """End the permits, and report the targets that could not be revoked."""
         from manager.install.permits import end_access
 
-        if not self.ends_permits or not _failed(await end_access(self.cluster, self.namespace, self.now, say_warning)):
+        if not self.ends_permits or not _print_uninstall_failures(
+            await end_access(self.cluster, self.namespace, self.now, say_warning)
+        ):
             return False
         say("copyhold: the uninstall has stopped, because this access would never end: fix the cause, and uninstall again")
         return True
@@ -204,7 +206,7 @@ class _Uninstall:
         kept = await every(self.cluster, lambda parent: not parent.deleting)
         with Progress() as tell:
             failures = await detach(self.cluster, await whoami(self.cluster), tell)
-        if _failed(failures):
+        if _print_uninstall_failures(failures):
             return 1
         click.echo(f"kept: {len(kept)} parents and their targets, which are unprotected until Copyhold is installed again")
         click.echo("to delete the parents and remove Copyhold's labels from the targets, run: copyhold uninstall --keep")
@@ -223,7 +225,7 @@ class _Uninstall:
         if prune:
             with Progress() as tell:
                 failures = await steps.remove(cluster, only, tell, say, self.timeout)
-            if _failed(failures):
+            if _print_uninstall_failures(failures):
                 return 1
             await self.stop()
         if await self.access_remains():
@@ -234,10 +236,10 @@ class _Uninstall:
                 failures = await (
                     steps.clean_up_after(cluster, families) if families else steps.clean(cluster, administrator, tell)
                 )
-        if _failed(failures):
+        if _print_uninstall_failures(failures):
             return 1
         if families:
-            click.echo(f"removed: {count} instances, their labels and records, and the admission rules for {_named(families)}")
+            click.echo(f"removed: {count} instances, their labels and records, and the admission rules for {_names(families)}")
             return 0
         click.echo(f"removed: {count} parents, their labels and records, and the admission policies")
         if crds:
@@ -252,7 +254,7 @@ class _Uninstall:
 def _check_usage(
     mode: str | None, families: frozenset[Family], *, crds: bool, deployment: str | None, keep_permits: bool
 ) -> None:
-    """Raise UsageError for what does not go together."""
+    """Raise UsageError for options that cannot be combined."""
     if mode is None:
         raise click.UsageError(
             "choose what happens to the targets: --keep-parents, --keep or --remove; for Template Operator also --hand-over"
@@ -271,16 +273,16 @@ def _check_usage(
         raise click.UsageError("--crds deletes the CRDs of all API groups, not only those of --family: leave out --crds")
 
 
-async def _runs(cluster: ApiCluster, namespace: str, families: frozenset[Family]) -> bool:
-    """Does a manager run (of these families, if there are any) that would undo what is done? It is said then."""
+async def _report_running_controller(cluster: ApiCluster, namespace: str, families: frozenset[Family]) -> bool:
+    """Print an error and return True if a running controller would undo the uninstall. `families` limits the check."""
     from apis.kind import NATIVE
     from manager.install.uninstall import managers
 
     running = ", ".join(await managers(cluster, namespace, datetime.now(UTC), families or NATIVE))
     if running and families:
         say(
-            f"copyhold: a controller serves {_named(families)} ({running}) and would undo this: start it without --family "
-            f"{_named(families)}, or add --force"
+            f"copyhold: a controller serves {_names(families)} ({running}) and would undo this: start it without --family "
+            f"{_names(families)}, or add --force"
         )
     elif running:
         say(
@@ -293,25 +295,25 @@ async def _runs(cluster: ApiCluster, namespace: str, families: frozenset[Family]
 async def _hand_over(cluster: ApiCluster, families: frozenset[Family], *, yes: bool) -> int:
     from manager.stakater.handover import hand_over
 
-    what = f"remove Copyhold's webhooks, policies and finalizers for {_named(families)}; instances and targets stay"
+    what = f"remove Copyhold's webhooks, policies and finalizers for {_names(families)}; instances and targets stay"
     if not confirm(f"This will {what}. Continue?", yes=yes):
         return 2
-    if _told(await hand_over(cluster, families)):
+    if _print_failures(await hand_over(cluster, families)):
         return 1
-    click.echo(f"handed over: {_named(families)}; instances, Templates and targets are unchanged")
+    click.echo(f"handed over: {_names(families)}; instances, Templates and targets are unchanged")
     return 0
 
 
-def _failed(failures: list[UninstallFailure]) -> bool:
-    return _told([(failure.what, failure.problem) for failure in failures])
+def _print_uninstall_failures(failures: list[UninstallFailure]) -> bool:
+    return _print_failures([(failure.what, failure.problem) for failure in failures])
 
 
-def _told(failures: list[tuple[str, Problem]]) -> bool:
-    """Say what could not be done; was there anything?"""
+def _print_failures(failures: list[tuple[str, Problem]]) -> bool:
+    """Return True if there are any."""
     for what, problem in failures:
         say(f"copyhold: {what}: {problem}")
     return bool(failures)
 
 
-def _named(families: frozenset[Family]) -> str:
+def _names(families: frozenset[Family]) -> str:
     return ", ".join(sorted(families))

@@ -25,14 +25,14 @@ from policy.plan.decide import Verb
 from policy.plan.failures import counted
 
 LAST = 8
-"""Events that are shown."""
+"""The number of recent events that are shown."""
 
 FIXED = 4
-"""Lines of the board beside parents, targets and events: where the cluster is, and rules."""
+"""The lines of the dashboard that are used for the header and the separators."""
 
 _QUIET = frozenset({(Verb.SKIP, Reason.UNCHANGED), (Verb.SKIP, Reason.ABSENT)})
 
-_DONE = {
+_PAST_TENSE = {
     Verb.CREATE: "Created",
     Verb.ADOPT: "Adopted",
     Verb.APPLY: "Updated",
@@ -48,7 +48,7 @@ _OBVIOUS = frozenset({Reason.MISSING, Reason.FOREIGN, Reason.CHANGED, Reason.DRI
 
 @dataclass(frozen=True, slots=True)
 class LastActivity:
-    """The last thing that happened to a target, and when."""
+    """The last action on a target, and its time."""
 
     verb: Verb
     reason: Reason
@@ -57,7 +57,7 @@ class LastActivity:
 
 @dataclass(frozen=True, slots=True)
 class ActivityLine:
-    """One thing that happened: when, to whom, one word for it, and what there is to say."""
+    """One event: its time, its object, a one-word summary, and a message."""
 
     at: datetime
     subject: str
@@ -84,7 +84,7 @@ class TargetRow:
 
 @dataclass(frozen=True, slots=True)
 class ParentRow:
-    """One parent: `ready` is True, False or Unknown, and `message` says what it waits for."""
+    """One parent. `ready` is True, False or Unknown, and `message` explains that state."""
 
     title: str
     ready: str
@@ -95,46 +95,46 @@ class ParentRow:
 
 @dataclass
 class Watcher:
-    """Is told what the manager does. `line` hears of each thing that happened, `changed` that the board may look different."""
+    """Observes the controller. It calls `line` for each event, and `changed` when the dashboard must be redrawn."""
 
     line: Callable[[ActivityLine], None] = lambda _line: None
     changed: Callable[[], None] = lambda: None
     now: Callable[[], datetime] = lambda: datetime.now(UTC)
     news: dict[tuple[str, Key], LastActivity] = field(default_factory=dict)
     last: deque[ActivityLine] = field(default_factory=lambda: deque(maxlen=LAST))
-    _said: dict[tuple[str, Key], tuple[Verb, Reason]] = field(default_factory=dict)
+    _last_reported: dict[tuple[str, Key], tuple[Verb, Reason]] = field(default_factory=dict)
 
     def told(self, parent: Parent, type_: str, reason: Reason, note: str) -> None:
-        """The manager says something about a parent."""
+        """Record an Event about a parent."""
         self._add(ActivityLine(self.now(), str(parent), str(reason), note, good=type_ == "Normal"))
 
     def settled(self, state: ParentState, outcome: Outcome) -> None:
-        """A decision about a target was carried out, or not."""
-        if outcome.stale:  # the world moved, and it is decided again at once
+        """Record the outcome of a decision about a target."""
+        if outcome.stale:  # the target changed concurrently, and is planned again immediately
             return
         decision, record = outcome.decision, outcome.record
         uid, key = state.parent.uid, decision.key
         reason = outcome.problem.reason if outcome.problem is not None else decision.reason
         done = (decision.verb, reason)
         if done in _QUIET and not outcome.wrote:
-            self._said.pop((uid, key), None)
+            self._last_reported.pop((uid, key), None)
             return
-        if not outcome.wrote and self._said.get((uid, key)) == done:
+        if not outcome.wrote and self._last_reported.get((uid, key)) == done:
             return
-        self._said[uid, key] = done
+        self._last_reported[uid, key] = done
         self.news[uid, key] = LastActivity(*done, self.now())
         if record is None:
             self.news.pop((uid, key), None)
-            self._said.pop((uid, key), None)
+            self._last_reported.pop((uid, key), None)
         message = str(outcome.problem) if outcome.problem is not None else decision.message
         good = outcome.problem is None and decision.verb != Verb.CONFLICT
         said = message if message.startswith(f"{reason}:") else f"{reason}: {message}" if message else str(reason)
-        word = "Failed" if outcome.problem is not None else _done(*done)
+        word = "Failed" if outcome.problem is not None else _past_tense(*done)
         text = f"by {state.parent}" if good and reason in _OBVIOUS else f"{said} ({state.parent})"
         self._add(ActivityLine(self.now(), str(key), word, text, good=good))
 
     def stepped(self, permit: Manifest, transition: Manifest) -> None:
-        """A permit passed into a phase: why, by whom, and until when it gives what it gives."""
+        """Record a permit's transition with its reason, its actor and the end of the access."""
         until = f", until {transition['until']}" if transition.get("until") else ""
         said = f": {transition['message']}" if transition.get("message") else ""
         text = f"{transition['reason']} by {who(transition['actor'])}{until}{said}"
@@ -142,8 +142,8 @@ class Watcher:
         self._add(ActivityLine(self.now(), KIND.title(permit), transition["type"], text, good=good))
 
     def dropped(self, parent: Parent) -> None:
-        """A parent is gone, or nobody's any more."""
-        for known in (self.news, self._said):
+        """Forget a parent that was deleted or is no longer reconciled."""
+        for known in (self.news, self._last_reported):
             for place in [place for place in known if place[0] == parent.uid]:
                 del known[place]
         self.changed()
@@ -154,13 +154,13 @@ class Watcher:
         self.changed()
 
 
-# From what the manager knows to rows.
+# Building rows from the controller's state.
 
 
 def rows(
     parents: Iterable[Parent], states: Mapping[str, ParentState], news: Mapping[tuple[str, Key], LastActivity]
 ) -> list[ParentRow]:
-    """All parents, by kind and name, each with its targets: first those that are not as they should be."""
+    """All parents, sorted by kind and name, each with its targets. Failed targets come first."""
     return [_row(parent, states.get(parent.uid), news) for parent in sorted(parents, key=str)]
 
 
@@ -172,12 +172,12 @@ def _row(parent: Parent, state: ParentState | None, news: Mapping[tuple[str, Key
     status = "Unknown" if parent.deleting else ready.get("status", "Unknown")
     phase = phase_of(parent.object) if parent.kind.gated else ""
     reason = str(Reason.DELETING) if parent.deleting else phase or ready.get("reason", str(Reason.WAITING))
-    said = (*_terms(parent), ready.get("message", ""))
+    said = (*_permit_terms(parent), ready.get("message", ""))
     return ParentRow(str(parent), status, reason, ", ".join(filter(None, said)), tuple(targets))
 
 
-def _terms(parent: Parent) -> Iterator[str]:
-    """For whom a permit is, and until when; nothing for other parents."""
+def _permit_terms(parent: Parent) -> Iterator[str]:
+    """The requester and the end time of a permit. Other parents have none."""
     if parent.kind.gated:
         yield f"for {who((parent.object.get('spec') or {}).get('requester'))}"
         until = (parent.status.get("active") or {}).get("until")
@@ -185,20 +185,20 @@ def _terms(parent: Parent) -> Iterator[str]:
 
 
 def _target(record: Record, news: LastActivity | None) -> TargetRow:
-    verb = _done(news.verb, news.reason) if news is not None and record.ok else ""
+    verb = _past_tense(news.verb, news.reason) if news is not None and record.ok else ""
     state = "Ready" if record.reason == Reason.SUCCEEDED else str(record.reason)
     return TargetRow(record.key, record.ok, verb, state, record.message, news.at if news is not None else None)
 
 
-def _done(verb: Verb, reason: Reason) -> str:
-    return "Repaired" if reason == Reason.DRIFTED else _DONE[verb]
+def _past_tense(verb: Verb, reason: Reason) -> str:
+    return "Repaired" if reason == Reason.DRIFTED else _PAST_TENSE[verb]
 
 
-# From rows to what is drawn.
+# Drawing the rows.
 
 
 def board(head: str, parents: Sequence[ParentRow], last: Iterable[ActivityLine], now: datetime, height: int) -> RenderableType:
-    """The whole view. `height` is that of the terminal in lines."""
+    """Draw the dashboard. `height` is the terminal's height in lines."""
     lines = list(last)
     room = max(height - FIXED - head.count("\n") - len(lines) - len(parents), 0)
     share = room // max(len(parents), 1)
@@ -238,7 +238,7 @@ def _parent(parent: ParentRow, now: datetime, share: int) -> Iterator[Renderable
 
 
 def short_age(seconds: float) -> str:
-    """`5s`, `12m`, `3h`, `4d`."""
+    """Format an age with its largest unit, such as `5s`, `12m`, `3h` or `4d`."""
     whole = max(int(seconds), 0)
     for size, letter in ((86400, "d"), (3600, "h"), (60, "m")):
         if whole >= size:

@@ -41,7 +41,7 @@ from policy.ssa.payload import LAST_APPLIED
 from policy.tenancy import TenantSource
 
 MANAGER = "copyhold-up"
-"""The field manager of what the command adds to the files."""
+"""The field manager for the objects and fields that the command adds to those in the files."""
 
 KUBECTL = "kubectl"
 """The field manager of the files, so that `kubectl apply` can continue from them, on the client or on the server side.
@@ -50,13 +50,13 @@ For this manager, the API server replaces the annotation `LAST_APPLIED` with the
 """
 
 FIRST_RECONCILE = 10.0
-"""Seconds after which the command is announced although the controller is still busy with the loaded parents."""
+"""Seconds after which the command reports that it is ready, even if the loaded parents are still being reconciled."""
 
 REFRESH = 1.0
-"""Seconds between two drawings when nothing happens: ages grow."""
+"""Seconds between redraws when nothing happens, which keep the ages current."""
 
 BURST = 0.1
-"""Seconds that are waited for more to happen before the board is drawn."""
+"""Seconds to wait for further events before the dashboard is redrawn."""
 
 
 async def live(
@@ -69,7 +69,7 @@ async def live(
     console_line: Callable[[], str] = str,
     announce: Callable[[], object] = str,
 ) -> None:
-    """Work until it is cancelled. Raises the problems that stop it.
+    """Run the stack until cancelled. Raises any problem that stops it.
 
     `announce` is called when the setups are applied and reconciled. The view then starts, with `head` and `console_line`.
     """
@@ -80,10 +80,10 @@ async def live(
         await install(cluster, namespace=namespace, allowed=options.accounts.nameable, update=True, families=options.families)
         view = _View(lambda: f"{head}\n{console_line()}".strip())
         recorder = Recorder(cluster, Metrics(), instance=socket.gethostname())
-        webhook = LocalWebhook(namespace, observer=PermitObserver(_heard(view.watcher, recorder)))
+        webhook = LocalWebhook(namespace, observer=PermitObserver(_transition_callback(view.watcher, recorder)))
         for manifest in webhook.home:
             await DynamicClient(cluster).apply(manifest, manager=MANAGER, force=True)
-        told = Observer(event=_both(view.watcher, recorder), dropped=view.watcher.dropped)
+        told = Observer(event=_event_callback(view.watcher, recorder), dropped=view.watcher.dropped)
         wiring = Wiring(
             endpoint,
             options,
@@ -102,13 +102,13 @@ async def live(
             await view.show(controller)
 
         async with in_process(wiring) as controller:
-            await _together(recorder.run(), load_and_show(controller))
+            await _run_concurrently(recorder.run(), load_and_show(controller))
     finally:
         await client.close(1.0)
 
 
-async def _together(*works: Coroutine[Any, Any, None]) -> None:
-    """Side by side; the first problem ends all of them. Not a TaskGroup, which would wrap the problem."""
+async def _run_concurrently(*works: Coroutine[Any, Any, None]) -> None:
+    """The first error cancels the other coroutines. A TaskGroup is not used, because it would wrap the error."""
     tasks = [asyncio.create_task(work) for work in works]
     left = set(tasks)
     try:
@@ -122,7 +122,7 @@ async def _together(*works: Coroutine[Any, Any, None]) -> None:
         await asyncio.gather(*tasks, return_exceptions=True)
 
 
-def _both(watcher: Watcher, recorder: Recorder) -> Callable[[Parent, str, Reason, str], None]:
+def _event_callback(watcher: Watcher, recorder: Recorder) -> Callable[[Parent, str, Reason, str], None]:
     def event(parent: Parent, type_: str, reason: Reason, note: str) -> None:
         watcher.told(parent, type_, reason, note)
         recorder.record(Notice(parent.ref, parent.uid, EventType(type_), reason, "Reconcile", note))
@@ -130,7 +130,7 @@ def _both(watcher: Watcher, recorder: Recorder) -> Callable[[Parent, str, Reason
     return event
 
 
-def _heard(watcher: Watcher, recorder: Recorder) -> Callable[[Manifest, Manifest], None]:
+def _transition_callback(watcher: Watcher, recorder: Recorder) -> Callable[[Manifest, Manifest], None]:
     def transition(permit: Manifest, made: Manifest) -> None:
         watcher.stepped(permit, made)
         recorder.record(events.notice(permit, made))
@@ -188,35 +188,35 @@ async def _apply(client: DynamicClient, manifest: Manifest, where: str, *, await
 
 
 class _View:
-    """The board on a terminal; elsewhere a line for each thing that happens."""
+    """Shows the dashboard on a terminal, and otherwise prints one line for each event."""
 
     def __init__(self, head: Callable[[], str]) -> None:
         self._head = head
         self._console = Console(highlight=False)
         self._news = asyncio.Event()
         self._lines: list[ActivityLine] = []
-        # Printed later: a pipe that nobody reads any more must not break the manager's pass.
+        # The lines are printed later, so that a closed pipe cannot break a reconcile.
         self.watcher = Watcher(self._lines.append, self._news.set)
 
     async def show(self, controller: InProcess) -> None:
-        """Until it is cancelled."""
+        """Show the view until cancelled."""
         if not self._console.is_terminal:
             while True:
                 self._news.clear()
-                for line in self._taken():
+                for line in self._take_lines():
                     click.echo(str(line))
                 await self._news.wait()
         with Live(console=self._console, auto_refresh=False, transient=False, vertical_overflow="crop") as live:
             while True:
                 self._news.clear()
-                self._taken()
+                self._take_lines()
                 live.update(self._board(controller), refresh=True)
                 with contextlib.suppress(TimeoutError):
                     async with asyncio.timeout(REFRESH):  # `wait_for` of Python 3.11 can swallow a cancellation
                         await self._news.wait()
                 await asyncio.sleep(BURST)
 
-    def _taken(self) -> list[ActivityLine]:
+    def _take_lines(self) -> list[ActivityLine]:
         lines = self._lines[:]
         self._lines.clear()
         return lines

@@ -13,7 +13,7 @@ from manager.cli.common import console_url, context_option, failing_plainly, in_
 from manager.cli.permit.options import keys_namespace_option
 
 REQUIRED = ("oidc_issuer", "oidc_client_id", "external_url")
-"""The options that together make the console a shared one."""
+"""The options that are required for a shared console."""
 
 OPTIONAL = ("oidc_client_secret_file", "oidc_ca_file", "oidc_scope", "oidc_token", "max_sessions")
 """The options that only a shared console has."""
@@ -106,7 +106,7 @@ def console(**options: Any) -> int:
         why = "without a sign-in, the console acts with your kubeconfig, so it listens only on 127.0.0.1"
         raise click.UsageError(f"{why}: remove --address, or add {_flags(missing)}")
     configure("error" if missing else "info")
-    in_loop(until_signal(_local(options) if missing else _shared(options)))
+    in_loop(until_signal(_serve_local(options) if missing else _serve_shared(options)))
     return 0
 
 
@@ -114,7 +114,7 @@ def _flags(names: Sequence[str]) -> str:
     return ", ".join(f"--{name.replace('_', '-')}" for name in names)
 
 
-async def _local(options: dict[str, Any]) -> None:
+async def _serve_local(options: dict[str, Any]) -> None:
     import asyncio
 
     from manager.cli.common import say, say_warning
@@ -131,7 +131,7 @@ async def _local(options: dict[str, Any]) -> None:
         await asyncio.Event().wait()
 
 
-async def _shared(options: dict[str, Any]) -> None:
+async def _serve_shared(options: dict[str, Any]) -> None:
     import asyncio
     from time import time
 

@@ -34,7 +34,7 @@ class Field:
 
     @property
     def options(self) -> dict[str, Any]:
-        """The values to choose from, by their JSON. That keeps an empty string apart from no choice."""
+        """The values to choose from, keyed by their JSON. That distinguishes an empty string from no choice."""
         plain = (True, False) if self.parameter.type == "boolean" else self._item.choices
         return {json.dumps(each): each for each in self.parameter.choices or plain}
 

@@ -36,7 +36,7 @@ def check_origin(request: web.Request, own: str) -> None:
 
 
 def is_foreign(request: web.Request) -> bool:
-    """Whether another origin caused the request. SameSite does not keep the cookie from another port or subdomain."""
+    """Whether another origin caused the request. Despite SameSite, another port or subdomain can send the cookie."""
     return request.headers.get("Sec-Fetch-Site", "none") not in ("none", "same-origin")
 
 
@@ -47,7 +47,7 @@ class Guard:
         self._port = port
         self._announce = announce
         self._hosts = {name if port == 80 else f"{name}:{port}" for name in (HOST, "localhost")}
-        # A browser sends a cookie to every port of its host. Only a path that other servers cannot guess keeps it from them.
+        # A browser sends a cookie to every port of its host. A secret cookie path hides it from the other servers there.
         self.root = _random(10)
         self._session = secrets.token_urlsafe()
         self._token = _random(22)
@@ -86,7 +86,7 @@ class Guard:
         if token not in self._used and not _equal(token, self._token):
             raise web.HTTPForbidden(text="The token is wrong. Open the address that Copyhold printed in the terminal.")
         self._used.add(token)
-        if foreign:  # a link in a web terminal: the browser would not send the cookie along a redirect
+        if foreign:  # a link in a web terminal: the browser would not send the cookie after a redirect
             response = web.Response(text="Opening the Copyhold console.", headers={"Refresh": f"0; url=/{self.root}/"})
         else:
             response = web.Response(status=303, headers={"Location": f"/{self.root}/"})

@@ -12,7 +12,7 @@ T = TypeVar("T")
 
 
 class _Interned(dict[str, Any]):
-    """A manifest, and what has been computed from it alone."""
+    """A manifest, and the cached results that depend only on it."""
 
     @cached_property
     def results(self) -> dict[Callable[[Manifest], Any], asyncio.Future[Any]]:
@@ -23,7 +23,10 @@ _INTERNED: WeakValueDictionary[tuple[str, str], _Interned] = WeakValueDictionary
 
 
 def interned(read: Manifest) -> _Interned:
-    """An equal object, without managedFields. The content is compared, so a user gets nothing that only another has read."""
+    """Return a shared copy of the object, without managedFields.
+
+    The content is compared, so a user never receives data that only another user has read.
+    """
     if isinstance(read, _Interned):
         return read
     own = _Interned(read, metadata={name: value for name, value in read["metadata"].items() if name != "managedFields"})

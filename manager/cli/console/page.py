@@ -40,7 +40,7 @@ class Slice(Generic[T]):
 
 @dataclass(frozen=True, slots=True)
 class Site:
-    """What all pages of a console have in common. `root` starts and ends with a slash."""
+    """The settings that all pages of a console share. `root` starts and ends with a slash."""
 
     root: str
     cluster_name: str

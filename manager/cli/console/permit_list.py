@@ -28,7 +28,7 @@ async def _approval_refusal(page: Page, permit: Manifest) -> Problem | None:
 
 
 async def show(page: Page) -> web.Response:
-    """One list, and the sizes of all."""
+    """Show the selected list, and the sizes of all lists."""
     viewer = page.viewer
     found = await viewer.find(await client.resource(viewer.session("")), page.namespace)
     permits = sorted(found.items, key=lambda each: (each["metadata"]["creationTimestamp"], each["metadata"]["name"]))

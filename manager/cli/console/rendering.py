@@ -48,8 +48,8 @@ def breakable(text: str) -> Markup:
 
 
 @pass_context
-def _explained(context: Context, message: Problem | str) -> Markup:
-    """A message for the page. A problem loses what the API server puts before the words of Copyhold's webhook."""
+def _format_message(context: Context, message: Problem | str) -> Markup:
+    """Format a message for the page. The API server's prefix is removed from a denial by Copyhold's webhook."""
     text = str(message).split('copyhold.dev" denied the request: ', 1)[-1] if isinstance(message, Problem) else str(message)
     return breakable(for_browser(text, shared=bool(context.get("page")) and context["page"].is_shared))
 
@@ -64,7 +64,14 @@ _TEMPLATES = Environment(
 )
 _TEMPLATES.filters |= {each.__name__: each for each in (approvers, count_approvals, counted, format_value, phase_end)}
 _TEMPLATES.filters |= {each.__name__: each for each in (automatic_and_start, breakable, namespaces_of, obstacle, some)}
-_TEMPLATES.filters |= {"explained": _explained, "span": span, "time_limit": time_limit, "utc": _utc, "who": who, "yaml": to_yaml}
+_TEMPLATES.filters |= {
+    "explained": _format_message,
+    "span": span,
+    "time_limit": time_limit,
+    "utc": _utc,
+    "who": who,
+    "yaml": to_yaml,
+}
 
 
 def html(template_name: str, status: int, values: Mapping[str, Any]) -> web.Response:

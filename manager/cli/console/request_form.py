@@ -18,7 +18,7 @@ CATALOG_SECONDS = 5.0
 
 
 async def _catalog(viewer: Viewer, namespace: str) -> tuple[list[Manifest], list[str]]:
-    """The templates of a namespace, and what the list leaves out."""
+    """The templates of a namespace, and notes about those that could not be listed."""
 
     async def load() -> tuple[list[Manifest], list[str]]:
         gaps: list[str] = []

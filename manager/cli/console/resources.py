@@ -83,10 +83,10 @@ async def _read(viewer: Viewer, parent: Parent) -> Targets:
         denied = "You may not read TargetRecords: ask for the role copyhold-auditor"
         total = counted(parent.status.get("size") or 0, "target")
         gap = f"{denied if isinstance(problem, Forbidden) else problem}. The grid has only {len(records)} of {total}."
-    return await asyncio.to_thread(_arranged, parent, records.values(), gap)
+    return await asyncio.to_thread(_build_grid, parent, records.values(), gap)
 
 
-def _arranged(parent: Parent, records: Collection[Record], gap: str) -> Targets:
+def _build_grid(parent: Parent, records: Collection[Record], gap: str) -> Targets:
     by_tenant = (parent.object.get("spec") or {}).get("scope") == ScopeKind.TENANT
     units = unit_standings(parent.status)
     rows = rows_of(records, units, units_are_namespaces=not by_tenant)

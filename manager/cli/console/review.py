@@ -38,7 +38,7 @@ from policy.permits.schedule import ENDED, UNDECIDED
 from policy.permits.terms import TOO_LONG
 
 DRY_RUN_SECONDS = 300.0
-"""How long a dry run counts for an unchanged permit. Each one is a write in the API server's audit log."""
+"""How long the result of a dry run is cached for an unchanged permit. Each dry run adds a write to the audit log."""
 
 ACTIONS = {
     "approve": (Phase.APPROVED, "approved"),
@@ -87,7 +87,7 @@ async def _refusals(page: Page, permit: Manifest) -> dict[str, Problem | str | N
 
 
 async def show(page: Page, problem: Problem | None = None) -> web.Response:
-    """What the permit grants, and what the user can do with it. `problem` is why the last action failed."""
+    """Show the permit's grants and the actions that the user can take. `problem` is the error of the last action."""
     viewer = page.viewer
     neighbours = await viewer.find(await client.resource(viewer.session("")), page.namespace)  # its watch also sees the deletion
     permit, deleted = await _fetch(page)
@@ -136,7 +136,7 @@ def never_starts(permit: Manifest, permits: list[Manifest], now: datetime) -> bo
 
 
 async def _fetch(page: Page) -> tuple[Manifest, bool]:
-    """The permit, and whether it is the last version of a deleted one. Without that, a requester could miss a denial."""
+    """The permit, and whether it is the last version of a deleted one. That version lets a requester see a denial."""
     name = page.request.match_info["name"]
     try:
         return await client.fetch(page.viewer.session(page.namespace), name), False

@@ -16,7 +16,7 @@ from policy.sign_in import displaced
 
 
 @dataclass(slots=True)
-class _Forwarded:
+class _ForwardedToken:
     """A user's token as the credentials of requests."""
 
     token: Token
@@ -26,7 +26,7 @@ class _Forwarded:
         return f"Authorization: Bearer {self.token.text}\r\n"
 
     async def renew(self, refused: str | None) -> bool:  # noqa: ARG002 - the protocol's signature
-        """The API server has refused the token, and there is no refresh token."""
+        """End the session, because the API server has refused the token and there is no refresh token."""
         self.ended = True
         return False
 
@@ -36,7 +36,7 @@ class UserSession:
     """A signed-in browser. `key` is the value of its cookie."""
 
     viewer: Viewer
-    credentials: _Forwarded
+    credentials: _ForwardedToken
     key: str = field(default_factory=secrets.token_urlsafe, repr=False)
 
     @property
@@ -50,7 +50,7 @@ class UserSession:
 
 
 class Sessions:
-    """Up to `limit` sessions at the API server `endpoint`. Raises Invalid if tokens would not be safe on the way there."""
+    """Up to `limit` sessions for the API server `endpoint`. Raises Invalid unless the connection uses verified TLS."""
 
     def __init__(
         self, endpoint: Endpoint, namespaces: Sequence[str], keys_namespace: str, limit: int, now: Callable[[], float]
@@ -64,7 +64,7 @@ class Sessions:
 
     async def open(self, token: Token) -> UserSession:
         """A new session, if the API server accepts the token. Raises Forbidden, Unavailable."""
-        credentials = _Forwarded(token)
+        credentials = _ForwardedToken(token)
         viewer = Viewer(replace(self.endpoint, credentials=credentials), self._namespaces, self._keys_namespace)
         try:
             with viewer.in_use():

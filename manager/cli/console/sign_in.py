@@ -72,7 +72,7 @@ class SignIn:
                 response = await respond({"": session.viewer}, request)
                 if self.sessions.is_live(session) or response.status < 400:
                     return response
-            # The content security policy keeps a form, also one with GET, from a redirect to the provider.
+            # The content security policy blocks a redirect to the provider after a form is submitted, even with GET.
             inside = request.headers.get("Sec-Fetch-Site") == "same-origin" or "Copyhold-Refresh" in request.headers
             if session is None and request.method != "POST" and not inside:
                 return await self._redirect(request, request.raw_path)
@@ -102,21 +102,21 @@ class SignIn:
         try:
             response = _see_other(await self.provider.address(self._cipher.encrypt(content.encode()).decode(), attempt))
         except Problem as problem:
-            return self._failed(problem, target)
+            return self._failure_page(problem, target)
         return _with_cookie(response, BROWSER_COOKIE, browser, SIGN_IN_SECONDS)
 
     async def _finish(self, request: web.Request) -> web.Response:
         try:
             target, browser, deadline, *attempt = json.loads(self._cipher.decrypt(request.query.get("state", "")))
         except (InvalidToken, ValueError):
-            return self._failed(Forbidden("the console did not start this sign-in, or has restarted since"), "/")
+            return self._failure_page(Forbidden("the console did not start this sign-in, or has restarted since"), "/")
         try:
             if browser != _digest(request.cookies.get(BROWSER_COOKIE, "")) or self._now() > deadline:
                 raise Forbidden("the sign-in took too long, was started in another browser, or the browser blocks cookies")
             token = await self.provider.redeem(request.query, Attempt(*attempt))
             session = await self.sessions.open(token)
         except Problem as problem:
-            return self._failed(problem, target)
+            return self._failure_page(problem, target)
         if previous := self._session(request):
             previous.end()
         log.info("signed in", user=session.user)
@@ -129,7 +129,7 @@ class SignIn:
         text = "You may still be signed in at your identity provider. On a shared device, sign out there too."
         return _with_cookie(self._page(200, "You have signed out", text, "/"), SESSION_COOKIE, "", 0)
 
-    def _failed(self, problem: Problem, target: str) -> web.Response:
+    def _failure_page(self, problem: Problem, target: str) -> web.Response:
         log.warning("a sign-in failed", problem=problem)
         text = "Try again. If that fails too, send this message to an administrator:"
         return self._page(403 if isinstance(problem, Forbidden) else 503, "The sign-in failed", text, target, problem)

@@ -1,4 +1,4 @@
-"""Reads the cluster as one user. Open pages poll the console, so watches and a cache keep that load from the API server."""
+"""Reads the cluster as one user. Open pages poll the console, so watches and a cache protect the API server from that load."""
 
 import asyncio
 import time
@@ -33,18 +33,21 @@ WATCH_SECONDS = 300.0
 """How long a watch lasts. It is opened again only if a page still needs it."""
 
 IDLE_SECONDS = 70.0
-"""After this time without a request, no page is open. A browser may run the timers of a hidden tab only once a minute."""
+"""After this time without a request, all pages count as closed. A hidden tab may run its timers only once a minute."""
 
 LIST_SIZE = 25
-"""The objects in one response. A permit can have tens of kB, and all users may list the permits at the same moment."""
+"""The number of objects in one response. A permit can have tens of kB, and all users may list permits at the same time."""
 
 CONNECTIONS = 3
-"""For each user, besides the watches. A TLS connection has buffers of several hundred kB."""
+"""The connections for each user, not counting watches. A TLS connection has buffers of several hundred kB."""
 
 
 @dataclass(frozen=True, slots=True)
 class Found:
-    """The objects that the user may list. `gap` says what is missing, and `only` names the namespaces that were read then."""
+    """The objects that the user may list.
+
+    If some are missing, `gap` explains why and `only` has the namespaces that were read.
+    """
 
     items: list[Manifest] = field(default_factory=list)
     gap: str = ""
@@ -61,10 +64,10 @@ class Viewer:
         self.namespaces = list(dict.fromkeys(namespaces)) or [endpoint.namespace or HOME]
         self.home = self.namespaces[0]  # where the user last found templates
         self.actor: Manifest = {}  # known after `check_connection`
-        self.notices: list[tuple[str, str]] = []  # the tone and the text of what the next page shows once
+        self.notices: list[tuple[str, str]] = []  # the tone and text of each notice for the next page
         self.forms: dict[str, Manifest] = {}  # by path: the template of each request form that was shown
         self.deleted: deque[Manifest] = deque(maxlen=100)  # the last versions of deleted permits, the newest first
-        self.requests = 0  # those of browsers that are in progress
+        self.requests = 0  # the number of browser requests in progress
         self._cache: dict[Hashable, tuple[str, asyncio.Future[Any]]] = {}
         self._watched: dict[tuple[Resource, str], tuple[dict[str, Manifest], asyncio.Task[None]]] = {}
         self._tasks: set[asyncio.Future[Any]] = set()
@@ -81,9 +84,9 @@ class Viewer:
         finally:
             self.requests -= 1
             if not self.requests:
-                self._idle = asyncio.get_running_loop().call_later(IDLE_SECONDS, self._rest)
+                self._idle = asyncio.get_running_loop().call_later(IDLE_SECONDS, self._stop_background_work)
 
-    def _rest(self) -> None:
+    def _stop_background_work(self) -> None:
         if self._idle is not None:
             self._idle.cancel()
         for task in self._tasks:
@@ -94,7 +97,7 @@ class Viewer:
 
     async def close(self) -> None:
         """End all requests and watches."""
-        self._rest()
+        self._stop_background_work()
         await asyncio.gather(*self._tasks, return_exceptions=True)
         await self.cluster.client.close(1.0)
 
@@ -103,7 +106,7 @@ class Viewer:
         return Session(self.cluster, namespace, self.now)
 
     async def check_connection(self) -> None:
-        """Raise a Problem if the API server does not answer or refuses the credentials. A silent watch would hide that."""
+        """Raise a Problem if the API server does not respond or refuses the credentials. An idle watch would not reveal that."""
         try:
             await self.cached("heartbeat", lambda: self.cluster.get_raw("/version"), seconds=HEARTBEAT_SECONDS)
         except Problem as problem:
@@ -184,7 +187,7 @@ class Viewer:
             async for listing in self.cluster.pages(resource, namespace, labels="", fields="", metadata=False, size=size):
                 objects |= {each["metadata"]["uid"]: interned(each) for each in listing.items}
                 start = Listing([], listing.resource_version)
-                del listing  # or each user would keep a copy of this page while waiting for the next one
+                del listing  # otherwise each user would keep a copy of this page while waiting for the next one
             task = self._start(self._watch(resource, namespace, start, objects))
             self._watched[key] = objects, task
             task.add_done_callback(lambda _: self._watched.pop(key))

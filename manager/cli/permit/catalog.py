@@ -29,7 +29,7 @@ async def offered(connection: Session) -> list[Manifest]:
 
 
 async def available(connection: Session, note: Callable[[str], None]) -> list[Manifest]:
-    """The offered templates or, if the webhook does not list them, the readable ones. `note` is told what is left out."""
+    """The offered templates or, if the webhook does not list them, the readable ones. `note` receives each omission."""
     try:
         return await offered(connection)
     except Blocked as problem:
@@ -37,11 +37,11 @@ async def available(connection: Session, note: Callable[[str], None]) -> list[Ma
             raise
         why = "you may not create permits here" if client.lacks_permission(problem) else problem
         note(f"{why}; listing the templates that you can read")
-        return await _readable(connection, note)
+        return await _list_readable(connection, note)
 
 
-async def _readable(connection: Session, note: Callable[[str], None]) -> list[Manifest]:
-    """The templates of the namespace that the user may list, in the form of `offered`. Raises Forbidden if that is no kind."""
+async def _list_readable(connection: Session, note: Callable[[str], None]) -> list[Manifest]:
+    """The templates that the user may list, in the format of `offered`. Raises Forbidden if neither kind may be listed."""
     from manager.permits.validation.offers import offers  # it loads the schema validator, which `request` does not need
 
     found: list[Manifest] = []

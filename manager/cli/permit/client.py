@@ -23,7 +23,7 @@ TEMPLATES: Mapping[bool, Kind] = {False: resourcepermittemplate.KIND, True: glob
 """The kinds of templates; the key says whether they are global."""
 
 MAX_NAMESPACES = 50
-"""Up to this number, each namespace is tried for a user who may list the namespaces, but not a kind in all of them."""
+"""If a user may not list a kind cluster-wide, each namespace is tried instead, up to this number of namespaces."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,7 +39,7 @@ class Readable:
 
 
 async def resource(connection: Session, kind: Kind = PERMIT) -> Resource:
-    """Where a kind is served. Raises Blocked, with the remedy, when it is not."""
+    """The API resource of a kind. Raises Blocked with a remedy if it is not served."""
     return await connection.cluster.resource(kind.api_version, kind.kind)
 
 
@@ -52,7 +52,7 @@ async def fetch(connection: Session, name: str) -> Manifest:
 
 
 async def list_permits(connection: Session, *, everywhere: bool) -> list[Manifest]:
-    """The permits of the namespace, or of all. Raises Forbidden, and never returns a part of them."""
+    """List the permits of the namespace, or of all namespaces. Raises Forbidden instead of returning a partial list."""
     try:
         return (await connection.cluster.list(await resource(connection), "" if everywhere else connection.namespace)).items
     except Forbidden as problem:
@@ -151,7 +151,7 @@ async def ask_by_annotation(connection: Session, name: str, status: Manifest) ->
 async def may_approve(connection: Session, permit: Manifest) -> bool:
     """Whether the server would accept this user's approval now, according to a server-side dry run.
 
-    Raises Unavailable if the dry run decided nothing.
+    Raises Unavailable if the dry run is inconclusive.
     """
     if not awaits_review(permit):
         return False

@@ -46,7 +46,7 @@ _PREVIEW: Mapping[str, str] = {
 
 
 def whole(permit: Manifest, now: datetime) -> Iterator[StyledLine]:
-    """All that a reviewer wants to know, but for the trail."""
+    """The full description of a permit for a reviewer, without the audit trail."""
     yield StyledLine(f"ResourcePermit {place_of(permit)}", "bold")
     yield from facts(permit, now)
     yield from _failure(status_of(permit))
@@ -57,12 +57,12 @@ def whole(permit: Manifest, now: datetime) -> Iterator[StyledLine]:
 
 
 def facts(permit: Manifest, now: datetime) -> Iterator[StyledLine]:
-    """Who asks for what, and how it stands."""
+    """The summary of a permit: its phase, its request and its times."""
     phase = phase_of(permit)
     ready = ready_of(status_of(permit))
     said = f": {ready['message']}" if ready.get("message") else ""
     yield fact("phase", f"{phase or 'not reconciled yet'}{said}", "bold red" if obstacle(permit) else STYLES.get(phase, ""))
-    for word, text in (*_asked(permit), *_given(permit, now)):
+    for word, text in (*_spec_facts(permit), *_status_facts(permit, now)):
         if text:
             yield fact(word, text)
 
@@ -72,8 +72,7 @@ def fact(word: str, text: str, style: str = "") -> StyledLine:
     return StyledLine(f"  {word:<10} {text}", style)
 
 
-def _asked(permit: Manifest) -> Iterator[tuple[str, str]]:
-    """What the spec says."""
+def _spec_facts(permit: Manifest) -> Iterator[tuple[str, str]]:
     spec, request = permit.get("spec") or {}, status_of(permit).get("request") or {}
     requester = spec.get("requester") or {}
     groups = f", in {', '.join(map(str, requester['groups']))}" if requester.get("groups") else ""
@@ -83,36 +82,35 @@ def _asked(permit: Manifest) -> Iterator[tuple[str, str]]:
     generation = (request.get("template") or {}).get("generation")
     taken = f", as of generation {generation}" if generation is not None else ""
     yield "template", f"{template.get('kind', '')} {template.get('name', '')}{taken}"
-    yield "params", _flow(spec["params"]) if spec.get("params") else ""
+    yield "params", _flow_yaml(spec["params"]) if spec.get("params") else ""
     yield "extends", str(spec.get("extends") or "")
 
 
-def _given(permit: Manifest, now: datetime) -> Iterator[tuple[str, str]]:
-    """What the status says: the account, the times and the digest."""
+def _status_facts(permit: Manifest, now: datetime) -> Iterator[tuple[str, str]]:
     status = status_of(permit)
     request, active = status.get("request") or {}, status.get("active") or {}
     account = request.get("impersonation") or status.get("serviceAccount") or {}
     yield "runner", f"ServiceAccount {account.get('namespace', '')}/{account.get('name', '')}" if account else ""
-    yield "duration", f"{time_limit(request) or 'until a user ends it'}{_most(request)}" if request else ""
+    yield "duration", f"{time_limit(request) or 'until a user ends it'}{_max_duration_note(request)}" if request else ""
     yield "start", f"not before {request['startTime']}" if request.get("startTime") else ""
     yield "active", f"from {active.get('from')} until {active.get('until') or 'a user ends it'}" if active else ""
     yield "left", time_left(permit, now)
-    yield "kept", _kept(status)
+    yield "kept", _describe_retention(status)
     yield "digest", digest_of(permit)
 
 
-def _most(request: Manifest) -> str:
+def _max_duration_note(request: Manifest) -> str:
     return f" (at most {request['maxDuration']})" if request.get("maxDuration") else ""
 
 
-def _kept(status: Manifest) -> str:
+def _describe_retention(status: Manifest) -> str:
     if status.get("keepUntil"):
         return f"as a record until {status['keepUntil']}"
     keep = (status.get("request") or {}).get("keepFor")
     return f"as a record for {keep} after its end" if keep else ""
 
 
-def _flow(value: Any) -> str:
+def _flow_yaml(value: Any) -> str:
     return compact_yaml(value, flow=True, sort_keys=True).strip()
 
 
@@ -136,7 +134,7 @@ def _manifests(status: Manifest) -> Iterator[StyledLine]:
 
 
 def _policy(policy: Manifest) -> str:
-    words = [f"{key}: {_flow(policy[key]).removesuffix('...').strip()}" for key in sorted(policy)]
+    words = [f"{key}: {_flow_yaml(policy[key]).removesuffix('...').strip()}" for key in sorted(policy)]
     return f" ({', '.join(words)})" if words else ""
 
 
@@ -192,7 +190,7 @@ def _approvals(permit: Manifest) -> Iterator[StyledLine]:
 
 
 def automatic_and_start(rules: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
-    """What `autoIf` and `maxStartDelay` mean for a request, each with a label."""
+    """Explain `autoIf` and `maxStartDelay`, each as a label and a text."""
     if rules.get("autoIf"):
         yield "automatic", f"approved at once if this is true, and otherwise reviewed: {rules['autoIf']}"
     if rules.get("maxStartDelay") or rules.get("auto"):
@@ -202,7 +200,7 @@ def automatic_and_start(rules: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
 
 
 def approvers(rules: Mapping[str, Any]) -> str:
-    """Who may approve."""
+    """Describe the approvers in these rules."""
     named: Sequence[Manifest] = rules.get("approvers") or ()
     if not named:
         return "any reviewer"

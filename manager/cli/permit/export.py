@@ -21,7 +21,7 @@ from manager.kube.resources import CONFIG_MAPS
 from manager.permits.signing.keys import NAME, public_keys
 
 LARGEST = 16_000_000
-"""Characters of a YAML file."""
+"""The maximum length of a YAML file."""
 
 STANDARD_INPUT = "-"
 
@@ -29,7 +29,7 @@ _YAML_STARTS = ("---", "#", "%")
 
 
 def is_file(word: str) -> bool:
-    """Is a word of the command line a file, and not the name of a permit?"""
+    """Whether a command-line argument is a file, rather than the name of a permit."""
     return word == STANDARD_INPUT or "/" in word or Path(word).is_file()
 
 
@@ -50,11 +50,11 @@ class Archive:
 
 
 def read(path: str) -> tuple[Manifest, ...]:
-    """The objects of a file, also those within lists. Raises Gone and Invalid."""
+    """The objects in a file, including the items of lists. Raises Gone and Invalid."""
     archive = read_archive(path)
     for line in archive.lines:
         if line.objects is None:
-            raise _unreadable(path, f"line {line.number}: it is not JSON")
+            raise _unreadable_error(path, f"line {line.number}: it is not JSON")
     return archive.objects
 
 
@@ -64,7 +64,7 @@ def read_archive(path: str) -> Archive:
     archive = None if text.lstrip().startswith(_YAML_STARTS) else _json_lines(text)
     if archive is not None and len(archive.lines) > 1 and not _is_json(text):
         return archive
-    return Archive(tuple(each for _, one in parse(name_of(path), text, LARGEST) for each in _flat(one)))
+    return Archive(tuple(each for _, one in parse(name_of(path), text, LARGEST) for each in _flatten(one)))
 
 
 def _is_json(text: str) -> bool:
@@ -88,28 +88,28 @@ def _json_lines(text: str) -> Archive | None:
 
 def _line(number: int, text: str) -> Line:
     try:
-        return Line(number, tuple(_flat(orjson.loads(text))))
+        return Line(number, tuple(_flatten(orjson.loads(text))))
     except orjson.JSONDecodeError:
         return Line(number, None)
 
 
-def _unreadable(path: str, why: str) -> Invalid:
+def _unreadable_error(path: str, why: str) -> Invalid:
     return Invalid(Reason.INVALID, f"{path} cannot be read: {why}")
 
 
-def _flat(value: Any) -> Iterator[Manifest]:
+def _flatten(value: Any) -> Iterator[Manifest]:
     if isinstance(value, dict) and "kind" not in value and isinstance(value.get("data"), dict):  # a notification
-        yield from _flat(value["data"].get("export"))
+        yield from _flatten(value["data"].get("export"))
     elif isinstance(value, dict):
         items = value.get("items") if str(value.get("kind", "")).endswith("List") else None
-        yield from (each for item in items for each in _flat(item)) if isinstance(items, list) else (value,)
+        yield from (each for item in items for each in _flatten(item)) if isinstance(items, list) else (value,)
 
 
 def permit_in(objects: Sequence[Manifest], source: str) -> Manifest:
     """The one permit among objects. Raises Invalid."""
     found = [one for one in objects if one.get("kind") == KIND.kind and isinstance(one.get("metadata"), dict)]
     if len(found) != 1:
-        raise _holds(source, f"{len(found)} ResourcePermits", "pass a file with one permit, from `permit export`")
+        raise _wrong_content_error(source, f"{len(found)} ResourcePermits", "pass a file with one permit, from `permit export`")
     return found[0]
 
 
@@ -118,16 +118,18 @@ def keys_in(objects: Sequence[Manifest], source: str) -> Mapping[str, bytes]:
     maps = [one for one in objects if one.get("kind") == "ConfigMap" and isinstance(one.get("data"), dict)]
     found = {name: key for one in maps for name, key in public_keys(one).items()}
     if not found:
-        raise _holds(source, "no public keys", f"pass the ConfigMap {NAME} from the controller's namespace, or an export")
+        raise _wrong_content_error(
+            source, "no public keys", f"pass the ConfigMap {NAME} from the controller's namespace, or an export"
+        )
     return found
 
 
-def _holds(source: str, what: str, remedy: str) -> Invalid:
+def _wrong_content_error(source: str, what: str, remedy: str) -> Invalid:
     return Invalid(Reason.INVALID, f"{source} holds {what}: {remedy}")
 
 
 def keys_place(namespace: str) -> str:
-    """How messages call the ConfigMap with the public keys."""
+    """The name of the ConfigMap with the public keys, for use in messages."""
     return f"ConfigMap {namespace}/{NAME}"
 
 

@@ -31,7 +31,7 @@ SHOWN_GRANTS = 5
 
 
 async def expire_user(connection: Session, user: str, message: str | None, *, everywhere: bool, yes: bool) -> int:
-    """Return the exit code. The last list of the permits decides it, and not the responses to the requests."""
+    """End the user's permits. The exit code depends on the final list of permits, not on the responses to the requests."""
     confirmed: dict[str, str] = {}  # by UID: why the permit was not ended
     permits, declined = await client.list_permits(connection, everywhere=everywhere), False
     for _ in range(ROUNDS):
@@ -46,7 +46,7 @@ async def expire_user(connection: Session, user: str, message: str | None, *, ev
             break
         connection.paused()
         for permit in new:
-            confirmed[permit["metadata"]["uid"]] = await _end(_inside(connection, permit), permit, message)
+            confirmed[permit["metadata"]["uid"]] = await _end(_in_namespace_of(connection, permit), permit, message)
         permits = await client.list_permits(connection, everywhere=everywhere)
     if declined and not confirmed:
         return USAGE
@@ -58,13 +58,15 @@ async def expire_user(connection: Session, user: str, message: str | None, *, ev
         for each in in_ending_order(own)
     ]
     revoking = (each for each in own if phase_of(each) in ENDED and holds(status_of(each)))
-    problems += filter(None, await asyncio.gather(*(_unrevoked(_inside(connection, each), each) for each in revoking)))
+    problems += filter(
+        None, await asyncio.gather(*(_wait_for_revocation(_in_namespace_of(connection, each), each) for each in revoking))
+    )
     where = "any namespace" if everywhere else f"namespace {connection.namespace} (add -A for all namespaces)"
     if problems:
         problems.append(f"{user} may still have access from {counted(len(problems), 'permit')}")
     else:
         click.echo(plain(f"{user} has no {'remaining ' if confirmed else ''}permit in {where}"))
-    for line in (*problems, *_limits(user, [each for each in in_ending_order(permits) if each["metadata"]["uid"] not in uids])):
+    for line in (*problems, *_caveats(user, [each for each in in_ending_order(permits) if each["metadata"]["uid"] not in uids])):
         say(f"copyhold: {line}")
     return FAILED if problems else DONE
 
@@ -77,11 +79,11 @@ def _listing(connection: Session, user: str, permits: Sequence[Manifest], *, eve
             yield f"ResourcePermit {place_of(permit)} also grants access to {subjects}, which ends too:"
             yield from (f"  {line}" for line in grants.lines(rows[:SHOWN_GRANTS]))
             if rows[SHOWN_GRANTS:]:
-                yield f"  and {len(rows) - SHOWN_GRANTS} more, which `{_show(permit)}` lists"
+                yield f"  and {len(rows) - SHOWN_GRANTS} more, which `{_show_command(permit)}` lists"
 
 
 async def _end(connection: Session, permit: Manifest, message: str | None) -> str:
-    """End the permit that was shown. Returns the explanation for the case that a later list still has it."""
+    """End the permit that was shown. Returns the message to print if a later list shows that it has not ended."""
     name, title = permit["metadata"]["name"], f"ResourcePermit {place_of(permit)}"
     try:
         live = await client.fetch(connection, name)
@@ -93,11 +95,11 @@ async def _end(connection: Session, permit: Manifest, message: str | None) -> st
     except Problem as problem:
         click.echo(f"{title}: {'no longer exists' if isinstance(problem, Gone) else 'failed'}")
         return str(problem)
-    return f"check it with `{_show(permit)}`"
+    return f"check it with `{_show_command(permit)}`"
 
 
-async def _unrevoked(connection: Session, permit: Manifest) -> str:
-    """Wait until the targets of an ended permit are deleted. Returns why they are not, or an empty string."""
+async def _wait_for_revocation(connection: Session, permit: Manifest) -> str:
+    """Wait until the targets of an ended permit are deleted. Returns the reason if they are not, otherwise ""."""
     versions = [permit]
     try:
         async with asyncio.timeout(REVOKE_SECONDS):
@@ -106,19 +108,21 @@ async def _unrevoked(connection: Session, permit: Manifest) -> str:
         return ""
     except (TimeoutError, Problem) as error:
         why = obstacle(versions[-1]) or str(error) or f"the controller has not deleted them within {REVOKE_SECONDS:.0f} seconds"
-        return f"ResourcePermit {place_of(permit)} has ended, but still has targets: {why}: check it with `{_show(permit)}`"
+        return (
+            f"ResourcePermit {place_of(permit)} has ended, but still has targets: {why}: check it with `{_show_command(permit)}`"
+        )
     return ""
 
 
-def _limits(user: str, others: Sequence[Manifest]) -> Iterator[str]:
+def _caveats(user: str, others: Sequence[Manifest]) -> Iterator[str]:
     yield f"access through a group is not found: remove {user} from their groups and from role bindings that no permit created"
     if unclear := [place_of(each) for each in others if may_reach_anybody(each)]:
         yield f"these permits of other users are for a group or for unknown subjects, and were not ended: {some(unclear, 10)}"
 
 
-def _inside(connection: Session, permit: Manifest) -> Session:
+def _in_namespace_of(connection: Session, permit: Manifest) -> Session:
     return replace(connection, namespace=permit["metadata"]["namespace"])
 
 
-def _show(permit: Manifest) -> str:
+def _show_command(permit: Manifest) -> str:
     return f"{program()} show {permit['metadata']['name']} -n {permit['metadata']['namespace']}"

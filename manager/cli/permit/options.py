@@ -37,7 +37,7 @@ Exit codes:
   4  with --wait: the permit was denied or has expired"""
 
 HOME = "default"
-"""The namespace where neither an option nor the context names one, as with kubectl."""
+"""The namespace if neither an option nor the context names one, as in kubectl."""
 
 
 class Named(click.Command):
@@ -51,7 +51,7 @@ class Named(click.Command):
 
 @dataclass(frozen=True, slots=True)
 class Access:
-    """The server, who we are to it, and the namespace that is meant; all as the options say."""
+    """The connection options: the server, the user to impersonate, and the namespace."""
 
     kubeconfig: str | None
     context: str | None
@@ -62,7 +62,7 @@ class Access:
 
     @asynccontextmanager
     async def connect(self) -> AsyncIterator[Session]:
-        """The server within the block. Raises Invalid, Unavailable."""
+        """Connect to the server for the duration of the block. Raises Invalid and Unavailable."""
         from manager.kube.clock import ServerTime
 
         now = ServerTime(lambda: datetime.now(UTC), time.monotonic)
@@ -76,19 +76,19 @@ class Access:
 
 @dataclass(frozen=True, slots=True)
 class Session:
-    """A server, the namespace that is meant there, and the time by its clock."""
+    """A connection to a server, the selected namespace, and the server's clock."""
 
     cluster: ApiCluster
     namespace: str
     now: Callable[[], datetime]
 
     def paused(self) -> None:
-        """Somebody was asked and took their time: connections that rested may be dead, and a write is sent only once."""
+        """Drop idle connections after waiting for the user. They may have been closed, and a write is not retried."""
         self.cluster.client.forget_idle()
 
 
 def permit_command(command: Callable[Concatenate[Access, P], int]) -> Callable[..., None]:
-    """A command about permits: with the options that all have, the exit code for what is not there, and problems as one line."""
+    """Add the shared options and error handling to a permit command. A missing object exits with `ABSENT`."""
 
     @click.option("-n", "--namespace", default="", metavar="NAME", help="The namespace. Default: the namespace of the context.")
     @click.option("--as", "user", metavar="USER", help="Impersonate this user.")
@@ -127,7 +127,7 @@ keys_namespace_option = click.option(
 
 
 def length(text: str) -> str:
-    """A duration as permits have it: `30m`, `8h`, `30d`."""
+    """Validate a permit duration, such as `30m`, `8h` or `30d`."""
     from apis.copyhold.duration import extended_seconds
 
     try:
@@ -138,7 +138,7 @@ def length(text: str) -> str:
 
 
 def point_in_time(text: str) -> str:
-    """A moment in RFC 3339, as one in UTC with whole seconds."""
+    """Convert an RFC 3339 time to UTC with whole seconds."""
     try:
         return format_time(parse_time(text))
     except ValueError as error:
@@ -160,11 +160,11 @@ output_option = click.option(
 )
 
 
-# What commands say.
+# Output.
 
 
 def program() -> str:
-    """How this was called: `copyhold permit`, or `kubectl permit`."""
+    """The command that the user ran: `copyhold permit` or `kubectl permit`."""
     context = click.get_current_context(silent=True)
     if context is None or context.parent is None or not isinstance(context.command, Named):  # the console is calling
         return "copyhold permit"
@@ -181,13 +181,13 @@ def warn_once(text: str) -> None:
 
 
 def as_json(document: Manifest, indent: int | None = None) -> str:
-    """JSON in which every character that a terminal might obey, or a reader might take for a line break, is escaped."""
+    """Format JSON with all non-printable characters escaped, so that they cannot control a terminal or break a line."""
     text = json.dumps(document, indent=indent, ensure_ascii=False)
     return re.sub(r"[^\n -~]", lambda found: found[0] if found[0].isprintable() else json.dumps(found[0])[1:-1], text)
 
 
 def print_document(document: Manifest, output: str) -> None:
-    """An object as `yaml` or `json`."""
+    """Print an object as `yaml` or `json`."""
     from manager.yaml_writer import compact_yaml, to_yaml
 
     if output == "json":

@@ -17,18 +17,18 @@ RENDER_SECONDS = 3.0
 
 
 async def warnings_about(connection: Session, permit: Manifest, *, stored: bool = True) -> list[str]:
-    """The warnings, or why there may be some that are unknown. A permit that is not `stored` comes from a dry run."""
+    """The overlap warnings, or a warning that the check failed. A permit that is not `stored` comes from a dry run."""
     try:
         others = await client.list_permits(connection, everywhere=False)
     except Problem as problem:
         return [f"could not check whether another permit grants the same access: {problem}"]
     granting = (each for each in others if phase_of(each) in GIVING and each["metadata"]["name"] != permit["spec"].get("extends"))
     if stored and not phase_of(permit) and any(granting):
-        permit = await _rendered(connection, permit)
+        permit = await _wait_until_rendered(connection, permit)
     return overlap_warnings(permit, others, connection.now())
 
 
-async def _rendered(connection: Session, permit: Manifest) -> Manifest:
+async def _wait_until_rendered(connection: Session, permit: Manifest) -> Manifest:
     try:
         async with asyncio.timeout(RENDER_SECONDS):
             return await watch_until(connection, permit, lambda seen: phase_of(seen) != Phase.CREATED or bool(obstacle(seen)))

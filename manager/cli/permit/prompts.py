@@ -14,13 +14,13 @@ from manager.dryrun.files import name_of, parse_one, read_text
 from manager.render.text import Unreadable, document, whole
 
 LARGEST = 1_000_000
-"""Characters of a value: an object has at most 1.5 MB."""
+"""The maximum length of a value. An object has at most 1.5 MB."""
 
 STANDARD_INPUT = "-"
 
 
 class InvalidValue(ValueError):
-    """A text that is no value of the type; the message says what would be."""
+    """The text is not a value of the parameter's type. The message describes the expected value."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,12 +33,12 @@ class SchemaProperty:
 
     @property
     def type(self) -> str:
-        """`string`, `integer` ...; empty for anything."""
+        """The schema type, such as `string` or `integer`. Empty if any type is allowed."""
         return "" if self.schema.get("x-kubernetes-int-or-string") else str(self.schema.get("type") or "")
 
     @property
     def has_default(self) -> bool:
-        """May it be left out although it is required?"""
+        """Whether it has a default, so that it may be omitted even if it is required."""
         return self.schema.get("default") is not None
 
     @property
@@ -57,9 +57,9 @@ class SchemaProperty:
 
 
 def collect(schema: Mapping[str, Any] | None, assignments: Sequence[str], file: str | None, *, interactive: bool) -> Manifest:
-    """The parameters: of the file, then of the assignments, then asked for. Raises click.UsageError, naming what is missing.
+    """Collect the parameters from the file, then from `--param`, and then from prompts.
 
-    `schema` is the template's `paramSchema`, None when it is not known.
+    `schema` is the template's `paramSchema`, or None if it is unknown. Raises click.UsageError with the missing parameters.
     """
     values = (of_file(file) if file else {}) | parse_assignments(assignments, schema)
     lacking = missing(parameters(schema), values)
@@ -78,22 +78,22 @@ def parameters(schema: Mapping[str, Any] | None) -> tuple[SchemaProperty, ...]:
 
 
 def open_ended(schema: Mapping[str, Any] | None) -> bool:
-    """May there be parameters that the schema does not name?"""
+    """Whether the schema allows parameters that it does not name."""
     schema = schema or {}
     return bool(schema.get("x-kubernetes-preserve-unknown-fields") or schema.get("additionalProperties"))
 
 
 def missing(known: Sequence[SchemaProperty], given: Mapping[str, Any]) -> tuple[SchemaProperty, ...]:
-    """What must be given, is not, and has no default."""
+    """The required parameters that have neither a value nor a default."""
     return tuple(each for each in known if each.needed and each.name not in given)
 
 
 def parse_assignments(assignments: Sequence[str], schema: Mapping[str, Any] | None) -> Manifest:
-    """The values of `--param NAME=VALUE`, read by the types of the schema (None: not known). Raises click.UsageError."""
-    return dict(_assigned(each, schema) for each in assignments)
+    """Parse each `--param NAME=VALUE` by its type in the schema, which is None if unknown. Raises click.UsageError."""
+    return dict(_parse_assignment(each, schema) for each in assignments)
 
 
-def _assigned(assignment: str, schema: Mapping[str, Any] | None) -> tuple[str, Any]:
+def _parse_assignment(assignment: str, schema: Mapping[str, Any] | None) -> tuple[str, Any]:
     name, sign, text = assignment.partition("=")
     if not (name and sign):
         raise click.UsageError(f"--param {assignment!r}: write it as NAME=VALUE")
@@ -108,7 +108,7 @@ def _assigned(assignment: str, schema: Mapping[str, Any] | None) -> tuple[str, A
 
 
 def of_file(path: str) -> Manifest:
-    """The parameters that a file holds. Raises click.UsageError."""
+    """Read the parameters from a file. Raises click.UsageError."""
     try:
         value = parse_one(name_of(path), read_text(path), LARGEST)
     except Invalid as problem:
@@ -119,7 +119,7 @@ def of_file(path: str) -> Manifest:
 
 
 def ask(parameter: SchemaProperty) -> Any:
-    """Ask on the terminal; a choice where the schema has an `enum`, a yes or no for a boolean."""
+    """Prompt for a parameter: with a choice if it has an `enum`, and with yes or no for a boolean."""
     description = str(parameter.schema.get("description") or "").strip()
     if description:
         click.echo(click.style("\n".join(map(plain, description.splitlines())), dim=True), err=True)
@@ -138,16 +138,16 @@ def ask(parameter: SchemaProperty) -> Any:
     return click.prompt(str(parameter), value_proc=read, err=True)
 
 
-# Texts as values.
+# Parsing and formatting values.
 
 
 def parse_value(parameter: SchemaProperty, text: str) -> Any:
-    """The value that a text means for a parameter. Raises Unfit."""
-    return _READERS.get(parameter.type, _anything)(text)
+    """Parse a text as a value of the parameter's type. Raises InvalidValue."""
+    return _READERS.get(parameter.type, _parse_yaml)(text)
 
 
 def format_value(value: Any) -> str:
-    """A value as somebody would type it."""
+    """Format a value as a user would type it."""
     return ("false", "true")[value] if isinstance(value, bool) else str(value)
 
 
@@ -169,16 +169,16 @@ def _boolean(text: str) -> bool:
     return text == "true"
 
 
-def _anything(text: str) -> Any:
+def _parse_yaml(text: str) -> Any:
     try:
         return document(text, LARGEST)
     except Unreadable as error:
         raise InvalidValue(f"line {error.line}: {error.message}") from None
 
 
-def _shaped(kind: type, words: str) -> Callable[[str], Any]:
+def _yaml_parser_for(kind: type, words: str) -> Callable[[str], Any]:
     def read(text: str) -> Any:
-        value = _anything(text)
+        value = _parse_yaml(text)
         if not isinstance(value, kind):
             raise InvalidValue(f"write {words}, as YAML or JSON")
         return value
@@ -191,11 +191,11 @@ _READERS: Mapping[str, Callable[[str], Any]] = {
     "integer": _integer,
     "number": _number,
     "boolean": _boolean,
-    "array": _shaped(list, "a list such as [a, b]"),
-    "object": _shaped(dict, "a map such as {a: b}"),
+    "array": _yaml_parser_for(list, "a list such as [a, b]"),
+    "object": _yaml_parser_for(dict, "a map such as {a: b}"),
 }
 
 
 def names(wanted: Sequence[SchemaProperty]) -> Iterator[str]:
-    """How each would be given."""
+    """An example `--param` option for each parameter."""
     return (f"--param {each.name}={'|'.join(map(format_value, each.choices)) or each.type or 'value'}" for each in wanted)

@@ -61,7 +61,7 @@ def list_(
     async def work() -> int:
         async with access.connect() as connection:
             if everywhere and (mine or to_review):
-                found, scope = await _readable(connection)
+                found, scope = await _list_readable(connection)
             else:
                 found = await client.list_permits(connection, everywhere=everywhere)
                 scope = "" if everywhere else f"namespace {connection.namespace}"
@@ -86,7 +86,7 @@ def list_(
     return in_loop(work())
 
 
-async def _readable(connection: Session) -> tuple[list[Manifest], str]:
+async def _list_readable(connection: Session) -> tuple[list[Manifest], str]:
     """The permits that the user may list. If those are not all, a warning and the second result name the namespaces."""
     from manager.cli.permit import client
 
@@ -127,7 +127,7 @@ def show(access: Access, name: str, keys_namespace: str) -> int:
 
 
 async def present(connection: Session, found: Manifest, keys_namespace: str) -> None:
-    """Print all of a permit. Raises no problem: a trail that cannot be checked says so."""
+    """Print the full description of a permit. If the audit trail cannot be verified, print that instead of raising."""
     from manager.cli.permit.describe import whole
     from manager.cli.permit.trail import trail
 

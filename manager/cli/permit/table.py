@@ -10,11 +10,11 @@ from manager.cli.common import plain
 from manager.permits.status import count_approvals, digest_of, phase_of, time_left, who
 
 COLUMNS = ("NAME", "PHASE", "LEFT", "APPROVALS", "REQUESTER", "TEMPLATE", "REASON")
-_REASON = 60
+_MAX_REASON_LENGTH = 60
 
 
 def table(permits: Iterable[Manifest], now: datetime, *, namespaces: bool) -> Iterator[str]:
-    """The permits as columns, with a head; and the namespace first, when there are several."""
+    """Format the permits as a table with a header. With `namespaces`, the first column is the namespace."""
     rows = [("NAMESPACE", *COLUMNS)] + [_row(permit, now) for permit in permits]
     cells = [[plain(cell) for cell in (row if namespaces else row[1:])] for row in rows]
     widths = [max(map(cell_len, column)) for column in zip(*cells, strict=True)]
@@ -35,5 +35,5 @@ def _row(permit: Manifest, now: datetime) -> tuple[str, ...]:
         str(count_approvals(permit)) if digest_of(permit) else "-",
         who(spec.get("requester")) if spec.get("requester") else "-",
         str(template.get("name") or ""),
-        reason if len(reason) <= _REASON else reason[: _REASON - 1] + "…",
+        reason if len(reason) <= _MAX_REASON_LENGTH else reason[: _MAX_REASON_LENGTH - 1] + "…",
     )

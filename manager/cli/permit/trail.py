@@ -16,14 +16,14 @@ from policy.plan.failures import counted
 
 @dataclass(frozen=True, slots=True)
 class TrailReport:
-    """What a check came to. `broken` names the permit and the first broken link; empty when everything is proved."""
+    """The result of a verification. `broken` names the permit and its first error, and is empty if there is none."""
 
     lines: tuple[StyledLine, ...]
     broken: str
 
 
 async def trail(reader: ClusterReader, permit: Manifest, keys_namespace: str) -> tuple[StyledLine, ...]:
-    """The trail, checked with the public keys of the cluster when they can be read."""
+    """Format the audit trail, and verify it if the cluster's public keys can be read."""
     if not status_of(permit).get("transitions"):
         return ()
     try:
@@ -31,7 +31,7 @@ async def trail(reader: ClusterReader, permit: Manifest, keys_namespace: str) ->
     except Problem as problem:
         return (
             StyledLine("audit trail", "bold"),
-            *_links(permit, {}, "not checked"),
+            *_entry_lines(permit, {}, "not checked"),
             StyledLine(f"  not checked: {problem}", "yellow"),
         )
     return verdict(permit, public).lines
@@ -43,8 +43,8 @@ async def cluster_keys(reader: ClusterReader, keys_namespace: str) -> Mapping[st
 
 
 def check_entries(permit: Manifest, public: Mapping[str, bytes], *, known: str = "") -> tuple[list[Finding], dict[int, str]]:
-    """What fails verification, and `ok`, `BROKEN` or `-` for each entry of the audit trail. Pure."""
-    # A broken trail comes first: nothing that it says proves anything.
+    """The verification errors, and `ok`, `BROKEN` or `-` for each entry of the audit trail. Pure."""
+    # An error in the audit trail comes first, because the other checks depend on the trail.
     findings = sorted(check(permit, public, known=known), key=lambda each: each.part != FindingPart.TRAIL)
     broken = next((each.index for each in findings if each.part == FindingPart.TRAIL), None)
     count = len(_transitions(permit))
@@ -53,9 +53,9 @@ def check_entries(permit: Manifest, public: Mapping[str, bytes], *, known: str =
 
 
 def verdict(permit: Manifest, public: Mapping[str, bytes], *, known: str = "") -> TrailReport:
-    """Check a permit; `known` is the hash of a transition that must be in its trail. Pure."""
+    """Verify a permit. `known` is the hash of a transition that must be in its audit trail. Pure."""
     findings, words = check_entries(permit, public, known=known)
-    lines = (StyledLine("audit trail", "bold"), *_links(permit, words, "-"), *_summary(permit, findings))
+    lines = (StyledLine("audit trail", "bold"), *_entry_lines(permit, words, "-"), *_summary(permit, findings))
     return TrailReport(lines, f"{place_of(permit)}: {findings[0]}" if findings else "")
 
 
@@ -66,13 +66,15 @@ def verdict_of_lines(lines: Sequence[Line], public: Mapping[str, bytes], *, know
     hashes: set[str] = set()
     for line in lines:
         try:
-            permit = _proved(line, public)
+            permit = _verified_permit(line, public)
         except Invalid as problem:
             failed.append(str(problem))
             shown.append(StyledLine(f"BROKEN  {problem}", _STYLES["BROKEN"]))
         else:
             hashes.update(each["hash"] for each in _transitions(permit))
-            shown.append(StyledLine(f"ok      line {line.number}: {place_of(permit)}: {_proof(permit)}", _STYLES["ok"]))
+            shown.append(
+                StyledLine(f"ok      line {line.number}: {place_of(permit)}: {_describe_verified(permit)}", _STYLES["ok"])
+            )
     if failed:
         return TrailReport(tuple(shown), f"{len(failed)} of {len(lines)} lines failed; the first is {failed[0]}")
     if known and known not in hashes:
@@ -80,7 +82,7 @@ def verdict_of_lines(lines: Sequence[Line], public: Mapping[str, bytes], *, know
     return TrailReport((*shown, StyledLine(f"proved: all {len(lines)} lines", "green")), "")
 
 
-def _proved(line: Line, public: Mapping[str, bytes]) -> Manifest:
+def _verified_permit(line: Line, public: Mapping[str, bytes]) -> Manifest:
     """The permit on a line. Raises Invalid if there is none, or if it does not verify."""
     where = f"line {line.number}"
     if line.objects is None:
@@ -99,14 +101,14 @@ def _transitions(permit: Manifest) -> Sequence[Manifest]:
 _STYLES: Mapping[str, str] = {"ok": "green", "BROKEN": "bold red"}
 
 
-def _links(permit: Manifest, words: Mapping[int, str], other: str) -> Iterator[StyledLine]:
+def _entry_lines(permit: Manifest, words: Mapping[int, str], other: str) -> Iterator[StyledLine]:
     for index, one in enumerate(_transitions(permit)):
         word = words.get(index, other)
         yield StyledLine(f"  {index:<3} {word:<7} {describe_transition(one)}", _STYLES.get(word, "dim"))
 
 
 def describe_transition(transition: object) -> str:
-    """One transition as a sentence. An archive may hold anything in its place."""
+    """Format a transition as one line. It may be any value, because it can come from an archive file."""
     if not isinstance(transition, dict):
         return "no transition"
     message = f": {transition['message']}" if transition.get("message") else ""
@@ -118,10 +120,10 @@ def _summary(permit: Manifest, findings: Sequence[Finding]) -> Iterator[StyledLi
     if findings:
         yield from (StyledLine(f"  {each.part}: {each}", "bold red") for each in findings)
         return
-    yield StyledLine(f"  proved: {_proof(permit)}", "green")
+    yield StyledLine(f"  proved: {_describe_verified(permit)}", "green")
 
 
-def _proof(permit: Manifest) -> str:
+def _describe_verified(permit: Manifest) -> str:
     last = (_transitions(permit) or [{}])[-1]
     keys = ", ".join(sorted(key_ids(permit))) or "none"
     return f"{counted(len(_transitions(permit)), 'transition')}, the last is {last.get('hash', '-')}; keys {keys}"

@@ -23,7 +23,10 @@ TIMEOUT = 20.0
 
 
 async def request_transition(connection: Session, name: str, phase: Phase, **given: Mapping[str, Any]) -> Manifest:
-    """The permit with the transition. `given` are the parts of the status that a user may set. Raises if there is none."""
+    """Request a transition, and return the permit once it is recorded. Raises if it is not recorded.
+
+    `given` has the parts of the status that a user may set.
+    """
     try:
         return await client.ask(connection, name, phase, **given)
     except Forbidden as forbidden:
@@ -33,11 +36,11 @@ async def request_transition(connection: Session, name: str, phase: Phase, **giv
             annotated = await client.ask_by_annotation(connection, name, client.status_patch(phase, **given))
         except Forbidden as problem:
             raise (forbidden if client.lacks_permission(problem) else problem) from None
-    return await _recorded(connection, annotated, phase)
+    return await _wait_until_recorded(connection, annotated, phase)
 
 
-async def _recorded(connection: Session, annotated: Manifest, phase: Phase) -> Manifest:
-    """Wait for the controller. It drops any request but Expired if another transition comes first."""
+async def _wait_until_recorded(connection: Session, annotated: Manifest, phase: Phase) -> Manifest:
+    """The controller drops any request except Expired if another transition happens first."""
     title, count = f"ResourcePermit {place_of(annotated)}", len(_transitions(annotated))
 
     def answered(permit: Manifest) -> bool:

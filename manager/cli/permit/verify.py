@@ -110,7 +110,7 @@ def export(access: Access, name: str | None, keys_namespace: str, everywhere: bo
             if not permits:
                 say("no permits to export" if everywhere else f"no permits to export in namespace {connection.namespace}")
                 return DONE
-            # Read after the permits, so that a key that was rotated in meanwhile is included.
+            # The keys are read after the permits, so that they include a key from a rotation in the meantime.
             keys = await read_public_keys(connection.cluster, keys_namespace)
             for each in permits:
                 click.echo(as_json(bundle(each, keys), indent=None if name is None else 2))

@@ -23,11 +23,11 @@ ENDS: Mapping[str, int] = {Phase.ACTIVE: DONE, Phase.FAILED: FAILED, Phase.DENIE
 """The phases in which the wait is over, and the exit code of each."""
 
 REFRESH = 2.0
-"""Drawings in a second: the time that is left goes on."""
+"""Redraws per second, which keep the remaining time current."""
 
 
 async def wait_for_decision(connection: Session, permit: Manifest) -> int:
-    """Show what happens until it is decided; answers the exit code. Raises Gone, Forbidden."""
+    """Show the permit's progress until it is decided, and return the exit code. Raises Gone and Forbidden."""
     console = Console(highlight=False)
     if console.is_terminal:
         with Live(get_renderable=lambda: board(permit, connection.now()), console=console, refresh_per_second=REFRESH):
@@ -38,7 +38,7 @@ async def wait_for_decision(connection: Session, permit: Manifest) -> int:
 
             permit = await watch_until(connection, permit, _is_decided, draw)
     else:
-        permit = await watch_until(connection, permit, _is_decided, _Teller())
+        permit = await watch_until(connection, permit, _is_decided, _ChangePrinter())
     if phase_of(permit) in ENDS:
         return ENDS[phase_of(permit)]
     start = (status_of(permit).get("request") or {}).get("startTime")
@@ -70,25 +70,25 @@ async def watch_until(
     return found
 
 
-# What is shown.
+# Output.
 
 
-class _Teller:
+class _ChangePrinter:
     """Prints the lines that the previous version did not have."""
 
     def __init__(self) -> None:
-        self._said: set[str] = set()
+        self._printed: set[str] = set()
 
     def __call__(self, permit: Manifest) -> None:
         lines = dict.fromkeys(line.text for line in story(permit))
         for text in lines:
-            if text not in self._said:
+            if text not in self._printed:
                 click.echo(plain(text))
-        self._said = set(lines)  # a permit can wait for the same thing a second time
+        self._printed = set(lines)  # a permit can wait for the same thing a second time
 
 
 def story(permit: Manifest) -> Iterator[StyledLine]:
-    """What happened to a permit, a line for each transition; and what it waits for."""
+    """One line for each transition of a permit, and one for its current wait."""
     for one in status_of(permit).get("transitions") or ():
         yield StyledLine(describe_transition(one), "bold red" if one.get("type") == Phase.FAILED else "")
     waits = waiting_for(permit)
@@ -97,7 +97,7 @@ def story(permit: Manifest) -> Iterator[StyledLine]:
 
 
 def waiting_for(permit: Manifest) -> str:
-    """What must happen next, where somebody can do something about it; empty otherwise."""
+    """Describe the obstacle, the reviewers or the start time that the permit is waiting for. Otherwise return ""."""
     status = status_of(permit)
     request = status.get("request") or {}
     match phase_of(permit):
@@ -112,6 +112,6 @@ def waiting_for(permit: Manifest) -> str:
 
 
 def board(permit: Manifest, now: datetime) -> RenderableType:
-    """The live view: how the permit stands, and what happened to it."""
+    """The live view, with the permit's summary and its transitions."""
     lines = [StyledLine(f"ResourcePermit {place_of(permit)}", "bold"), *facts(permit, now), *story(permit)]
     return Group(*(Text(plain(line.text), style=line.style) for line in lines))
