@@ -21,7 +21,7 @@ class RuleSet(NamedTuple):
 
 
 class Access(NamedTuple):
-    """What a permit grants. The most dangerous subjects, roles and rules come first, so a list can be shortened."""
+    """The access that a permit grants. The most dangerous subjects, roles and rules come first, for shortened lists."""
 
     subjects: dict[str, list[RuleSet]]
     roles: list[tuple[RoleKey, bool]]  # each role, and whether the permit itself defines it

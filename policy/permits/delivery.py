@@ -51,7 +51,7 @@ class Entry:
 
 
 def result_of(status: int) -> DeliveryResult:
-    """What an HTTP status means for a message."""
+    """The delivery result for an HTTP status."""
     if 200 <= status < 300:
         return DeliveryResult.DELIVERED
     return DeliveryResult.REJECTED if status in _REJECTIONS else DeliveryResult.FAILED
