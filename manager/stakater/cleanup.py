@@ -14,9 +14,10 @@ from manager.stakater.finalizers import write
 
 
 async def unhold(cluster: Cluster, now: Callable[[], datetime], families: frozenset[Family] = EVERY) -> list[tuple[str, Problem]]:
-    """Off the Templates of these families whose original does not live: it has the same finalizer. The Templates are the users'.
+    """Remove the finalizer from the Templates of these API groups. Returns the failures, each with its object.
 
-    Answers what could not be let go, and why.
+    An API group is skipped while Template Operator serves it, because that operator uses the same finalizer. The Templates belong
+    to the users, and are not deleted.
     """
     failures: list[tuple[str, Problem]] = []
     for kind in kinds(families):
@@ -36,11 +37,11 @@ async def unhold(cluster: Cluster, now: Callable[[], datetime], families: frozen
 
 
 async def let_go(cluster: Cluster, kind: Kind, resource: Resource) -> list[tuple[str, Problem]]:
-    """Our finalizer off all objects of a kind; answers those of which it could not be taken, and why."""
+    """Remove Copyhold's finalizer from all objects of a kind. Returns the failures, each with its object."""
     failures: list[tuple[str, Problem]] = []
     for manifest in (await cluster.list(resource, metadata=True)).items:
         try:
-            await _off(cluster, kind, manifest)
+            await _remove_finalizer(cluster, kind, manifest)
         except Gone:
             continue
         except Problem as problem:
@@ -49,7 +50,7 @@ async def let_go(cluster: Cluster, kind: Kind, resource: Resource) -> list[tuple
 
 
 async def find_resource(cluster: Cluster, kind: Kind) -> Resource | None:
-    """A kind as the server has it; None when it has not."""
+    """The API resource of a kind, or None if it is not served."""
     try:
         return await cluster.resource(kind.api_version, kind.kind)
     except Blocked as problem:
@@ -58,7 +59,7 @@ async def find_resource(cluster: Cluster, kind: Kind) -> Resource | None:
         raise
 
 
-async def _off(cluster: Cluster, kind: Kind, manifest: Manifest) -> None:
+async def _remove_finalizer(cluster: Cluster, kind: Kind, manifest: Manifest) -> None:
     finalizers = manifest["metadata"].get("finalizers") or []
     if kind.finalizer in finalizers:
         await write(cluster, kind, manifest, [name for name in finalizers if name != kind.finalizer])

@@ -21,16 +21,16 @@ NAMES = {
     Family.LEGACY: "template-operator-old-manager",
     Family.V2: "template-operator-v2-controller-manager",
 }
-"""The Deployment in which the original serves a family."""
+"""The name of Template Operator's Deployment for each API group."""
 
 SKEW = timedelta(seconds=5)
-"""By how much two clocks may differ."""
+"""The tolerated difference between two clocks."""
 
 
 async def check(cluster: Cluster, families: frozenset[Family], now: Callable[[], datetime]) -> None:
-    """Raise Blocked, with the remedy, while an original of one of these families lives.
+    """Raise Blocked with a remedy while Template Operator serves one of these API groups.
 
-    Raises Forbidden, with the remedy, when that cannot be looked up.
+    Raises Forbidden with a remedy if that cannot be checked.
     """
     wanted = {family: name for family, name in NAMES.items() if family in families}
     if not wanted:
@@ -52,25 +52,25 @@ async def check(cluster: Cluster, families: frozenset[Family], now: Callable[[],
 
 
 def running(deployments: Iterable[Manifest], name: str) -> Iterator[str]:
-    """The Deployments of this name that have replicas or will have them, but not those that run ours. Pure.
+    """Describe the Deployments of this name that have or want replicas, except those that run Copyhold. Pure.
 
-    A Pod that is not available just now, as while its node is drained, comes back beside us.
+    An unavailable Pod counts too, for example during a node drain, because it will return and run beside Copyhold.
     """
     for deployment in deployments:
         metadata, spec, status = deployment["metadata"], deployment["spec"], deployment.get("status") or {}
         replicas = spec.get("replicas", 1) or status.get("replicas")
-        if metadata["name"] == name and replicas and not _runs_ours(spec["template"]["spec"]):
+        if metadata["name"] == name and replicas and not _runs_copyhold(spec["template"]["spec"]):
             yield f"Deployment {metadata['namespace']}/{metadata['name']} has replicas"
 
 
-def _runs_ours(pod: Manifest) -> bool:
-    """Does a container run `copyhold run`? The original's take a command and flags, and no such word."""
+def _runs_copyhold(pod: Manifest) -> bool:
+    """Whether a container runs `copyhold run`. Template Operator's command line does not contain the word `run`."""
     words = (" ".join([*(each.get("command") or ()), *(each.get("args") or ())]).split() for each in pod["containers"])
     return any("run" in said for said in words)
 
 
 def fresh(leases: Iterable[Manifest], name: str, now: datetime) -> Iterator[str]:
-    """The Leases that a Pod of the Deployment of this name holds, in force by our clock. Pure."""
+    """Describe the unexpired Leases that a Pod of the Deployment of this name holds, by the local clock. Pure."""
     for lease in leases:
         metadata, spec = lease["metadata"], lease.get("spec") or {}
         ours = PART_OF.items() <= (metadata.get("labels") or {}).items()

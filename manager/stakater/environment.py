@@ -19,14 +19,14 @@ CONTROLLERS = {
 }
 WEBHOOKS = ("ENABLE_WEBHOOKS", "ENABLE_ADMISSION_WEBHOOKS")
 ACCOUNT = "SERVICE_ACCOUNT_NAME"
-"""The account of the Pod, which those Deployments tell every container."""
+"""The variable with the Pod's ServiceAccount, which those Deployments set in every container."""
 
 TRUE, FALSE = frozenset({"1", "t", "true"}), frozenset({"", "0", "f", "false"})
 
 
 @dataclass(frozen=True, slots=True)
 class Switches:
-    """What runs: `kinds` of these `families`, and nothing native. `webhooks`: admission is served too."""
+    """The selected `kinds` and their API groups, without Copyhold's own. With `webhooks`, admission is served too."""
 
     families: frozenset[Family]
     kinds: frozenset[Kind]
@@ -35,12 +35,12 @@ class Switches:
 
     @property
     def keeps(self) -> bool:
-        """Does it look after Templates?"""
+        """Whether Templates are reconciled."""
         return any(kind.lower is None for kind in self.kinds)
 
 
 def switches(environment: Mapping[str, str]) -> Switches | None:
-    """What the environment says; None when none of the variables is on. Raises Invalid, naming the variable."""
+    """Parse the environment. Returns None if no variable is enabled. Raises Invalid with the name of a wrong variable."""
     on = {name for name in (OLD, ALL, *CONTROLLERS, *WEBHOOKS) if _is_on(name, environment.get(name, ""))}
     if not on:
         return None
@@ -49,11 +49,11 @@ def switches(environment: Mapping[str, str]) -> Switches | None:
     for name in on & CONTROLLERS.keys():
         if CONTROLLERS[name] not in known:
             remedy = f"{'unset' if OLD in on else 'set'} {OLD}, or unset {name}"
-            raise _wrong(name, f"the selected API group has no {CONTROLLERS[name]}: {remedy}")
+            raise _variable_error(name, f"the selected API group has no {CONTROLLERS[name]}: {remedy}")
     wanted = set(known.values()) if ALL in on else {known[CONTROLLERS[name]] for name in on & CONTROLLERS.keys()}
     webhooks = not on.isdisjoint(WEBHOOKS)
     if not wanted and not webhooks:
-        raise _wrong(OLD, f"it names no controller: set one of {', '.join(CONTROLLERS)}, or {ALL}")
+        raise _variable_error(OLD, f"it names no controller: set one of {', '.join(CONTROLLERS)}, or {ALL}")
     families = {family} if wanted else set()
     if webhooks:
         families |= {Family.V1, Family.LEGACY}
@@ -63,9 +63,9 @@ def switches(environment: Mapping[str, str]) -> Switches | None:
 def _is_on(name: str, value: str) -> bool:
     word = value.strip().lower()
     if word not in TRUE | FALSE:
-        raise _wrong(name, f"{value!r} is neither true nor false: write one of them")
+        raise _variable_error(name, f"{value!r} is neither true nor false: write one of them")
     return word in TRUE
 
 
-def _wrong(name: str, text: str) -> Invalid:
+def _variable_error(name: str, text: str) -> Invalid:
     return Invalid(Reason.INVALID, f"environment variable {name}: {text}")

@@ -5,7 +5,7 @@ from apis.reasons import Reason
 
 
 def with_reason(problem: Problem, reason: Reason, message: str = "") -> Problem:
-    """The same trouble with another reason, and with another message where one is given. Who must act stays the same."""
+    """Return the problem with another reason, and with `message` if it is set. Its class, which decides on retries, is kept."""
     text = message or problem.message
     match problem:
         case Forbidden():

@@ -7,7 +7,7 @@ from manager.kube.interfaces import Cluster
 
 
 def desired_finalizers(template: Manifest, finalizer: str, *, used: bool) -> list[str] | None:
-    """The finalizers that a Template should have; None when it has them. Pure."""
+    """The finalizers that a Template should have, or None if no change is needed. Pure."""
     metadata = template["metadata"]
     present: list[str] = metadata.get("finalizers") or []
     if "deletionTimestamp" not in metadata:
@@ -18,11 +18,11 @@ def desired_finalizers(template: Manifest, finalizer: str, *, used: bool) -> lis
 
 
 async def write(cluster: Cluster, kind: Kind, template: Manifest, finalizers: list[str]) -> Manifest:
-    """Give a Template these finalizers; answers it as it is then. Raises Stale unless it is the very state that was looked at."""
+    """Set a Template's finalizers, and return the updated Template. Raises Stale if it has changed since it was read."""
     metadata = template["metadata"]
     resource = await cluster.resource(kind.api_version, kind.kind)
     patch = {"uid": metadata["uid"], "resourceVersion": metadata["resourceVersion"], "finalizers": finalizers}
-    proof = metadata["uid"] if STRICT in (metadata.get("labels") or {}) else ""  # a strict Template has rendered this one
+    proof = metadata["uid"] if STRICT in (metadata.get("labels") or {}) else ""  # set if a strict Template rendered this one
     return await cluster.merge_patch(
         resource, metadata.get("namespace") or "", metadata["name"], {"metadata": patch}, proof=proof
     )

@@ -21,10 +21,13 @@ from manager.stakater.cleanup import find_resource, let_go
 
 
 async def hand_over(cluster: Cluster, families: frozenset[Family]) -> list[tuple[str, Problem]]:
-    """Do so for these families. Answers what could not be let go, and why. Raises the problems of admission's kinds."""
+    """Hand these API groups over. Returns the instances whose finalizer could not be removed, each with its error.
+
+    Raises if a webhook configuration or a policy cannot be deleted.
+    """
     for family in sorted(families):
-        for admission, name in _admission(family):
-            await _drop(cluster, admission, name)
+        for admission, name in _admission_objects(family):
+            await _delete(cluster, admission, name)
     failures: list[tuple[str, Problem]] = []
     for kind in parents(families):
         resource = await find_resource(cluster, kind) if kind.finalizer == FINALIZER else None
@@ -32,15 +35,15 @@ async def hand_over(cluster: Cluster, families: frozenset[Family]) -> list[tuple
     return failures
 
 
-def _admission(family: Family) -> Iterator[tuple[str, str]]:
-    """The webhooks first: nothing could be written to the kinds before."""
+def _admission_objects(family: Family) -> Iterator[tuple[str, str]]:
+    """The webhook configuration comes first, because it blocks writes to the kinds of the API group."""
     yield VALIDATING, name_of(family)
     for policy in guards.of_family(family):
         for manifest in reversed(policy.manifests()):
             yield manifest["kind"], manifest["metadata"]["name"]
 
 
-async def _drop(cluster: Cluster, kind: str, name: str) -> None:
+async def _delete(cluster: Cluster, kind: str, name: str) -> None:
     resource = await kind_of(cluster, kind)
     found = await cluster.get(resource, "", name, metadata=True) if resource is not None else None
     if resource is None or found is None:

@@ -19,12 +19,12 @@ T = TypeVar("T")
 
 @dataclass(frozen=True, slots=True)
 class Library:
-    """Where Templates and charts come from."""
+    """The sources of Templates and charts."""
 
     templates: Callable[[Ref], Manifest | None] = lambda _ref: None  # None: the Template does not exist
     catch_up: Callable[[Ref], Awaitable[None]] | None = None  # waits for the cache; None if there is no watch that can lag
     charts: Charts | None = None  # None: charts are not rendered
-    unregistered: set[str] = field(default_factory=set)  # the webhook configurations that are not in force
+    unregistered: set[str] = field(default_factory=set)  # the webhook configurations that are not registered
 
 
 def library(plan_ctx: PlanContext) -> Library:

@@ -1,14 +1,14 @@
-"""What dashboards of Template Operator ask for, under its own names: gauges of v1 and legacy, and of v2 what controllers have.
+"""Exports the metrics that Template Operator's dashboards use, under the same names.
 
-| Metric (v1: `template_operator_`, legacy: `multi_tenant_operator_`) | Labels | Here |
+| Metric (v1: `template_operator_`, legacy: `multi_tenant_operator_`) | Labels | Value |
 | --- | --- | --- |
-| `resources_deployed_total` | kind, name, namespace | objects that an instance has in place |
-| `resources_deployed` | kind, name, namespace, type | the same by their kind |
-| `reconcile_error` | kind, name, namespace, state, errors | 1 while it is not Ready, with what its status says |
-| `reconcile_count`, `reconcile_seconds`, `reconcile_seconds_total` | kind, name | passes over an instance for many namespaces |
+| `resources_deployed_total` | kind, name, namespace | the objects that an instance has applied |
+| `resources_deployed` | kind, name, namespace, type | the same, by their kind |
+| `reconcile_error` | kind, name, namespace, state, errors | 1 while the instance is not Ready; labels from its status |
+| `reconcile_count`, `reconcile_seconds`, `reconcile_seconds_total` | kind, name | reconciles of a cluster-scoped instance |
 
-`kind`, `name` and `namespace` are those of the instance. Of v2: `controller_runtime_reconcile_total`, `_errors_total`,
-`_time_seconds`, by controller: `template` and `templateinstance`.
+`kind`, `name` and `namespace` identify the instance. For v2, the metrics are `controller_runtime_reconcile_total`,
+`_errors_total` and `_time_seconds`, for the controllers `template` and `templateinstance`.
 """
 
 from collections import Counter as Counts
@@ -25,20 +25,20 @@ from manager.reconcile.state import ParentState
 PREFIXES = {Family.V1: "template_operator_", Family.LEGACY: "multi_tenant_operator_"}
 
 BUCKETS = (0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0, 30.0, 60.0)
-"""Seconds of a pass."""
+"""The histogram buckets for the duration of a reconcile, in seconds."""
 
 Labels = tuple[str, ...]
 
 
 @dataclass(slots=True)
 class _Series:
-    """The series of one gauge that an instance has at the moment, so that they go with it."""
+    """Tracks the series of one gauge for each instance, so that they can be removed with the instance."""
 
     gauge: Gauge
     of: dict[str, set[Labels]] = field(default_factory=dict)  # by the instance's UID
 
     def put(self, uid: str, values: dict[Labels, float]) -> None:
-        """Exactly these."""
+        """Replace the series of an instance."""
         for gone in self.of.get(uid, set()) - values.keys():
             self.gauge.remove(*gone)
         for labels, value in values.items():
@@ -46,12 +46,12 @@ class _Series:
         self.of[uid] = set(values)
 
     def forget(self, uid: str) -> None:
-        """None any more."""
+        """Remove the series of an instance."""
         self.put(uid, {})
         del self.of[uid]
 
 
-class _Published:
+class _V1Metrics:
     """The gauges of v1, or of the legacy group."""
 
     def __init__(self, prefix: str, registry: CollectorRegistry) -> None:
@@ -81,7 +81,7 @@ class _Published:
                 series.put(parent.uid, {instance[:2]: value})
 
     def kept(self, _template: Key, _failed: bool, _seconds: float) -> None:
-        """Nothing is of Templates."""
+        """These API groups have no metrics for Templates."""
 
     def forget(self, uid: str) -> None:
         for series in (self._total, self._by_type, self._error, self._count, self._last, self._sum):
@@ -90,8 +90,8 @@ class _Published:
         self._passes.pop(uid, None)
 
 
-class _Runtime:
-    """What every controller of controller-runtime counts."""
+class _V2Metrics:
+    """The standard reconcile metrics of controller-runtime."""
 
     def __init__(self, registry: CollectorRegistry) -> None:
         name = "controller_runtime_reconcile"
@@ -102,53 +102,53 @@ class _Runtime:
         )
 
     def passed(self, state: ParentState, status: Manifest, seconds: float) -> None:
-        self._counted(state.parent.kind.kind, bool(_errors(status)), seconds)
+        self._count_reconcile(state.parent.kind.kind, bool(_errors(status)), seconds)
 
     def kept(self, template: Key, failed: bool, seconds: float) -> None:
-        self._counted(template.kind, failed, seconds)
+        self._count_reconcile(template.kind, failed, seconds)
 
-    def _counted(self, kind: str, failed: bool, seconds: float) -> None:
+    def _count_reconcile(self, kind: str, failed: bool, seconds: float) -> None:
         controller = kind.lower()
         self._passes.labels(controller, "error" if failed else "success").inc()
         self._errors.labels(controller).inc(failed)
         self._seconds.labels(controller).observe(seconds)
 
     def forget(self, _uid: str) -> None:
-        """Nothing is of one instance."""
+        """There are no series for a single instance."""
 
 
 class TemplateMetrics:
-    """The metrics of the families that run; those of the others are absent."""
+    """The metrics of the enabled API groups."""
 
     def __init__(self, registry: CollectorRegistry, families: Iterable[Family]) -> None:
-        self._of: dict[Family, _Published | _Runtime] = {
-            family: _Published(PREFIXES[family], registry) if family in PREFIXES else _Runtime(registry)
+        self._of: dict[Family, _V1Metrics | _V2Metrics] = {
+            family: _V1Metrics(PREFIXES[family], registry) if family in PREFIXES else _V2Metrics(registry)
             for family in sorted(families)
             if family is not Family.NATIVE
         }
 
     def passed(self, state: ParentState, seconds: float) -> None:
-        """A pass over a parent of any family is over; its status is the one that was written."""
+        """Record a finished reconcile of a parent of any API group, using the status that was written."""
         metrics = self._of.get(state.parent.kind.family)
         if metrics is not None:
             metrics.passed(state, state.inventory.after(state.parent).status, seconds)
 
     def kept(self, template: Key, failed: bool, seconds: float) -> None:
-        """A Template was looked after; did that fail?"""
+        """Record a finished reconcile of a Template."""
         kind = find(template.group, template.kind)
         metrics = self._of.get(kind.family) if kind is not None else None
         if metrics is not None:
             metrics.kept(template, failed, seconds)
 
     def dropped(self, parent: Parent) -> None:
-        """A parent is gone, or another replica's."""
+        """Remove the series of a parent that was deleted or has moved to another replica."""
         metrics = self._of.get(parent.kind.family)
         if metrics is not None:
             metrics.forget(parent.uid)
 
 
 def _errors(status: Manifest) -> list[tuple[str, str]]:
-    """State and reason while it is not Ready; of v1's instances the state is their own word."""
+    """The state and the reason while Ready is False. The state is `status.status` if the instance has that field."""
     for condition in status.get("conditions") or ():
         if condition["type"] == "Ready" and condition["status"] == "False":
             return [(status.get("status") or "Failed", condition["reason"])]

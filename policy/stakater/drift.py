@@ -31,9 +31,9 @@ from policy.stakater.frozen import mode
 from policy.stakater.v2labels import INSTANCE_REF, INSTANCE_UID, is_stamp
 
 SHOWN = 5
-"""Places of a change that a message names."""
+"""The maximum number of changed fields that a message names."""
 
-_SERVERS = frozenset({"resourceVersion", "managedFields", "generation", "uid", "creationTimestamp", "selfLink"})
+_SERVER_FIELDS = frozenset({"resourceVersion", "managedFields", "generation", "uid", "creationTimestamp", "selfLink"})
 _FINALIZERS = ("metadata", "finalizers")
 
 _ABSENT = object()
@@ -42,7 +42,7 @@ Place = tuple[str | int, ...]
 
 
 class OwningInstance(NamedTuple):
-    """The instance whose output an object is."""
+    """The instance that manages an object."""
 
     namespace: str
     name: str
@@ -51,7 +51,7 @@ class OwningInstance(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class RequestedChange:
-    """What is asked: `new` None is a deletion. `ending`: the namespace is terminating."""
+    """A client's request. `new` is None for a deletion. `ending` is true if the namespace is terminating."""
 
     user: str
     old: Manifest
@@ -60,52 +60,53 @@ class RequestedChange:
 
 
 def claim(manifest: Manifest) -> OwningInstance | None:
-    """Whose output this is, if an entry of ours proves it and it has the output finalizer; None when it is nobody's."""
+    """The instance that manages the object, or None. It needs the output finalizer and that instance's managedFields entry."""
     metadata = manifest["metadata"]
     uid = (metadata.get("labels") or {}).get(INSTANCE_UID, "")
     namespace, _, name = (metadata.get("annotations") or {}).get(INSTANCE_REF, "").partition("/")
-    held = observe(manifest).held_by(_holder(uid)) is not None
+    held = observe(manifest).held_by(_field_manager(uid)) is not None
     return (
         OwningInstance(namespace, name, uid) if held and name and OUTPUT_FINALIZER in (metadata.get("finalizers") or ()) else None
     )
 
 
 def denial(change: RequestedChange, instance: Manifest | None, template: Manifest | None, account: str) -> str:
-    """Why the change is refused, "" when it is not. `instance` and `template` are those of the claim, None for absent.
+    """The reason for denying the change, or "" if it is allowed.
 
-    `account` is the user name of the operator's account.
+    `instance` and `template` belong to the object's `claim`, and are None if they do not exist. `account` is the user name of the
+    operator's ServiceAccount.
     """
     owner = claim(change.old)
     if owner is None or change.user == account or change.ending:
         return ""
     if instance is None or template is None or instance["metadata"]["uid"] != owner.uid or mode(template) != "strict":
         return ""
-    told = _told(change.old, owner, template)
+    told = _describe_target(change.old, owner, template)
     if change.new is None:
         free = "deletionTimestamp" in change.old["metadata"] or "deletionTimestamp" in instance["metadata"]
         return "" if free else f"{told}: delete the TemplateInstance, or remove the object from the Template"
-    places = _refused(change.old, change.new, owner, template)
+    places = _forbidden_changes(change.old, change.new, owner, template)
     if not places:
         return ""
-    listed = ", ".join(map(_written, places[:SHOWN])) + (" ..." if len(places) > SHOWN else "")
+    listed = ", ".join(map(_format_path, places[:SHOWN])) + (" ..." if len(places) > SHOWN else "")
     return f"{told}, and {listed} may not change: change the Template, or list the field in its spec.sync.ignoreFields"
 
 
-def _refused(old: Manifest, new: Manifest, owner: OwningInstance, template: Manifest) -> list[Place]:
-    ignored = _ignored(template)
-    places = [place for place in _differences(old, new) if not _servers(place)]
-    bound = [place for place in places if _is_ours(place) or not any(path.covers(place) for path in ignored)]
+def _forbidden_changes(old: Manifest, new: Manifest, owner: OwningInstance, template: Manifest) -> list[Place]:
+    ignored = _ignored_paths(template)
+    places = [place for place in _differences(old, new) if not _is_server_field(place)]
+    bound = [place for place in places if _is_copyhold_metadata(place) or not any(path.covers(place) for path in ignored)]
     if OUTPUT_FINALIZER not in (new["metadata"].get("finalizers") or ()):
         return [_FINALIZERS]
-    if observe(new).held_by(_holder(owner.uid)) is None:
+    if observe(new).held_by(_field_manager(owner.uid)) is None:
         return bound or [("metadata", "managedFields")]
     if "deletionTimestamp" in old["metadata"]:
         return [place for place in bound if place[:2] != _FINALIZERS]
     return bound
 
 
-def _ignored(template: Manifest) -> list[FieldPath]:
-    """What cannot be read frees nothing: the instance says what is wrong with it."""
+def _ignored_paths(template: Manifest) -> list[FieldPath]:
+    """If a path is invalid, no field is ignored. The instance's status reports the error."""
     texts = ((template.get("spec") or {}).get("sync") or {}).get("ignoreFields") or ()
     try:
         return [parse(text) for text in texts]
@@ -114,8 +115,8 @@ def _ignored(template: Manifest) -> list[FieldPath]:
 
 
 def _differences(old: Any, new: Any, place: Place = ()) -> Iterator[Place]:
-    """Where two values differ, as deep as possible: a map or list that one side lacks counts as an empty one there."""
-    old, new = _beside(old, new), _beside(new, old)
+    """Yield the deepest paths at which two values differ. A map or list that one side lacks counts as empty there."""
+    old, new = _empty_if_absent(old, new), _empty_if_absent(new, old)
     if isinstance(old, dict) and isinstance(new, dict):
         for key in sorted(old.keys() | new.keys()):
             yield from _differences(old.get(key, _ABSENT), new.get(key, _ABSENT), (*place, key))
@@ -126,24 +127,24 @@ def _differences(old: Any, new: Any, place: Place = ()) -> Iterator[Place]:
         yield place
 
 
-def _beside(value: Any, other: Any) -> Any:
+def _empty_if_absent(value: Any, other: Any) -> Any:
     return type(other)() if value is _ABSENT and other and isinstance(other, dict | list) else value
 
 
-def _servers(place: Place) -> bool:
-    return place[0] == "status" or (place[0] == "metadata" and len(place) > 1 and place[1] in _SERVERS)
+def _is_server_field(place: Place) -> bool:
+    return place[0] == "status" or (place[0] == "metadata" and len(place) > 1 and place[1] in _SERVER_FIELDS)
 
 
-def _is_ours(place: Place) -> bool:
+def _is_copyhold_metadata(place: Place) -> bool:
     marks = place[:2] in (("metadata", "labels"), ("metadata", "annotations")) and len(place) > 2
     return marks and is_stamp(str(place[2]))
 
 
-def _holder(uid: str) -> str:
+def _field_manager(uid: str) -> str:
     return f"{KIND.field_manager}/{KIND.kind.lower()}/{uid}"
 
 
-def _told(old: Manifest, owner: OwningInstance, template: Manifest) -> str:
+def _describe_target(old: Manifest, owner: OwningInstance, template: Manifest) -> str:
     metadata, of = old["metadata"], template["metadata"]
     name = f"{metadata['namespace']}/{metadata['name']}" if metadata.get("namespace") else metadata["name"]
     return (
@@ -152,5 +153,5 @@ def _told(old: Manifest, owner: OwningInstance, template: Manifest) -> str:
     )
 
 
-def _written(place: Sequence[str | int]) -> str:
+def _format_path(place: Sequence[str | int]) -> str:
     return "".join(f"[{step}]" if isinstance(step, int) else f".{step}" for step in place).removeprefix(".")

@@ -8,19 +8,20 @@ from apis.meta import Manifest
 from policy.tenancy import terminating
 
 DEPLOYED = "Deployed"
-"""What the status of v1 says of a unit that has got its share."""
+"""The v1 status of a namespace in which all targets are applied."""
 
 
 def frozen_namespaces(
     parent: Parent, intent: Intent, template: Manifest | None, spaces: Mapping[str, Manifest]
 ) -> frozenset[str]:
-    """The units whose targets are left as they are: nothing is rendered, decided or repaired there.
+    """The units whose targets are left unchanged. Nothing is rendered, planned or repaired in them.
 
-    Of v1 and its legacy group, without `sync`: what is deployed (specification, 2.4 and 2.5). Of v2, while the Template's drift
-    mode is off: what had one clean apply (4.10); without the Template nobody knows its mode: then nothing is frozen, and nothing
-    rendered. A unit that is not selected any more is for the caller to leave out: what it was given is taken back.
+    A v1 or legacy instance without `sync` is frozen in each namespace that is Deployed (specification, 2.4 and 2.5). A v2
+    instance is frozen after one successful apply, while its Template's drift mode is off (4.10). If the Template is missing, the
+    mode is unknown, so nothing is frozen and nothing is rendered.
 
-    `spaces` are the namespaces there are: one that was made anew under its name has nothing of what the one before was given.
+    The caller must exclude the units that are no longer selected, because their targets are pruned. `spaces` has the existing
+    namespaces. A namespace that was recreated with the same name is not frozen, because it has none of the old targets.
     """
     instance = intent.instance
     if instance is None:
@@ -36,7 +37,7 @@ def frozen_namespaces(
 
 
 def may_freeze(parent: Parent, intent: Intent) -> bool:
-    """May what is rendered now be final? Of v2 that holds until the first clean apply: its Template may just have turned off."""
+    """Whether this rendering may be the last. For v2, that is so until the first successful apply, as the mode may now be off."""
     if intent.instance is None:
         return False
     return not parent.status.get("firstAppliedAt") if intent.family is Family.V2 else not intent.instance.sync
@@ -47,25 +48,25 @@ def _deployed(parent: Parent, spaces: Mapping[str, Manifest]) -> frozenset[str]:
         return frozenset({parent.namespace}) if parent.status.get("status") == DEPLOYED else frozenset()
     entries = parent.status.get("deployedNamespaces") or {}
     deployed = {name: entry for name, entry in entries.items() if entry.get("status") == DEPLOYED}
-    return frozenset(name for name, entry in deployed.items() if _same(entry, spaces.get(name)))
+    return frozenset(name for name, entry in deployed.items() if _is_same_namespace(entry, spaces.get(name)))
 
 
 def of_original(parent: Parent) -> frozenset[str]:
-    """The namespaces that the original has deployed an instance of many to, and we never did: its entries tell no UID."""
+    """The namespaces of a cluster-scoped instance that only Template Operator has deployed to. Its entries have no UID."""
     entries = (parent.status.get("deployedNamespaces") or {}) if not parent.kind.namespaced else {}
     return frozenset(name for name, one in entries.items() if one.get("status") == DEPLOYED and not one.get("uid"))
 
 
 def forsaken(deployed: Iterable[str], units: Collection[str], spaces: Mapping[str, Manifest]) -> list[str]:
-    """Those of these namespaces that are no units any more. What is in a namespace that ends, or is gone, goes with it."""
+    """The deployed namespaces that are no longer selected. Terminating and deleted ones are skipped, as they need no pruning."""
     return sorted(name for name in deployed if name not in units and name in spaces and not terminating(spaces[name]))
 
 
-def _same(entry: Manifest, space: Manifest | None) -> bool:
-    """Is it the namespace that the entry speaks of? An entry of the original's says nothing of that."""
+def _is_same_namespace(entry: Manifest, space: Manifest | None) -> bool:
+    """Compare the namespace with the UID in the status entry. Template Operator's entries have no UID, and always match."""
     return space is None or entry.get("uid") in (None, space["metadata"].get("uid"))
 
 
 def mode(template: Manifest) -> str:
-    """The drift mode of a Template of v2: off, revert or strict."""
+    """The drift mode of a v2 Template: off, revert or strict."""
     return ((template.get("spec") or {}).get("sync") or {}).get("mode") or "off"

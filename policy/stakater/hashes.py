@@ -9,12 +9,12 @@ from apis.meta import Manifest
 
 
 def manifests_hash(manifests: Iterable[Manifest]) -> str:
-    """SHA-256 (hex) of rendered manifests, whatever their order and that of their keys; empty for none."""
+    """The SHA-256 (hex) of rendered manifests, independent of their order and key order. Empty if there are none."""
     return _hash(manifests)
 
 
 def mapping_hash(copies: Iterable[Manifest]) -> str:
-    """SHA-256 (hex) of the Secrets and ConfigMaps that are copied, as they are written; empty for none."""
+    """The SHA-256 (hex) of the mappings of Secrets and ConfigMaps. Empty if there are none."""
     return _hash(copies)
 
 

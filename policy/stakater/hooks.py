@@ -31,9 +31,9 @@ def hook_ref(manifest: Manifest) -> Ref:
 
 
 def installs(manifest: Manifest) -> bool:
-    """Whether a v1 instance applies this object: it is no hook, or an install hook.
+    """Whether a v1 instance applies this object, which is true unless it is a hook for another event than install.
 
-    Other hooks would run at the wrong time. For example, a pre-delete Job would clean up what was just applied.
+    Other hooks would run at the wrong time. For example, a pre-delete Job would clean up the objects that were just applied.
     """
     metadata = manifest.get("metadata")
     annotations = metadata.get("annotations") if isinstance(metadata, dict) else None

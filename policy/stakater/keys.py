@@ -25,7 +25,7 @@ def content(kind: str, found: Manifest, key: str) -> bytes:
 
 
 def text(kind: str, found: Manifest, key: str) -> str:
-    """The same as text. Raises Blocked(SourceMissing) for bytes that are none, too."""
+    """The value of a key as text. Raises Blocked(SourceMissing) if it is missing or is not UTF-8."""
     try:
         return content(kind, found, key).decode()
     except UnicodeDecodeError:

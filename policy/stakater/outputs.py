@@ -18,10 +18,10 @@ from policy.kube.jsonpath import BadPath, TooMuch, VisitBudget, parse
 from policy.ssa.payload import LAST_APPLIED
 
 LIMIT = 64 * 1024
-"""Bytes that all outputs of an instance may have together, as JSON."""
+"""The maximum total size of an instance's outputs, in bytes of JSON."""
 
 MAX_VISITS = 100_000
-"""Values that all outputs of an instance may look at together: whoever reads them waits for that."""
+"""The maximum number of values that an instance's outputs may visit in total, because the evaluation blocks the caller."""
 
 INDEX = "__index"
 """The field in which `keyTemplate` finds the index of an element of `forEach`."""
@@ -31,39 +31,39 @@ _PARAMETER = re.compile(r"\.parameters(?:\.([A-Za-z0-9_-]+)|\[['\"]([^'\"]+)['\"
 
 @dataclass(frozen=True, slots=True)
 class Extracted:
-    """Values by field and key, and a line for each output or field that could not be made out."""
+    """The values by field and key, and a message for each output or field that could not be extracted."""
 
     values: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
     failures: tuple[str, ...] = ()
 
 
 def context_of(instance: Manifest, parameters: Mapping[str, Any]) -> Manifest:
-    """What the JSONPath templates of `from` and `fromAll` may name."""
+    """The data that the JSONPath templates of `from` and `fromAll` can use."""
     metadata = instance["metadata"]
     about = {"name": metadata["name"], "namespace": metadata.get("namespace", ""), "labels": metadata.get("labels") or {}}
     return {"parameters": dict(parameters), "instance": about}
 
 
 def visible_parameters(resolved: Iterable[Mapping[str, Any]]) -> dict[str, Any]:
-    """The parameters whose values `status.resolvedParameters` shows: all that a frozen instance still knows."""
+    """The parameters whose values are in `status.resolvedParameters`. A frozen instance can use only these."""
     return {each["name"]: each["value"] for each in resolved if "value" in each}
 
 
 def sources(output: Manifest, context: Manifest, there: Collection[Ref], home: str, budget: VisitBudget) -> list[Ref]:
-    """The objects that an output reads, among those that are `there`. Raises Invalid, naming the output and what to do.
+    """The objects in `there` that an output reads. Raises Invalid with the output's name and a remedy.
 
-    Without a namespace `from` means the instance's own (`home`), and `fromAll` all of them. The namespace is ignored for a
-    cluster-scoped kind.
+    Without a namespace, `from` uses the instance's namespace (`home`), and `fromAll` uses all namespaces. The namespace is
+    ignored for a cluster-scoped kind.
     """
     wanted = output.get("from") or output.get("fromAll") or {}
     title = f"output {output.get('name')!r}"
     group, _ = split_api_version(wanted.get("apiVersion", ""))
     kind = wanted.get("kind", "")
-    namespace = _text(wanted.get("namespace") or "", context, f"{title}: namespace", budget)
+    namespace = _fill_template(wanted.get("namespace") or "", context, f"{title}: namespace", budget)
     alike = [ref for ref in there if (ref.group, ref.kind) == (group, kind)]
     if "fromAll" in output:
         return sorted((ref for ref in alike if not namespace or ref.namespace in (namespace, "")), key=lambda ref: ref.key)
-    name = _text(wanted.get("name") or "", context, f"{title}: name", budget)
+    name = _fill_template(wanted.get("name") or "", context, f"{title}: name", budget)
     found = [ref for ref in alike if ref.name == name and ref.namespace in (namespace or home, "")]
     if not found:
         # The message quotes the name as it is written, because a parameter may come from a Secret.
@@ -73,13 +73,13 @@ def sources(output: Manifest, context: Manifest, there: Collection[Ref], home: s
 
 
 def extract(output: Manifest, objects: Sequence[Manifest], budget: VisitBudget) -> Extracted:
-    """The fields of one output, from its objects as they are now."""
+    """Extract the fields of one output from its live objects."""
     title = f"output {output.get('name')!r}"
     if "from" in output and not objects:
         kind = output["from"].get("kind")
         return Extracted(failures=(f"{title}: its {kind} does not exist: set sync.mode of the Template to revert to create it",))
     try:
-        keyed, failures = _keyed(output, objects, title, budget)
+        keyed, failures = _results_by_key(output, objects, title, budget)
     except Invalid as problem:
         return Extracted(failures=(str(problem),))
     values: dict[str, dict[str, str]] = {}
@@ -96,7 +96,7 @@ def extract(output: Manifest, objects: Sequence[Manifest], budget: VisitBudget) 
 
 
 def join_outputs(several: Iterable[Extracted]) -> Extracted:
-    """All outputs as one, within the bound; what exceeds it is left out and said."""
+    """Merge all outputs. A field that exceeds the size limit is omitted and reported."""
     values: dict[str, Mapping[str, str]] = {}
     failures: list[str] = []
     size = 0
@@ -114,7 +114,9 @@ def join_outputs(several: Iterable[Extracted]) -> Extracted:
 # Keys.
 
 
-def _keyed(output: Manifest, objects: Sequence[Manifest], title: str, budget: VisitBudget) -> tuple[dict[str, Any], list[str]]:
+def _results_by_key(
+    output: Manifest, objects: Sequence[Manifest], title: str, budget: VisitBudget
+) -> tuple[dict[str, Any], list[str]]:
     """The objects or elements by key, and a failure for each one that has no key. Raises Invalid for a duplicate key."""
     roots = [_without_secrets(manifest) for manifest in objects]
     path, template = output.get("forEach"), output.get("keyTemplate")
@@ -127,7 +129,7 @@ def _keyed(output: Manifest, objects: Sequence[Manifest], title: str, budget: Vi
         if template:
             fields = {**(root if isinstance(root, dict) else {}), INDEX: index} if path else root
             try:
-                key = _text(template, fields, f"{title}: keyTemplate of {'element ' if path else ''}{key}", budget)
+                key = _fill_template(template, fields, f"{title}: keyTemplate of {'element ' if path else ''}{key}", budget)
             except Invalid as problem:
                 failures.append(str(problem))
                 continue
@@ -141,7 +143,7 @@ def _keyed(output: Manifest, objects: Sequence[Manifest], title: str, budget: Vi
 
 def _elements(path: str, roots: Sequence[Manifest], where: str, budget: VisitBudget) -> list[Any]:
     """The elements that `forEach` selects. The path may name a list, or the elements of a list."""
-    found = [each for root in roots for each in _found(path, root, where, budget) if each is not None]
+    found = [each for root in roots for each in _find(path, root, where, budget) if each is not None]
     return [element for each in found for element in (each if isinstance(each, list) else [each])]
 
 
@@ -151,7 +153,7 @@ def _name(metadata: Manifest, *, qualified: bool) -> str:
 
 
 def _without_secrets(manifest: Manifest) -> Manifest:
-    """A Secret's content belongs in no status, whatever a Template asks for; nor does the copy that `kubectl apply` makes."""
+    """Remove a Secret's data, and the copy of it that `kubectl apply` makes. They must never appear in a status."""
     if (manifest.get("apiVersion"), manifest.get("kind")) != ("v1", "Secret"):
         return manifest
     metadata = manifest["metadata"]
@@ -165,7 +167,7 @@ def _without_secrets(manifest: Manifest) -> Manifest:
 
 def _value(path: str, root: Any, where: str, budget: VisitBudget) -> str:
     """The value at a path. A path that can match several values gives a JSON list, even if it matches one value or none."""
-    found = _found(path, root, where, budget)
+    found = _find(path, root, where, budget)
     if parse(path[1:-1]).many:
         return text(found)
     if not found:
@@ -178,7 +180,7 @@ def text(value: Any) -> str:
     return value if isinstance(value, str) else orjson.dumps(value, option=orjson.OPT_SORT_KEYS).decode()
 
 
-def _found(path: str, root: Any, where: str, budget: VisitBudget) -> list[Any]:
+def _find(path: str, root: Any, where: str, budget: VisitBudget) -> list[Any]:
     if not (path.startswith("{") and path.endswith("}")) or ("}" in path[1:-1] and "?(" not in path):
         raise Invalid(Reason.INVALID, f"{where}: {path!r} is not one JSONPath in braces: write {{.spec.field}}")
     try:
@@ -187,21 +189,21 @@ def _found(path: str, root: Any, where: str, budget: VisitBudget) -> list[Any]:
         raise Invalid(Reason.INVALID, f"{where}: {path!r}: {problem}") from problem
 
 
-def _text(template: str, root: Any, where: str, budget: VisitBudget) -> str:
-    """A text with JSONPaths in braces, filled in."""
+def _fill_template(template: str, root: Any, where: str, budget: VisitBudget) -> str:
+    """Replace each JSONPath in braces with its value."""
     return "".join(_part(part, root, where, budget) for part in re.split(r"(\{[^{}]*\})", template))
 
 
 def _part(part: str, root: Any, where: str, budget: VisitBudget) -> str:
     if not part.startswith("{"):
         return part
-    found = _found(part, root, where, budget)
+    found = _find(part, root, where, budget)
     if len(found) != 1 or isinstance(found[0], list | dict):
-        raise Invalid(Reason.INVALID, _missing(part, found, where))
+        raise Invalid(Reason.INVALID, _no_value_message(part, found, where))
     return text(found[0])
 
 
-def _missing(part: str, found: Sequence[Any], where: str) -> str:
+def _no_value_message(part: str, found: Sequence[Any], where: str) -> str:
     parameter = _PARAMETER.match(part[1:])
     if parameter is not None and not found:
         name = parameter[1] or parameter[2]

@@ -11,11 +11,11 @@ from policy.cel.regex import pattern
 
 
 def resolve_values(declared: Sequence[Declared], overrides: Sequence[ParameterValue], template: str) -> dict[str, str]:
-    """The value of each parameter that has one; `template` is the Template's name.
+    """The value of each parameter that has one. `template` is the Template's name.
 
-    What the instance sets wins over the default, also when it is empty; an entry without a value sets nothing. A default is not
-    judged: its author wrote the rule as well. Raises Invalid(ErrorReplaceParameters), naming parameter, Template and remedy and
-    never a value.
+    The instance's value overrides the default, even if it is empty. An entry without a value is ignored. Defaults are not
+    validated, because their author also wrote the rule. Raises Invalid(ErrorReplaceParameters) with the parameter, the Template
+    and a remedy, but never with a value.
     """
     known = _by_name(declared, template)
     values: dict[str, str] = {}
@@ -29,7 +29,7 @@ def resolve_values(declared: Sequence[Declared], overrides: Sequence[ParameterVa
             raise _invalid(
                 f"parameter {override.name} is set twice, to different values: keep only one of them in spec.parameters"
             )
-        _check(parameter, override.value, template)
+        _check_pattern(parameter, override.value, template)
     missing = [name for name, parameter in known.items() if parameter.required and name not in values]
     if missing:
         raise _invalid(f"parameter {missing[0]} is required by template {template}: set it in spec.parameters")
@@ -51,8 +51,8 @@ def _by_name(declared: Sequence[Declared], template: str) -> dict[str, Declared]
     return known
 
 
-def _check(parameter: Declared, value: str, template: str) -> None:
-    """Does the pattern match somewhere in the value? RE2, as Go has it: unanchored."""
+def _check_pattern(parameter: Declared, value: str, template: str) -> None:
+    """Raise Invalid unless the pattern matches somewhere in the value. As in Go, it is RE2 and is not anchored."""
     if not parameter.validation:
         return
     rule = f"validation {parameter.validation!r} of parameter {parameter.name} in template {template}"

@@ -7,17 +7,17 @@ from policy.tenancy import Tenancy, labels_of
 
 
 def tenant_of(namespace: str, world: Tenancy) -> str:
-    """The tenant that the namespace's label names, else our own Tenant that has it; "" for none."""
+    """The tenant in the namespace's label, or else the Tenant that owns the namespace. Returns "" if there is none."""
     found = world.namespaces.get(namespace)
     named = labels_of(found).get(TENANT_LABEL, "") if found is not None else ""
     return named or world.owner.get(namespace, "")
 
 
 def check_mapping(source: str, target: str, world: Tenancy) -> None:
-    """May an instance that lives in namespace `target` map objects of namespace `source`? Both of one tenant, or both of none.
+    """Raise Blocked(ErrorMappingResources) unless an instance in namespace `target` may copy objects from namespace `source`.
 
-    Templates are for everybody: without this rule, whoever may create an instance could have the Secrets of any tenant that
-    some Template maps. Raises Blocked(ErrorMappingResources) with the remedy.
+    Both namespaces must belong to the same tenant, or to none. All users share the Templates. Without this rule, any user who can
+    create an instance could read another tenant's Secrets that a Template maps.
     """
     theirs, ours = tenant_of(source, world), tenant_of(target, world)
     if world.unknown and not (theirs and ours):
@@ -28,11 +28,11 @@ def check_mapping(source: str, target: str, world: Tenancy) -> None:
         raise Blocked(Reason.MAPPING_FAILED, message)
     if theirs != ours:
         message = (
-            f"namespace {source} ({_spelled(theirs)}) and namespace {target} ({_spelled(ours)}) belong to different tenants: "
+            f"namespace {source} ({_label(theirs)}) and namespace {target} ({_label(ours)}) belong to different tenants: "
             "map it from a namespace of the same tenant, or use a cluster-scoped instance"
         )
         raise Blocked(Reason.MAPPING_FAILED, message)
 
 
-def _spelled(tenant: str) -> str:
+def _label(tenant: str) -> str:
     return f"tenant {tenant}" if tenant else "no tenant"

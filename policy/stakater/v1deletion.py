@@ -18,7 +18,7 @@ from policy.plan.deletion import ORPHANING
 
 
 def leave(decision: Decision, parent: Parent) -> Decision | None:
-    """What is done about one target, when the ordinary table says `decision`; None: garbage collection sees to it."""
+    """Adapt the planner's `decision` for one target of a deleted instance. None leaves the target to garbage collection."""
     live, record = decision.item.live, decision.item.record
     if live is None:
         return decision

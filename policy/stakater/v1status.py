@@ -15,21 +15,21 @@ from policy.ssa.masking import mask_targets
 from policy.stakater.frozen import DEPLOYED
 
 SINGLE_LIMIT = 64 * 1024
-"""Bytes of manifests that are shown for one namespace."""
+"""The maximum bytes of manifests that are shown for one namespace."""
 
 WHOLE_LIMIT = 256 * 1024
-"""Bytes of manifests that one status shows over all namespaces."""
+"""The maximum bytes of manifests in one status, for all namespaces together."""
 
 MAPPED_LIMIT = 64 * 1024
-"""Bytes that a status tells of mapped Secrets over all namespaces, and of mapped ConfigMaps as many."""
+"""The maximum bytes of `mappedSecrets` for all namespaces together. `mappedConfigmaps` has the same limit."""
 
 SPELLED_LIMIT = 50
-"""How many failed namespaces are spelled out; of more, only the reasons are told."""
+"""The maximum number of failed namespaces that have a message. Further ones have only a reason."""
 
 MESSAGE_LIMIT = 1024
-"""Characters that the message of one namespace, or of one mapped object, may have."""
+"""The maximum length of the message for one namespace or one mapped object."""
 
-_NAMED = 5
+_MAX_NAMES = 5
 
 
 class V1State(StrEnum):
@@ -42,7 +42,7 @@ class V1State(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class UnitStatus:
-    """How one namespace, or one mapped object, stands."""
+    """The status of one namespace or one mapped object."""
 
     status: V1State
     reason: str = ""
@@ -50,7 +50,7 @@ class UnitStatus:
 
 
 def as_told(before: Manifest) -> UnitStatus:
-    """What a status, or an entry of one, says; a word that is not ours, of another operator perhaps, says nothing."""
+    """Parse a previous status or one of its entries. An unknown state, perhaps from another operator, counts as pending."""
     status = before.get("status") or ""
     word = V1State(status) if status in set(V1State) else V1State.PENDING
     return UnitStatus(word, before.get("reason") or "", before.get("message") or "")
@@ -66,45 +66,45 @@ def format_manifests(manifests: Sequence[Manifest], limit: int = SINGLE_LIMIT) -
     whole = "---\n".join(f"{text}\n" for text in texts)
     if len(whole.encode()) <= limit:
         return whole
-    room = limit - max(len(_omitted(manifests, at).encode()) for at in range(len(manifests)))
+    room = limit - max(len(_omission_comment(manifests, at).encode()) for at in range(len(manifests)))
     kept = 0
     for text in texts:
         room -= len(text.encode()) + len("\n---\n")
         if room < 0:
             break
         kept += 1
-    return "".join(f"{text}\n---\n" for text in texts[:kept]) + _omitted(manifests, kept)
+    return "".join(f"{text}\n---\n" for text in texts[:kept]) + _omission_comment(manifests, kept)
 
 
-def _omitted(manifests: Sequence[Manifest], start: int) -> str:
-    """What is said of the manifests from `start` on."""
-    names = ", ".join(str(Ref.of(manifest)) for manifest in manifests[start : start + _NAMED])
-    rest = len(manifests) - start - _NAMED
+def _omission_comment(manifests: Sequence[Manifest], start: int) -> str:
+    """The comment that names the manifests from `start` on."""
+    names = ", ".join(str(Ref.of(manifest)) for manifest in manifests[start : start + _MAX_NAMES])
+    rest = len(manifests) - start - _MAX_NAMES
     return f"# omitted because of the size limit of the status: {names}{f' and {rest} more' if rest > 0 else ''}\n"
 
 
 LEFT_OUT = "# omitted, because the other namespaces have reached the size limit of the status\n"
-"""What stands for manifests that find no room."""
+"""The placeholder for manifests that exceed the size limit."""
 
 
 def truncate_entries(verdicts: Mapping[str, UnitStatus], text: Callable[[str], str]) -> Entries:
-    """The entries of `status.deployedNamespaces` in the room that they have, all namespaces together.
+    """The entries of `status.deployedNamespaces`, within the size limit for all namespaces together.
 
-    By name, so that two passes leave out the same: late ones say that something is left out, as long as there is room for that.
-    `text` gives the manifests of a namespace, and is asked no longer than there is room.
+    They are sorted by name, so that every reconcile omits the same manifests. Omitted manifests are replaced by `LEFT_OUT` while
+    that fits. `text` returns the manifests of a namespace, and is not called after the limit is reached.
     """
     room, spoken = WHOLE_LIMIT, 0
     result: Entries = {}
     for name in sorted(verdicts):
         verdict = verdicts[name]
-        manifests = _fitting(text(name), room) if room >= len(LEFT_OUT) else ""
+        manifests = _text_or_placeholder(text(name), room) if room >= len(LEFT_OUT) else ""
         room -= len(manifests.encode())
         spoken += bool(verdict.message)
         result[name] = entry(verdict if spoken <= SPELLED_LIMIT else replace(verdict, message=""), manifests)
     return result
 
 
-def _fitting(text: str, room: int) -> str:
+def _text_or_placeholder(text: str, room: int) -> str:
     return text if len(text.encode()) <= room else LEFT_OUT
 
 
@@ -115,13 +115,13 @@ def entry(verdict: UnitStatus, manifests: str) -> Manifest:
 
 
 def mapped_status(verdict: UnitStatus) -> Manifest:
-    """One mapped Secret or ConfigMap: `reason` is what keeps it from being copied, in words."""
+    """The status entry of one mapped Secret or ConfigMap. Its `reason` is the error message."""
     return {"status": str(verdict.status), **({"reason": cut(verdict.message)} if verdict.message else {})}
 
 
 def bounded_mappings(namespaces: Mapping[str, Entries]) -> dict[str, Entries]:
-    """What is told of mapped objects, failures first, as long as there is room; the rest is not told."""
-    ordered = sorted(namespaces, key=lambda name: (_all_there(namespaces[name].values()), name))
+    """The entries of mapped objects that fit in the size limit. Namespaces with failures take precedence."""
+    ordered = sorted(namespaces, key=lambda name: (_all_deployed(namespaces[name].values()), name))
     room = MAPPED_LIMIT
     result: dict[str, Entries] = {}
     for name in ordered:
@@ -132,20 +132,20 @@ def bounded_mappings(namespaces: Mapping[str, Entries]) -> dict[str, Entries]:
     return dict(sorted(result.items()))
 
 
-def _all_there(entries: Iterable[Manifest]) -> bool:
+def _all_deployed(entries: Iterable[Manifest]) -> bool:
     return all(one["status"] == V1State.DEPLOYED for one in entries)
 
 
 def cut(message: str) -> str:
-    """A message that ends in time, and shows that it was cut."""
+    """Shorten a message to `MESSAGE_LIMIT`, and mark the cut with an ellipsis."""
     return message if len(message) <= MESSAGE_LIMIT else message[: MESSAGE_LIMIT - 4] + " ..."
 
 
 def outcome(entries: Mapping[str, Manifest]) -> UnitStatus:
-    """How all namespaces stand together: Failed when one is, pending while one is, else Deployed."""
+    """The combined status: Failed if any namespace has failed, otherwise pending if any is pending, otherwise Deployed."""
     failed = sorted(name for name, one in entries.items() if one["status"] == V1State.FAILED)
     if failed:
-        names = ", ".join(failed[:_NAMED]) + (f" and {len(failed) - _NAMED} more" if len(failed) > _NAMED else "")
+        names = ", ".join(failed[:_MAX_NAMES]) + (f" and {len(failed) - _MAX_NAMES} more" if len(failed) > _MAX_NAMES else "")
         reason = entries[failed[0]].get("reason") or ""
         return UnitStatus(V1State.FAILED, reason, f"failed in {len(failed)} of {len(entries)} namespaces: {names}")
     waiting = sum(one["status"] == V1State.PENDING for one in entries.values())

@@ -13,17 +13,17 @@ _COUNTERPART = {
     "TemplateInstance": "TemplateInstance",
     "ClusterTemplateInstance": "TemplateGroupInstance",
 }
-"""The legacy kind that an owner of v1 follows: an object of it, of the same name, gives way as controller."""
+"""The legacy kind for each v1 kind. A v1 owner replaces a legacy owner of the same name as an object's controller."""
 
 
 def write_options(
     manifest: Manifest, parent: Parent, template: Manifest, *, cluster_scoped: bool, retain: bool = True
 ) -> WriteOptions:
-    """How one document of this parent and Template is written.
+    """The write options for one document of this parent and Template.
 
-    `retain`: a field that is no longer rendered stays, except in the cases of `policy.ssa.dropped`.
-    A ServiceAccount is never repaired, since other controllers keep adding to it;
-    an edit of Template or instance writes one with the label again, whatever else has happened to it.
+    With `retain`, a field that is no longer rendered is kept, except in the cases of `policy.ssa.dropped`. A ServiceAccount is
+    never repaired, because other controllers keep adding to it. A target with the label `IGNORED` is not repaired either, but
+    every edit of the Template or the instance applies it again.
     """
     labels = (manifest.get("metadata") or {}).get("labels") or {}
     ignored = IGNORED in labels
@@ -32,7 +32,7 @@ def write_options(
     return WriteOptions(
         retain=retain,
         owner=owner,
-        yields=_yields(parent, owner),
+        yields=_replaceable_owner(parent, owner),
         repair=not (ignored or account),
         salt=f"{template['metadata'].get('generation', 0)}/{parent.generation}" if ignored else "",
         once=not (parent.object.get("spec") or {}).get("sync"),
@@ -40,7 +40,7 @@ def write_options(
 
 
 def _owner(parent: Parent, template: Manifest, *, cluster_scoped: bool) -> Manifest:
-    """The instance. What lives in a namespace cannot own what does not: there it is the Template."""
+    """The owner is the instance. A namespaced instance cannot own a cluster-scoped object, so the Template owns that."""
     if cluster_scoped and parent.kind.namespaced:
         ref, uid = Ref.of(template), template["metadata"].get("uid", "")
     else:
@@ -55,7 +55,7 @@ def _owner(parent: Parent, template: Manifest, *, cluster_scoped: bool) -> Manif
     }
 
 
-def _yields(parent: Parent, owner: Manifest) -> tuple[str, str, str] | None:
+def _replaceable_owner(parent: Parent, owner: Manifest) -> tuple[str, str, str] | None:
     if parent.kind.family != Family.V1:
         return None
     return f"{LEGACY}/{VERSION}", _COUNTERPART[owner["kind"]], owner["name"]

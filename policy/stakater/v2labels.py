@@ -18,14 +18,14 @@ from policy.ssa.paths import parse
 from policy.ssa.retention import Retention, retention_of
 
 KEEP = (*INSTANCE_KEYS, OUTPUT_FINALIZER)
-"""What `sync.ignoreFields` cannot change."""
+"""The labels, annotations and finalizer that `sync.ignoreFields` does not affect."""
 
 LONGEST = 63
-"""Characters of a label value."""
+"""The maximum length of a label value."""
 
 
 def add_labels(manifest: Manifest, instance: Manifest, mode: Mode) -> Manifest:
-    """The manifest with the marks of the instance that renders it; they win over what it says itself."""
+    """Add the instance's labels, annotation and finalizer to a manifest. They override the manifest's own values."""
     metadata = manifest["metadata"]
     owner = instance["metadata"]
     name, namespace = owner["name"], owner.get("namespace") or ""
@@ -66,7 +66,7 @@ def restamped(manifest: Manifest, wanted: Manifest) -> Manifest:
 
 
 def label_value(name: str) -> str:
-    """The name, or where it is too long for a label its beginning and a hash of the whole."""
+    """The name as a label value. A name that is too long is shortened, and gets a hash of the whole name."""
     if len(name) <= LONGEST:
         return name
     digest = sha256(name.encode()).hexdigest()[:8]
@@ -74,10 +74,10 @@ def label_value(name: str) -> str:
 
 
 def write_options(sync: Sync | None, *, secret: bool = False, manifest: Manifest | None = None) -> WriteOptions:
-    """How the targets are written: what is there is taken, and fields that others may change keep what they hold.
+    """The write options for v2 targets: existing objects are taken over, and ignored fields keep their live values.
 
-    `secret`: a parameter may come from a Secret. Raises Invalid for an entry of `sync.ignoreFields` that is no path.
-    If the `manifest` asks to keep its object, that annotation is applied even if an ignored path covers it.
+    `secret` is true if a parameter may come from a Secret. Raises Invalid for an invalid path in `sync.ignoreFields`. If the
+    `manifest` asks to keep its object, that annotation is applied even if an ignored path covers it.
     """
     ignored = sync.ignore_fields if sync else ()
     for path in ignored:

@@ -20,13 +20,13 @@ from policy.kube.goscalars import is_bool, is_float
 from policy.stakater.v2sources import fallback_reason, place
 
 EMPTY: Mapping[ParameterType | None, Any] = {ParameterType.ARRAY: [], ParameterType.OBJECT: {}}
-"""What a parameter is that nobody sets; of any other type it is an empty text."""
+"""The value of an unset parameter, by type. For any other type it is an empty string."""
 
-_SHOWN = 64  # characters of a value in a message
+_MAX_VALUE_LENGTH = 64  # in a message
 
 
 def check(declared: Sequence[Declared], given: Sequence[Given], template: str) -> None:
-    """Raise Invalid for what is wrong with the overrides, and with the literals; `template` is how messages call the Template."""
+    """Raise Invalid for a wrong override or default. `template` is the Template's name in messages."""
     known = {one.name: one for one in declared}
     seen: set[str] = set()
     for one in given:
@@ -47,12 +47,12 @@ def check(declared: Sequence[Declared], given: Sequence[Given], template: str) -
 
 
 def check_literals(declared: Sequence[Declared]) -> None:
-    """Raise Invalid where a default is of another type than declared."""
+    """Raise Invalid if a default does not have its declared type."""
     literals([one for one in declared if one.value is not None])
 
 
 def literals(declared: Sequence[Declared]) -> dict[str, Any]:
-    """The value of each parameter while nobody sets any. Raises Invalid."""
+    """The value of each parameter without any overrides. Raises Invalid."""
     return resolve(declared, (), {})
 
 
@@ -86,10 +86,10 @@ def _value(parameter: Declared, override: Given | None, read: Mapping[str, Any])
 
 
 def convert(parameter: Declared, value: Any, source: KeyRef | ObjectRef | None = None) -> Any:
-    """The value as templates see it.
+    """Convert a value for use in templates.
 
-    A number is what Go's ParseFloat takes, a bool what its ParseBool takes; an array or an object is one, or the JSON of one.
-    Raises Invalid, which quotes a value only when it is a literal: what was read may be secret.
+    A number must be valid for Go's ParseFloat, and a bool for its ParseBool. An array or an object may also be a JSON string.
+    Raises Invalid, which quotes only literal values, because a value from a source may be secret.
     """
     expected = parameter.type
     match value:
@@ -104,29 +104,29 @@ def convert(parameter: Declared, value: Any, source: KeyRef | ObjectRef | None =
         case _:
             written = text(value) or ""
     if expected in (ParameterType.ARRAY, ParameterType.OBJECT):
-        return _composite(parameter, written, source)
+        return _parse_composite(parameter, written, source)
     if (expected is ParameterType.NUMBER and not is_float(written)) or (expected is ParameterType.BOOL and not is_bool(written)):
-        raise _mismatch(parameter, _quoted(written, source), source)
+        raise _mismatch(parameter, _quote_literal(written, source), source)
     return written
 
 
 _COMPOSITE = (None, ParameterType.ARRAY, ParameterType.OBJECT)
 
 
-def _composite(parameter: Declared, written: str, source: KeyRef | ObjectRef | None) -> Any:
+def _parse_composite(parameter: Declared, written: str, source: KeyRef | ObjectRef | None) -> Any:
     try:
         value = orjson.loads(written)
     except orjson.JSONDecodeError:
         value = None
     if not isinstance(value, dict if parameter.type is ParameterType.OBJECT else list):
-        raise _mismatch(parameter, _quoted(written, source), source)
+        raise _mismatch(parameter, _quote_literal(written, source), source)
     return value
 
 
-def _quoted(written: str, source: KeyRef | ObjectRef | None) -> str:
+def _quote_literal(written: str, source: KeyRef | ObjectRef | None) -> str:
     if source is not None:
         return "another value"
-    return f'"{written}"' if len(written) <= _SHOWN else f'"{written[:_SHOWN]}" ...'
+    return f'"{written}"' if len(written) <= _MAX_VALUE_LENGTH else f'"{written[:_MAX_VALUE_LENGTH]}" ...'
 
 
 def _mismatch(parameter: Declared, got: str, source: KeyRef | ObjectRef | None) -> Invalid:

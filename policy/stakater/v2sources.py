@@ -25,20 +25,24 @@ def check_source(source: ObjectRef) -> None:
     try:
         jsonpath.parse(source.json_path)
     except jsonpath.BadPath as error:
-        raise _bad(f"jsonPath: {error}") from None
+        raise _bad_source_error(f"jsonPath: {error}") from None
     if source.namespaces is not None and (source.name or source.namespace):
-        raise _bad(f"namespaceSelector cannot be used with {'name' if source.name else 'namespace'}: remove one of them")
+        raise _bad_source_error(
+            f"namespaceSelector cannot be used with {'name' if source.name else 'namespace'}: remove one of them"
+        )
 
 
 def check_scope(source: ObjectRef, *, namespaced: bool) -> None:
     """Raise BadSource if the source does not fit the scope of its kind."""
     if source.namespaces is not None and not namespaced:
-        raise _bad("namespaceSelector cannot be used with a cluster-scoped kind: remove it, and filter in the template")
+        raise _bad_source_error(
+            "namespaceSelector cannot be used with a cluster-scoped kind: remove it, and filter in the template"
+        )
     if namespaced and source.name and not source.namespace:
-        raise _bad("namespace is missing: the kind is namespaced, so set it")
+        raise _bad_source_error("namespace is missing: the kind is namespaced, so set it")
 
 
-def _bad(message: str) -> BadSource:
+def _bad_source_error(message: str) -> BadSource:
     return BadSource(Reason.PARAMETER_RESOLUTION_FAILED, f"objectFieldRef.{message}")
 
 
@@ -73,7 +77,7 @@ def _matches(source: ObjectRef, root: Manifest, remedy: str, *, optional: bool =
     try:
         found = [value for value in path.find(root) if value is not None]
     except jsonpath.TooMuch as error:
-        raise _bad(f"jsonPath: {error}") from None
+        raise _bad_source_error(f"jsonPath: {error}") from None
     if not found and not optional:
         raise Blocked(Reason.PARAMETER_RESOLUTION_FAILED, f"the path finds nothing: {remedy}, or set a defaultValue")
     return path, found

@@ -20,14 +20,14 @@ from policy.kube.conditions import condition
 from policy.plan.denials import SEE_RBAC
 
 RENDERED_LIMIT = 500
-"""How many objects the status has room for."""
+"""The maximum number of objects that the status lists."""
 
 SHOWN = 3
-"""How many single failures a message spells out."""
+"""The maximum number of failures that one message lists."""
 
 
 class Stage(StrEnum):
-    """The stages of a pass, in order; the value is the type of the condition."""
+    """The stages of a reconcile, in order. Each value is the type of a condition."""
 
     TEMPLATE = "TemplateResolved"
     NAMESPACE = "TargetNamespaceAllowed"
@@ -37,7 +37,7 @@ class Stage(StrEnum):
 
 
 class V2Reason(StrEnum):
-    """Reasons that tell of success, or of what is no failure."""
+    """The reasons of conditions that do not make an instance fail."""
 
     SUCCESS = "Success"
     PARAMETERS = "AllParametersResolved"
@@ -79,12 +79,12 @@ STAGE_OF: Mapping[Reason, Stage] = {
     Reason.HELM_FAILED: Stage.RENDERED,
     Reason.INVALID_DELETION_POLICY: Stage.APPLIED,
 }
-"""Which stage a problem of making out the documents belongs to."""
+"""The stage for each reason of a problem that occurs during rendering."""
 
 
 @dataclass(frozen=True, slots=True)
 class StageFailure:
-    """The first stage that failed, and why. `stage` None: something held all of it before the first."""
+    """The first stage that failed, and why. `stage` is None if the instance was blocked before the first stage."""
 
     stage: Stage | None
     reason: str
@@ -93,10 +93,11 @@ class StageFailure:
 
 @dataclass(frozen=True, slots=True)
 class Summary:
-    """What one pass over an instance came to.
+    """The result of one reconcile of an instance.
 
-    `disposal` has a line for each object that should be gone and is not, `outputs` one for each that could not be read (None: the
-    Template has no outputs). `synced`: the mode is revert or strict. `clean`: all is applied, and nothing is left to be removed.
+    `disposal` has a message for each object that could not be removed. `outputs` has one for each output that could not be read,
+    and is None if the Template has no outputs. `synced` means that the mode is revert or strict. `clean` means that all objects
+    are applied and none remains to be removed.
     """
 
     generation: int
@@ -119,12 +120,12 @@ class Summary:
 
     @property
     def good(self) -> bool:
-        """Everything is as it should be, or on its way there."""
+        """Whether no stage and no removal has failed."""
         return self.failure is None and not self.disposal
 
 
 def failure_of(problem: Problem, *, rendered: bool = False) -> StageFailure:
-    """A problem as the failure of its stage; what is `rendered` already can only fail to be applied."""
+    """Convert a problem to the failure of its stage. With `rendered`, a problem without a stage is a failure to apply."""
     stage = STAGE_OF.get(problem.reason)
     if stage is Stage.RENDERED:
         return StageFailure(stage, Reason.TEMPLATE_EXECUTION_FAILED, str(problem))
@@ -220,17 +221,17 @@ def summarize(head: str, lines: Collection[str]) -> str:
     return f"{head}: {'; '.join(list(lines)[:SHOWN])}{rest}"
 
 
-# What was rendered.
+# The rendered objects.
 
 
 def rendered_resources(
     records: Mapping[Key, Record], disposal: Collection[Key], before: Iterable[Manifest] = ()
 ) -> list[Manifest]:
-    """What is there of this instance, by identity; `Failed` marks what should be there otherwise, or not at all.
+    """The sorted entries of `status.renderedResources`. `Failed` marks an object that could not be applied or removed.
 
-    What no server has confirmed yet is left out, and so is what is gone and only remembered for a write that may still land.
-    Beyond the bound of the status those stay that need somebody's eyes. The inventory does not store generations, so an
-    object that this replica has not applied keeps the one from the entries `before`.
+    Objects whose creation the API server has not confirmed are omitted. So are deleted objects that are recorded only because an
+    earlier write may still arrive. Above the size limit, failed objects take precedence. The inventory does not store
+    generations, so an object that this replica has not applied keeps the generation from the entries `before`.
     """
     shown = [record for record in records.values() if record.uid and not record.gone and record.reason != Reason.DELETING]
     failed = {record.key for record in shown if record.key in disposal or not record.ok}
@@ -260,18 +261,18 @@ def _entry(record: Record, before: Manifest, *, failed: bool) -> Manifest:
 
 
 def track_kinds(before: Iterable[str], refs: Iterable[Ref]) -> list[str]:
-    """Every kind that was ever rendered, as `<group>/<version>/<kind>`: where to look for what is ours when all else is lost."""
+    """Every kind that was ever rendered, as `<group>/<version>/<kind>`. They are searched if the inventory is lost."""
     return sorted({*before, *(f"{ref.group}/{ref.version}/{ref.kind}" for ref in refs)})
 
 
 def tracked_kinds(gvks: Iterable[str]) -> frozenset[tuple[str, str]]:
-    """The (group, kind) of each of them."""
+    """The (group, kind) of each entry of `status.trackedGVKs`."""
     parts = (gvk.split("/") for gvk in gvks)
     return frozenset((part[0], part[2]) for part in parts if len(part) == 3)
 
 
 def line(key: Key, record: Record | None) -> str:
-    """Why one object is not as it should be."""
+    """The message for one object that could not be applied or removed."""
     if record is None or record.ok:
         return f"{key}: not applied: it, or its namespace, is being deleted"
     return f"{key}: {record.reason}: {record.message}" if record.message else f"{key}: {record.reason}"

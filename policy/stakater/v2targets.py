@@ -38,9 +38,9 @@ def _lists(names: NamespaceList, namespace: str) -> bool:
 
 
 def check_output(ref: Ref, reserved: frozenset[str], source: str) -> None:
-    """Raise Invalid for what names a `reserved` namespace, or is one: whoever may write a Template anywhere could replace keys.
+    """Raise Invalid for a `reserved` namespace or an object in it. Otherwise any Template author could replace Copyhold's keys.
 
-    Every other place is a matter of the account's rights.
+    For all other namespaces, the ServiceAccount's permissions decide.
     """
     namespace = ref.name if (ref.group, ref.kind) == ("", "Namespace") else ref.namespace
     if namespace in reserved:

@@ -32,7 +32,7 @@ class TemplateVerdict:
     open_parameters: tuple[str, ...] = ()  # the dry run was skipped, because these parameters have no default
     bad_default: bool = False  # `invalid` is about the default of a parameter
     bad_values: bool = False  # `invalid` is about `helm.valuesTemplate`
-    warning: str = ""  # an error of the dry run that an instance may not have
+    warning: str = ""  # an error of the dry run that may not occur for a real instance
 
     @property
     def phase(self) -> TemplatePhase:
@@ -43,7 +43,7 @@ class TemplateVerdict:
 
 
 def template_status(template: Manifest, verdict: TemplateVerdict, users: int, now: str, *, unenforced: bool = False) -> Manifest:
-    """The status of a Template that `users` instances name."""
+    """The status of a Template. `users` is the number of instances that refer to it."""
     generation = template["metadata"].get("generation", 0)
     before: Mapping[str, Mapping[str, Any]] = {
         each["type"]: each for each in (template.get("status") or {}).get("conditions") or ()
@@ -63,7 +63,7 @@ def template_status(template: Manifest, verdict: TemplateVerdict, users: int, no
 
 
 def blocked_message(users: int) -> str:
-    """Why a Template that is being deleted stays."""
+    """The message for a Template whose deletion is blocked by instances."""
     return f"Template is referenced by {users} TemplateInstance(s) and cannot be deleted"
 
 

@@ -12,15 +12,15 @@ from policy.stakater.drift import OwningInstance, RequestedChange, claim, denial
 
 
 class Drift:
-    """Answers about outputs of v2. Reads live, as the manager: a Template that was just made strict binds at once."""
+    """Reviews changes to v2 targets. It reads live as the controller, so that a switch to `strict` applies immediately."""
 
     def __init__(self, reader: ClusterReader, account: Identity | None) -> None:
-        """`account` acts for all instances; None: nobody does."""
+        """`account` is the ServiceAccount that applies all instances, or None if none is configured."""
         self._reader = reader
         self._account = account.user if account is not None else ""
 
     async def review(self, request: Manifest) -> Manifest:
-        """The `response` to a review's `request`. Raises the problems of the cluster."""
+        """Return the `response` to the `request` of an AdmissionReview. Raises the errors of the API server."""
         old = request["oldObject"]
         owner = claim(old)
         if owner is None:
@@ -29,7 +29,7 @@ class Drift:
         template = await self._template(instance) if instance is not None else None
         user = (request.get("userInfo") or {}).get("username") or ""
         new = request.get("object")
-        change = RequestedChange(user, old, new, await self._ending(request.get("namespace") or ""))
+        change = RequestedChange(user, old, new, await self._is_terminating(request.get("namespace") or ""))
         message = denial(change, instance, template, self._account)
         return deny(message) if message else ALLOWED
 
@@ -44,6 +44,6 @@ class Drift:
         resource = await self._reader.resource(TEMPLATE.api_version, TEMPLATE.kind)
         return await self._reader.get(resource, named.namespace, named.name)
 
-    async def _ending(self, namespace: str) -> bool:
+    async def _is_terminating(self, namespace: str) -> bool:
         found = await self._reader.get(NAMESPACES, "", namespace, metadata=True) if namespace else None
         return found is not None and "deletionTimestamp" in found["metadata"]

@@ -15,7 +15,7 @@ from policy.account import Accounts
 def handlers(
     world: ClusterReader, families: frozenset[Family], accounts: Accounts, missing_template: str = "refuse"
 ) -> Mapping[str, Handler]:
-    """The paths that `hooks` registers for these families."""
+    """The handler for each path that `hooks` registers for these API groups."""
     asked: dict[str, Handler] = {}
     for kind in asked_kinds(families):
         webhook = TemplateWebhook(world, kind) if kind.lower is None else InstanceWebhook(world, kind, missing_template)

@@ -36,66 +36,66 @@ _CHANGED = [
     {"name": "spec-changed", "expression": "request.operation == 'CREATE' || object.?spec != oldObject.?spec"},
     {"name": "not-ending", "expression": "!has(object.metadata.deletionTimestamp)"},
 ]
-_NOT_OURS = [
+_NOT_SYSTEM_OR_CONTROLLER = [
     {"name": "not-a-system-component", "expression": NOT_SYSTEM},
     {"name": "not-the-manager", "expression": f"!{IS_MANAGER}"},
 ]
 
 
 def asked_kinds(families: frozenset[Family] = EVERY) -> list[Kind]:
-    """The kinds of these families about which we are asked."""
+    """The kinds of these API groups that have a validating webhook."""
     return [kind for kind in kinds(families) if (kind.family, kind.kind) in NAMES]
 
 
 def path_of(kind: Kind) -> str:
-    """Where we are asked about a kind."""
+    """The webhook path for a kind."""
     return f"/validate-{kind.group.replace('.', '-')}-{kind.version}-{kind.kind.lower()}"
 
 
 def configurations(families: frozenset[Family], place: Place, bundle: str, reach: WebhookScope) -> Sequence[Manifest]:
-    """One configuration for each of these families that has webhooks. Pure.
+    """One webhook configuration for each of these API groups that has webhooks. Pure.
 
-    `bundle` are the CAs, as PEM, by which the API server checks whom it asks. Where `reach` ends at namespaces, what is in none
-    is not asked about.
+    `bundle` has the PEM-encoded CAs with which the API server verifies the webhook. If `reach` is limited to namespaces, the
+    webhooks are not called for cluster-scoped objects.
     """
     return [
         configuration(
-            VALIDATING, name_of(family, reach), [_reaching(hook, reach) for hook in _hooks(family, place, bundle)], reach
+            VALIDATING, name_of(family, reach), [_with_scope_labels(hook, reach) for hook in _hooks(family, place, bundle)], reach
         )
         for family in sorted(families - NATIVE)
     ]
 
 
 def name_of(family: Family, reach: WebhookScope = EVERYWHERE) -> str:
-    """What the configuration of a family is called."""
+    """The name of an API group's webhook configuration."""
     return f"{reach.name}-{family}"
 
 
 def _hooks(family: Family, place: Place, bundle: str) -> list[Manifest]:
     if family is Family.V2:
-        return [_drift(place, bundle)]
-    return [_named(kind, place, bundle) for kind in asked_kinds(frozenset({family}))]
+        return [_drift_webhook(place, bundle)]
+    return [_kind_webhook(kind, place, bundle) for kind in asked_kinds(frozenset({family}))]
 
 
-def _named(kind: Kind, place: Place, bundle: str) -> Manifest:
+def _kind_webhook(kind: Kind, place: Place, bundle: str) -> Manifest:
     operations = ["CREATE", "UPDATE"] if kind.lower is not None else ["DELETE"]
     rule = {"apiGroups": [kind.group], "apiVersions": [kind.version], "operations": operations, "resources": [kind.plural]}
     made = webhook(place, bundle, path_of(kind), NAMES[kind.family, kind.kind], seconds=SECONDS, failure="Fail")
     return made | {"rules": [rule], "sideEffects": "None"} | ({"matchConditions": _CHANGED} if kind.lower is not None else {})
 
 
-def _drift(place: Place, bundle: str) -> Manifest:
+def _drift_webhook(place: Place, bundle: str) -> Manifest:
     rule = {"apiGroups": ["*"], "apiVersions": ["*"], "operations": ["UPDATE", "DELETE"], "resources": ["*"]}
     return webhook(place, bundle, DRIFT, f"drift.{V2}", seconds=SECONDS, failure="Fail") | {
         "rules": [rule],
         "sideEffects": "None",
         "objectSelector": {"matchLabels": {STRICT: "true"}},
-        "matchConditions": _NOT_OURS,
+        "matchConditions": _NOT_SYSTEM_OR_CONTROLLER,
     }
 
 
-def _reaching(hook: Manifest, reach: WebhookScope) -> Manifest:
-    """With the labels that an object must have, beside those by which the webhook selects anyway."""
+def _with_scope_labels(hook: Manifest, reach: WebhookScope) -> Manifest:
+    """Add the labels of `reach` to the webhook's `objectSelector`."""
     if not reach.labels:
         return hook
     return hook | {"objectSelector": {"matchLabels": hook["objectSelector"].get("matchLabels", {}) | dict(reach.labels)}}

@@ -8,7 +8,7 @@ from policy.plan.restore import arrives_restored
 
 
 class InstanceWebhook:
-    """Answers about one kind of instances. Reads live, as the manager: a Template that was made just now counts."""
+    """Reviews one kind of instance. It reads live as the controller, so that a new Template is found immediately."""
 
     def __init__(self, reader: ClusterReader, kind: Kind, missing_template: str = "refuse") -> None:
         self._warns = missing_template == "warn"
@@ -16,7 +16,7 @@ class InstanceWebhook:
         self._kind = kind
 
     async def review(self, request: Manifest) -> Manifest:
-        """The `response` to a review's `request`. Raises the problems of the cluster."""
+        """Return the `response` to the `request` of an AdmissionReview. Raises the errors of the API server."""
         new, old = request["object"], request.get("oldObject")
         if "deletionTimestamp" in new["metadata"] or (old is not None and old.get("spec") == new.get("spec")):
             return ALLOWED

@@ -14,7 +14,7 @@ from manager.stakater.v1.templates import blocked_message
 
 
 class TemplateWebhook:
-    """Answers about the Templates of one family. Reads live, as the manager: an instance that was made just now counts."""
+    """Reviews the Templates of one API group. It reads live as the controller, so that a new instance is found immediately."""
 
     def __init__(self, reader: ClusterReader, kind: Kind) -> None:
         self._reader = reader
@@ -22,25 +22,25 @@ class TemplateWebhook:
         self._instances = parents(frozenset({kind.family}))
 
     async def review(self, request: Manifest) -> Manifest:
-        """The `response` to a review's `request`. Raises the problems of the cluster: what cannot be read may name it."""
+        """Return the `response` to the `request`. Raises if instances cannot be read, because they might use the Template."""
         old = request["oldObject"]
         if "deletionTimestamp" in old["metadata"]:
             return ALLOWED
         key = Ref.of(old).key
-        found = [str(parent) for kind in self._instances for parent in await self._naming(kind, key)]
-        found += await self._tenants(key) if self._kind.family is Family.LEGACY else []
+        found = [str(parent) for kind in self._instances for parent in await self._instances_using(kind, key)]
+        found += await self._tenants_using(key) if self._kind.family is Family.LEGACY else []
         return deny(blocked_message(key, found)) if found else ALLOWED
 
-    async def _naming(self, kind: Kind, key: Key) -> list[Parent]:
+    async def _instances_using(self, kind: Kind, key: Key) -> list[Parent]:
         resource = await self._reader.resource(kind.api_version, kind.kind)
         found = [Parent(kind, item) for item in (await self._reader.list(resource)).items]
         return [parent for parent in found if parent.template is not None and parent.template.key == key]
 
-    async def _tenants(self, key: Key) -> list[str]:
-        """The Tenants of the legacy group that have instances of it made; the kind need not be there."""
+    async def _tenants_using(self, key: Key) -> list[str]:
+        """The Tenants of the legacy API group that list the Template. The Tenant CRD may be missing."""
         resource = await self._tenant_kind()
         items = (await self._reader.list(resource)).items if resource is not None else []
-        return [f"Tenant {item['metadata']['name']}" for item in items if key.name in _wanted(item)]
+        return [f"Tenant {item['metadata']['name']}" for item in items if key.name in _template_names(item)]
 
     async def _tenant_kind(self) -> Resource | None:
         try:
@@ -51,7 +51,7 @@ class TemplateWebhook:
             return None
 
 
-def _wanted(tenant: Manifest) -> Iterator[str]:
+def _template_names(tenant: Manifest) -> Iterator[str]:
     """The Templates that a Tenant names in `spec.templateInstances[].spec.template`."""
     for each in (tenant.get("spec") or {}).get("templateInstances") or ():
         yield (each.get("spec") or {}).get("template") or ""

@@ -30,10 +30,10 @@ NEEDED = frozenset({"list", "get", "delete"})
 
 
 async def adopt(ctx: ReconcileContext, state: ParentState) -> None:
-    """Put on record what the original has made where it is not wanted any more. Reads metadata, as the account.
+    """Record the objects that Template Operator created in namespaces that are no longer selected.
 
-    A kind that the account may not list is left out, and the log says so. Raises the problems of reading: then the status goes on
-    to say where there is something to look for.
+    Their metadata is read as the ServiceAccount. A kind that it may not list is skipped and logged. Other read errors are raised,
+    so that the status keeps the namespaces that must still be searched.
     """
     parent, plan_ctx = state.parent, ctx.scheduler.plan_context(state.parent)
     deployed = of_original(parent)
@@ -52,7 +52,7 @@ async def adopt(ctx: ReconcileContext, state: ParentState) -> None:
 
     async def listed(kind: Resource, space: str) -> list[Manifest] | None:
         async with gate:
-            return await _controlled(plan_ctx.reader, kind, space, actor, parent)
+            return await _list_controlled(plan_ctx.reader, kind, space, actor, parent)
 
     answers = list(zip(pairs, await asyncio.gather(*(listed(*pair) for pair in pairs)), strict=True))
     unread = sorted({kind.plural for (kind, _), found in answers if found is None})
@@ -61,8 +61,10 @@ async def adopt(ctx: ReconcileContext, state: ParentState) -> None:
     state.put_all({record.key: record for record in records if record.key not in state.records})
 
 
-async def _controlled(reader: ClusterReader, kind: Resource, space: str, actor: Actor, parent: Parent) -> list[Manifest] | None:
-    """The objects of a kind that name this parent as their controller; None where they may not be listed."""
+async def _list_controlled(
+    reader: ClusterReader, kind: Resource, space: str, actor: Actor, parent: Parent
+) -> list[Manifest] | None:
+    """The objects of a kind whose controller reference is this parent. None if listing them is forbidden."""
     try:
         found = (await reader.list(kind, space, actor=actor, metadata=True)).items
     except Gone:
@@ -73,7 +75,7 @@ async def _controlled(reader: ClusterReader, kind: Resource, space: str, actor: 
 
 
 def _record(found: Manifest, kind: Resource, space: str, who: str) -> Record:
-    """As if we had made it: what controls it made it."""
+    """The object is recorded as created by the instance, because the instance is its controller."""
     return Record(
         ref=Ref.of(found),
         resource=kind.plural,

@@ -6,5 +6,4 @@ from manager.stakater.v1.finalize import finalize
 from manager.stakater.v1.report import report
 
 HOOKS = Hooks(report, finalize, adopt)
-"""Its status in the words of its documents, an end that leaves to garbage collection what the instance controls, and what the
-original has left."""
+"""They write Template Operator's status format, leave owned objects to garbage collection, and adopt its leftovers."""

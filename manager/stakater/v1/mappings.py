@@ -16,24 +16,24 @@ from policy.copies import copy_of
 from policy.stakater.tenants import check_mapping
 
 PLACE = "resourceMappings"
-"""How the sources of copies begin: `resourceMappings.secrets[0]`."""
+"""The prefix of a copy's source, as in `resourceMappings.secrets[0]`."""
 
 
 @dataclass(frozen=True, slots=True)
 class Copies:
-    """What one namespace gets. A mapping that failed has a problem, and hides nothing of the others."""
+    """The copies for one namespace. A failed mapping has its own problem, and does not affect the others."""
 
     documents: tuple[Document, ...]
     mapped: tuple[MappedObject, ...]
 
     @property
     def problems(self) -> tuple[Problem, ...]:
-        """Those of single mappings."""
+        """The problems of the failed mappings."""
         return tuple(one.problem for one in self.mapped if one.problem is not None)
 
 
 async def copies(originals: SourceObjects, asks: Sequence[RenderRequest]) -> list[Copies]:
-    """The copies for each Ask."""
+    """The copies for each render request."""
     return await asyncio.gather(*(_copies(originals, one) for one in asks))
 
 
@@ -48,7 +48,7 @@ async def _copies(originals: SourceObjects, one: RenderRequest) -> Copies:
 
 
 def _mappings(one: RenderRequest) -> Iterator[tuple[str, str, Mapping]]:
-    """(kind, place, mapping) of all of them."""
+    """Yield (kind, field path, mapping) for each mapping."""
     mappings = one.chosen.resources.resource_mappings
     if mappings is not None:
         for kind, field, found in (("Secret", "secrets", mappings.secrets), ("ConfigMap", "configMaps", mappings.config_maps)):
@@ -63,5 +63,5 @@ async def _copy(originals: SourceObjects, one: RenderRequest, kind: str, place: 
         found = await originals.find(kind, mapping.namespace, mapping.name)
     except Problem as problem:
         return with_reason(problem, Reason.MAPPING_FAILED, f"{one.chosen.at(place)}: {problem}")
-    # An immutable original is renewed by making it anew, and its copies have to follow that: they are not immutable.
+    # An immutable source is updated by recreating it. Its copies must follow that update, so they are not immutable.
     return Document({field: value for field, value in copy_of(found).items() if field != "immutable"}, place)

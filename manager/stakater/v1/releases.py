@@ -20,44 +20,45 @@ from policy.substitution import EXPRESSION, is_null
 
 
 async def render_releases(plan_ctx: PlanContext, originals: SourceObjects, asks: Sequence[RenderRequest]) -> Answers:
-    """The documents of each Ask's chart."""
+    """The documents of the chart for each render request."""
     jobs = {at: ChartJob(one.chosen.chart, one.values) for at, one in enumerate(asks) if one.chosen.chart is not None}
     texts = await plan_ctx.renderer.charts(list(jobs.values()))
-    printed = await asyncio.gather(*(_printed(plan_ctx, originals, asks[at], one) for at, one in zip(jobs, texts, strict=True)))
+    printed = await asyncio.gather(
+        *(_helm_output(plan_ctx, originals, asks[at], one) for at, one in zip(jobs, texts, strict=True))
+    )
     rendered = dict(zip(jobs, printed, strict=True))
     outputs = {at: text for at, text in rendered.items() if isinstance(text, str)}
     read = await plan_ctx.renderer.manifests(list(outputs.values()), "helm")
-    documents = {at: _installed(asks[at], answer) for at, answer in zip(outputs, read, strict=True)}
+    documents = {at: _installed_documents(asks[at], answer) for at, answer in zip(outputs, read, strict=True)}
     problems = {at: answer for at, answer in rendered.items() if isinstance(answer, Problem)}
     return [problems.get(at) or documents.get(at, []) for at in range(len(asks))]
 
 
-def _installed(one: RenderRequest, answer: list[Document] | Problem) -> list[Document] | Problem:
-    """What helm would install: hooks of other times would run at once."""
+def _installed_documents(one: RenderRequest, answer: list[Document] | Problem) -> list[Document] | Problem:
+    """Keep only the objects that helm would install. Other hooks would run immediately, at the wrong time."""
     if isinstance(answer, Problem):
-        return _told(one, answer)
+        return _helm_error(one, answer)
     found = objects([document for document in answer if installs(document.manifest)])
-    return _told(one, found) if isinstance(found, Problem) else found
+    return _helm_error(one, found) if isinstance(found, Problem) else found
 
 
-async def _printed(
+async def _helm_output(
     plan_ctx: PlanContext, originals: SourceObjects, one: RenderRequest, texts: ChartTexts | Problem
 ) -> str | Problem:
-    """What helm prints for one namespace."""
     if isinstance(texts, Problem):
-        return _told(one, texts, texts.reason)
+        return _helm_error(one, texts, texts.reason)
     charts = library(plan_ctx).charts
     if charts is None:
         message = "the controller has no helm program: add it to the image, or pass its path with --helm"
-        return _told(one, Blocked(Reason.HELM_FAILED, message))
+        return _helm_error(one, Blocked(Reason.HELM_FAILED, message))
     try:
         return await charts.render(await _release(originals, one, texts))
     except Problem as problem:
-        return _told(one, problem, problem.reason)
+        return _helm_error(one, problem, problem.reason)
 
 
 async def _release(originals: SourceObjects, one: RenderRequest, texts: ChartTexts) -> Release:
-    """What helm is asked for, credentials included. Raises Invalid, Blocked, Unavailable."""
+    """The input for helm, including credentials. Raises Invalid, Blocked and Unavailable."""
     for field in (f"{REPOSITORY}.name", f"{REPOSITORY}.repoUrl"):
         if not texts.plain.get(field):
             raise Invalid(Reason.HELM_FAILED, f"{field} is missing: add it")
@@ -82,7 +83,7 @@ def _set_value(setting: SetValue, value: str) -> tuple[str, bool]:
 
 
 async def _credential(originals: SourceObjects, one: RenderRequest, texts: ChartTexts, place: str) -> str:
-    """One key of a Secret, in the target namespace where none is named; "" where no Secret is named."""
+    """Read one key of a Secret, by default in the target namespace. Returns "" if no Secret is named."""
     key = texts.guarded.get(f"{place}.key")
     if key is None:
         return ""
@@ -97,5 +98,5 @@ async def _credential(originals: SourceObjects, one: RenderRequest, texts: Chart
         raise with_reason(problem, Reason.HELM_FAILED, f"{place}: Secret {namespace}/{name}: {problem}") from problem
 
 
-def _told(one: RenderRequest, problem: Problem, reason: Reason = Reason.HELM_FAILED) -> Problem:
+def _helm_error(one: RenderRequest, problem: Problem, reason: Reason = Reason.HELM_FAILED) -> Problem:
     return with_reason(problem, reason, f"{one.chosen.at('helm')}: {problem}")

@@ -27,13 +27,13 @@ from policy.tenancy import Unit
 async def render_instances(
     plan_ctx: PlanContext, inputs: Inputs, _: Intent, pairs: Sequence[tuple[Unit, Group]], now: datetime
 ) -> list[RenderedInstance | Problem]:
-    """What each namespace gets, or the problem of the source that keeps all of it: half a Template is not applied.
+    """Render the Template for each namespace. If a source fails, the namespace gets its problem and no documents.
 
-    A mapping that fails is a problem of its own: the rest is applied.
+    A failed mapping is the exception: it is reported separately, and the rest is applied.
     """
     groups = {id(group): group for _, group in pairs}
-    chosen = {known: _chosen(plan_ctx, group) for known, group in groups.items()}
-    prepared = [_ask(chosen[id(group)], unit, inputs) for unit, group in pairs]
+    chosen = {known: _choose_template(plan_ctx, group) for known, group in groups.items()}
+    prepared = [_render_request(chosen[id(group)], unit, inputs) for unit, group in pairs]
     asks = [one for one in prepared if isinstance(one, RenderRequest)]
     originals = SourceObjects(inputs, plan_ctx.reserved)
     sources = (
@@ -42,14 +42,14 @@ async def render_instances(
         await render_releases(plan_ctx, originals, asks),
     )
     mapped = await copies(originals, asks)
-    rendered = [_joined(parts) for parts in zip(*sources, strict=True)]
+    rendered = [_join_sources(parts) for parts in zip(*sources, strict=True)]
     wide = await _cluster_scoped(plan_ctx.reader, rendered)
     found = zip(asks, rendered, mapped, strict=True)
-    answers = (_made(one, documents, copied, inputs, wide) for one, documents, copied in found)
+    answers = (_rendered_instance(one, documents, copied, inputs, wide) for one, documents, copied in found)
     return [next(answers) if isinstance(one, RenderRequest) else one for one in prepared]
 
 
-def _chosen(plan_ctx: PlanContext, group: Group) -> Chosen | Problem:
+def _choose_template(plan_ctx: PlanContext, group: Group) -> Chosen | Problem:
     if group.instance is None:
         return Invalid(Reason.INVALID, "spec.template: required: add the name of a Template")
     try:
@@ -58,11 +58,11 @@ def _chosen(plan_ctx: PlanContext, group: Group) -> Chosen | Problem:
         return problem
 
 
-def _ask(chosen: Chosen | Problem, unit: Unit, inputs: Inputs) -> RenderRequest | Problem:
+def _render_request(chosen: Chosen | Problem, unit: Unit, inputs: Inputs) -> RenderRequest | Problem:
     return chosen if isinstance(chosen, Problem) else ask(chosen, unit, inputs.tenancy)
 
 
-def _joined(parts: Iterable[list[Document] | Problem]) -> list[Document] | Problem:
+def _join_sources(parts: Iterable[list[Document] | Problem]) -> list[Document] | Problem:
     """The documents of all sources of a Template, or the first problem among them."""
     documents: list[Document] = []
     for part in parts:
@@ -73,7 +73,7 @@ def _joined(parts: Iterable[list[Document] | Problem]) -> list[Document] | Probl
 
 
 async def _cluster_scoped(reader: ClusterReader, rendered: Iterable[list[Document] | Problem]) -> frozenset[tuple[str, str]]:
-    """Which of the (apiVersion, kind) that were rendered live in no namespace. What is not served is told when it is placed."""
+    """The rendered (apiVersion, kind) pairs that are cluster-scoped. An unserved kind is reported later, at placement."""
     documents = (document.manifest for answer in rendered if not isinstance(answer, Problem) for document in answer)
     kinds = list({(manifest["apiVersion"], manifest["kind"]) for manifest in documents})
     answers = await asyncio.gather(*(reader.resource(*kind) for kind in kinds), return_exceptions=True)
@@ -84,7 +84,7 @@ async def _cluster_scoped(reader: ClusterReader, rendered: Iterable[list[Documen
     return frozenset(kind for kind, answer in found if isinstance(answer, Resource) and not answer.namespaced)
 
 
-def _made(
+def _rendered_instance(
     one: RenderRequest, rendered: list[Document] | Problem, mapped: Copies, inputs: Inputs, wide: frozenset[tuple[str, str]]
 ) -> RenderedInstance | Problem:
     if isinstance(rendered, Problem):
@@ -97,7 +97,7 @@ def _made(
         how = write_options(manifest, inputs.parent, one.chosen.manifest, cluster_scoped=scoped, retain=retain)
         return replace(document, write_options=replace(how, spared=spared))
 
-    # A copy follows its original: a key that was taken out there, a revoked password say, does not live on.
+    # A copy follows its source, so that a key that was removed there, such as a revoked password, is removed here too.
     documents = [written(document, retain=True) for document in rendered]
     documents += [written(document, retain=False) for document in mapped.documents]
     parameters = [ResolvedParameter(name, value) for name, value in one.chosen.given.items()]

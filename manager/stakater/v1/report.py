@@ -32,16 +32,16 @@ from policy.stakater.v1status import (
 
 
 def report(standing: StatusInput) -> Manifest:
-    """The status, without the fields that memory writes."""
-    seen = _sorted(standing)
-    status = _single(seen) if standing.parent.kind.namespaced else _distributed(seen)
+    """Build the status, without the inventory fields."""
+    seen = _group_by_namespace(standing)
+    status = _namespaced_status(seen) if standing.parent.kind.namespaced else _cluster_scoped_status(seen)
     kept = v1_kept_for(standing.parent, next((made.template for made in standing.instances.values()), None))
     return status if kept is None else status | {KEPT_FOR: kept}
 
 
 @dataclass(frozen=True, slots=True)
-class _Seen:
-    """The standing of a parent, sorted by namespace. `fast` are the namespaces that stay Deployed whatever holds the parent."""
+class _Findings:
+    """The results of a reconcile by namespace. `fast` has the frozen namespaces, which stay Deployed if the parent is blocked."""
 
     standing: StatusInput
     before: Manifest
@@ -50,19 +50,19 @@ class _Seen:
     problems: dict[str, list[Problem]] = field(default_factory=dict)
 
     def as_before(self, space: str) -> bool:
-        """Has nothing been found out about this namespace that could be told?"""
+        """Whether the namespace keeps its previous status, because there is no new result to report."""
         standing = self.standing
         unselected = standing.units is not None and space not in standing.units
         return standing.working or unselected or space in self.fast
 
     def is_made(self, space: str) -> bool:
-        """Was it rendered for the namespace that is there? One of the same name may have been before it."""
+        """Whether the instance was rendered for the current namespace, and not for an earlier one with the same name."""
         made, live = self.standing.instances.get(space), self.standing.spaces.get(space)
         return made is not None and (live is None or made.space in ("", live["metadata"].get("uid")))
 
 
-def _sorted(standing: StatusInput) -> _Seen:
-    seen = _Seen(standing, standing.parent.status, _fast(standing))
+def _group_by_namespace(standing: StatusInput) -> _Findings:
+    seen = _Findings(standing, standing.parent.status, _frozen_namespaces(standing))
     for record in standing.records.values():
         if not record.ok:
             seen.failed.setdefault(record.unit, []).append(record)
@@ -71,53 +71,55 @@ def _sorted(standing: StatusInput) -> _Seen:
     return seen
 
 
-def _fast(standing: StatusInput) -> frozenset[str]:
-    """The namespaces of which this pass may not change what is said: that they are Deployed is what keeps them as they are."""
+def _frozen_namespaces(standing: StatusInput) -> frozenset[str]:
+    """The namespaces whose status must not change, because their status Deployed is what keeps them frozen."""
     parent = standing.parent
     try:
         return frozen_namespaces(parent, parent.intent(), None, standing.spaces)
-    except Invalid:  # nothing can be rendered from this spec, so that nothing was: what stood before stands
+    except Invalid:  # the spec cannot be rendered, so the previous status still applies
         entries = parent.status.get("deployedNamespaces") or {parent.namespace: parent.status}
         return frozenset(space for space, one in entries.items() if one.get("status") == V1State.DEPLOYED)
 
 
-# An instance in its own namespace.
+# A namespaced instance.
 
 
-def _single(seen: _Seen) -> Manifest:
+def _namespaced_status(seen: _Findings) -> Manifest:
     standing, space = seen.standing, seen.standing.parent.namespace
     made = standing.instances.get(space)
-    verdict = _verdict(seen, space, seen.before)
+    verdict = _namespace_status(seen, space, seen.before)
     status: Manifest = {
         "observedGeneration": standing.parent.generation,
         "conditions": _conditions(standing),
-        **_kept(seen.before, "templateHash", "templateManifests", "mappedSecrets", "mappedConfigmaps", "observedAt"),
+        **_previous_fields(seen.before, "templateHash", "templateManifests", "mappedSecrets", "mappedConfigmaps", "observedAt"),
         "status": str(verdict.status),
-        **_filled(reason=verdict.reason, message=cut(verdict.message)),
+        **_without_empty(reason=verdict.reason, message=cut(verdict.message)),
     }
     if made is not None:
         manifests = _manifests(made)
         status |= {"templateHash": manifests_hash(manifests), "templateManifests": format_manifests(manifests)}
-        status |= _mapped(seen, space, made)
+        status |= _mapping_entries(seen, space, made)
     applied = max((record.last_apply for record in standing.records.values()), default="")
-    return status | _filled(observedAt=applied)
+    return status | _without_empty(observedAt=applied)
 
 
-# An instance in many namespaces.
+# A cluster-scoped instance.
 
 
-def _distributed(seen: _Seen) -> Manifest:
+def _cluster_scoped_status(seen: _Findings) -> Manifest:
     standing = seen.standing
     known: Mapping[str, Manifest] = seen.before.get("deployedNamespaces") or {}
     spaces = standing.units if standing.units is not None else frozenset(known)
-    verdicts = {space: _verdict(seen, space, known.get(space) or {}) for space in spaces}
-    deployed = truncate_entries(verdicts | _left(seen, spaces), lambda space: _text(standing, space, known))
+    verdicts = {space: _namespace_status(seen, space, known.get(space) or {}) for space in spaces}
+    deployed = truncate_entries(
+        verdicts | _deselected_statuses(seen, spaces), lambda space: _manifests_text(standing, space, known)
+    )
     for space, entry in deployed.items():
-        entry |= _filled(uid=_uid(seen, space, known))
+        entry |= _without_empty(uid=_uid(seen, space, known))
     status: Manifest = {
         "observedGeneration": standing.parent.generation,
         "conditions": _conditions(standing, outcome(deployed)),
-        **_kept(seen.before, "templateManifestsHash", "templateResourceMappingHash"),
+        **_previous_fields(seen.before, "templateManifestsHash", "templateResourceMappingHash"),
         "deployedNamespaces": deployed,
         "namespaceCount": len(spaces),
         **_all_mapped(seen, spaces),
@@ -132,38 +134,38 @@ def _distributed(seen: _Seen) -> Manifest:
     return status
 
 
-def _uid(seen: _Seen, space: str, known: Mapping[str, Manifest]) -> str:
-    """Which namespace an entry speaks of: the one that is there, unless this pass tells nothing new of it."""
+def _uid(seen: _Findings, space: str, known: Mapping[str, Manifest]) -> str:
+    """The namespace UID for an entry: the current one, or the previous one if this reconcile has no new result."""
     made = seen.standing.instances.get(space)
     if made is None or seen.as_before(space):
         return (known.get(space) or {}).get("uid") or ""
     return made.space
 
 
-def _text(standing: StatusInput, space: str, known: Mapping[str, Manifest]) -> str:
-    """The manifests of a namespace, as rendered now or as told before."""
+def _manifests_text(standing: StatusInput, space: str, known: Mapping[str, Manifest]) -> str:
+    """The manifests of a namespace: newly rendered, or else from the previous status."""
     made = standing.instances.get(space)
     if made is not None:
         return format_manifests(_manifests(made))
     return (known.get(space) or {}).get("templateManifests") or ""
 
 
-def _left(seen: _Seen, spaces: frozenset[str]) -> dict[str, UnitStatus]:
-    """What is still there in namespaces that are not selected any more."""
+def _deselected_statuses(seen: _Findings, spaces: frozenset[str]) -> dict[str, UnitStatus]:
+    """The status of each namespace that is no longer selected, but still has targets."""
     units = {record.unit for record in seen.standing.records.values()} if seen.standing.units is not None else set()
     found: dict[str, UnitStatus] = {}
     for space in units - spaces - {SHARED}:
         failed = seen.failed.get(space)
         waits = UnitStatus(V1State.PENDING, str(Reason.NOT_WANTED))
-        found[space] = _failed(failed, frozenset(one.key for one in failed)) if failed else waits
+        found[space] = _failure_status(failed, frozenset(one.key for one in failed)) if failed else waits
     return found
 
 
-def _all_mapped(seen: _Seen, spaces: Iterable[str]) -> Manifest:
+def _all_mapped(seen: _Findings, spaces: Iterable[str]) -> Manifest:
     found: dict[str, dict[str, Entries]] = {name: {} for name in _FIELDS.values()}
     for space in spaces:
         made = seen.standing.instances.get(space)
-        told = _mapped(seen, space, made) if made is not None else {}
+        told = _mapping_entries(seen, space, made) if made is not None else {}
         for name, namespaces in found.items():
             entries = told.get(name) if made is not None else _mapped_before(seen, space, name)
             if entries:
@@ -171,11 +173,11 @@ def _all_mapped(seen: _Seen, spaces: Iterable[str]) -> Manifest:
     return {name: bounded_mappings(namespaces) for name, namespaces in found.items() if namespaces}
 
 
-# What both have in common.
+# Shared by both kinds of instances.
 
 
-def _verdict(seen: _Seen, space: str, before: Manifest) -> UnitStatus:
-    """How a namespace stands; what this pass has not looked at stands as before."""
+def _namespace_status(seen: _Findings, space: str, before: Manifest) -> UnitStatus:
+    """A namespace that this reconcile did not handle keeps its previous status."""
     standing = seen.standing
     if seen.as_before(space):
         return as_told(before)
@@ -186,11 +188,11 @@ def _verdict(seen: _Seen, space: str, before: Manifest) -> UnitStatus:
         return UnitStatus(V1State.FAILED, str(problems[0].reason), "; ".join(dict.fromkeys(map(str, problems))))
     failed = [*seen.failed.get(space, ()), *seen.failed.get(SHARED, ())]
     if failed:
-        return _failed(failed, standing.leaving, _copies(space, standing.instances.get(space)))
+        return _failure_status(failed, standing.leaving, _copy_keys(space, standing.instances.get(space)))
     return UnitStatus(V1State.DEPLOYED) if seen.is_made(space) else as_told(before)
 
 
-def _failed(records: Sequence[Record], leaving: frozenset[Key], copies: frozenset[Key] = frozenset()) -> UnitStatus:
+def _failure_status(records: Sequence[Record], leaving: frozenset[Key], copies: frozenset[Key] = frozenset()) -> UnitStatus:
     staying = {record.key: record for record in records if record.key not in leaving}
     if staying:
         reason = Reason.MAPPING_FAILED if copies >= staying.keys() else Reason.APPLY_FAILED
@@ -202,20 +204,19 @@ def _manifests(made: RenderedInstance) -> list[Manifest]:
     return [document.manifest for document in made.documents]
 
 
-def _copies(space: str, made: RenderedInstance | None) -> frozenset[Key]:
-    """What is copied into a namespace."""
-    return frozenset(_copy(space, one) for one in made.mapped) if made is not None else frozenset()
+def _copy_keys(space: str, made: RenderedInstance | None) -> frozenset[Key]:
+    return frozenset(_copy_key(space, one) for one in made.mapped) if made is not None else frozenset()
 
 
-def _copy(space: str, one: MappedObject) -> Key:
+def _copy_key(space: str, one: MappedObject) -> Key:
     return Key("", one.kind, space, one.name)
 
 
 _FIELDS = {"Secret": "mappedSecrets", "ConfigMap": "mappedConfigmaps"}
 
 
-def _mapped(seen: _Seen, space: str, made: RenderedInstance) -> dict[str, Entries]:
-    """What became of each Secret and ConfigMap that is copied into this namespace; meanwhile what was told of it before."""
+def _mapping_entries(seen: _Findings, space: str, made: RenderedInstance) -> dict[str, Entries]:
+    """The status of each Secret and ConfigMap that is copied into a namespace. A pending one keeps its previous status."""
     found: dict[str, Entries] = {}
     for kind, name in _FIELDS.items():
         before = _mapped_before(seen, space, name) if seen.standing.working else {}
@@ -226,7 +227,7 @@ def _mapped(seen: _Seen, space: str, made: RenderedInstance) -> dict[str, Entrie
 
 
 def _mapped_one(standing: StatusInput, space: str, one: MappedObject) -> UnitStatus:
-    record = standing.records.get(_copy(space, one))
+    record = standing.records.get(_copy_key(space, one))
     if one.problem is not None:
         return UnitStatus(V1State.FAILED, message=str(one.problem))
     if record is None or (standing.working and not record.ok):
@@ -234,8 +235,8 @@ def _mapped_one(standing: StatusInput, space: str, one: MappedObject) -> UnitSta
     return UnitStatus(V1State.DEPLOYED) if record.ok else UnitStatus(V1State.FAILED, message=line(record))
 
 
-def _mapped_before(seen: _Seen, space: str, name: str) -> Entries:
-    """What the status says of the copies in a namespace, in this field of it."""
+def _mapped_before(seen: _Findings, space: str, name: str) -> Entries:
+    """The previous entries for a namespace in the status field `name`."""
     said: Entries = seen.before.get(name) or {}
     return said if seen.standing.parent.kind.namespaced else said.get(space) or {}
 
@@ -248,7 +249,7 @@ _INSTALLED = {
 
 
 def _conditions(standing: StatusInput, install: UnitStatus | None = None) -> list[Manifest]:
-    """Ready, Reconciling and Stalled; of an instance in many namespaces also InstallSucceeded and Running."""
+    """Ready, Reconciling and Stalled. A cluster-scoped instance also has InstallSucceeded and Running."""
     before = {one["type"]: one for one in standing.parent.status.get("conditions") or ()}
     told = [one for one in conditions(standing, before.values()) if one["type"] != "Cordoned"]
     if install is None:
@@ -261,10 +262,9 @@ def _conditions(standing: StatusInput, install: UnitStatus | None = None) -> lis
     return [told[0], installed, runs, *told[1:]]
 
 
-def _kept(before: Mapping[str, Any], *fields: str) -> Manifest:
-    """What is not told anew."""
+def _previous_fields(before: Mapping[str, Any], *fields: str) -> Manifest:
     return {name: before[name] for name in fields if name in before}
 
 
-def _filled(**texts: str) -> Manifest:
+def _without_empty(**texts: str) -> Manifest:
     return {name: text for name, text in texts.items() if text}

@@ -20,7 +20,7 @@ REPOSITORY = "chart.repository"
 
 @dataclass(frozen=True, slots=True)
 class Chosen:
-    """A Template and what an instance gives for its parameters. Its parts are shared by all namespaces, and travel once."""
+    """A Template and an instance's parameter values. All namespaces share them, so they are sent to a worker only once."""
 
     manifest: Manifest
     template: Template
@@ -35,13 +35,13 @@ class Chosen:
         return name
 
     def at(self, field: str) -> str:
-        """How messages call a field of its resources."""
+        """The name of a field of `resources`, for use in messages."""
         return f"Template {self.name}, resources.{field}"
 
 
 @dataclass(frozen=True, slots=True)
 class RenderRequest:
-    """A Template for one namespace."""
+    """The input for rendering a Template in one namespace."""
 
     unit: Unit
     chosen: Chosen
@@ -49,9 +49,9 @@ class RenderRequest:
 
 
 def choose(templates: Callable[[Ref], Manifest | None], instance: Instance) -> Chosen:
-    """The Template that an instance names, and its parameters.
+    """Look up an instance's Template, and resolve its parameters.
 
-    Raises Blocked(TemplateNotFound), and Invalid for a Template that cannot be read or parameters that do not fit.
+    Raises Blocked(TemplateNotFound), and Invalid for an invalid Template or invalid parameters.
     """
     manifest, kind = templates(instance.template), find(instance.template.group, instance.template.kind)
     if manifest is None or kind is None:
@@ -65,7 +65,7 @@ def choose(templates: Callable[[Ref], Manifest | None], instance: Instance) -> C
 
 
 def ask(chosen: Chosen, unit: Unit, tenancy: Tenancy) -> RenderRequest:
-    """The same for one namespace, whose labels and annotations templates may refer to."""
+    """Build the render request for one namespace. Templates can refer to its labels and annotations."""
     metadata = (tenancy.namespaces.get(unit.namespace) or {}).get("metadata") or {}
     labels, annotations = metadata.get("labels") or {}, metadata.get("annotations") or {}
     values = unset(chosen.template.parameters, chosen.given) | chosen.given
@@ -73,7 +73,7 @@ def ask(chosen: Chosen, unit: Unit, tenancy: Tenancy) -> RenderRequest:
 
 
 def _texts(helm: Helm, template: str) -> ChartTexts:
-    """All texts of a chart that may hold references, by the paths of their fields in it."""
+    """All strings of a chart that may contain references, by their field paths."""
     repository = helm.chart.repository if helm.chart else None
     plain = {"releaseName": helm.release_name or template}
     guarded: dict[str, str] = {}

@@ -11,13 +11,13 @@ from manager.stakater.errors import with_reason
 
 @dataclass(frozen=True, slots=True)
 class SourceObjects:
-    """What is read for the namespaces of one instance; nothing in `reserved` namespaces, whatever the account may."""
+    """Reads the sources of one instance. It never reads from `reserved` namespaces, even if the ServiceAccount may."""
 
     inputs: Inputs
     reserved: frozenset[str]
 
     async def find(self, kind: str, namespace: str, name: str, unit: str = "") -> Manifest:
-        """The object; a change of it concerns this unit ("": all of them). Raises a Problem that names it."""
+        """Read and watch an object. A change triggers a reconcile of `unit`, or of all units if it is "". Raises Problem."""
         title = f"{kind} {namespace}/{name}"
         if namespace in self.reserved:
             message = f"{title} is in the controller's namespace, which Templates cannot read: move it to another namespace"

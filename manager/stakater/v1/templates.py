@@ -16,15 +16,15 @@ from manager.stakater.library import TemplateLoop
 log = structlog.get_logger("copyhold")
 
 MAX_LISTED_USERS = 10
-"""How many referrers a message names."""
+"""The maximum number of instances that a message names."""
 
 
 class V1TemplateLoop(TemplateLoop[str]):
-    """Puts the finalizer on Templates, and takes it off those that are being deleted and that nothing names any more."""
+    """Adds the finalizer to Templates, and removes it from a deleted Template that no instance uses."""
 
     async def _settle(self, key: Key, template: Manifest) -> None:
         kind = find(key.group, key.kind)
-        assert kind is not None  # noqa: S101 - only Templates of ours are on the shelf
+        assert kind is not None  # noqa: S101 - the cache has only Templates of known kinds
         finalizers = desired_finalizers(template, kind.finalizer, used=self._is_used(key, template))
         if finalizers is not None:
             await write(self._cluster, kind, template, finalizers)
@@ -40,7 +40,7 @@ class V1TemplateLoop(TemplateLoop[str]):
 
 
 def blocked_message(key: Key, users: Sequence[Parent | str]) -> str:
-    """What keeps a Template from being deleted: the first of the instances that name it, and what to do."""
+    """The message for a Template that cannot be deleted. It names the first instances that use it, and a remedy."""
     names = ", ".join(sorted(map(str, users))[:MAX_LISTED_USERS]) + (
         f" and {len(users) - MAX_LISTED_USERS} more" if len(users) > MAX_LISTED_USERS else ""
     )

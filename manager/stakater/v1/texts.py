@@ -12,11 +12,11 @@ from manager.stakater.v1.request import RenderRequest
 from policy.plan.placement import check_document
 
 Answers = list[list[Document] | Problem]
-"""One per Ask, in order; a source that a Template does not have renders nothing."""
+"""One result for each render request, in order. A source that the Template omits has no documents."""
 
 
 def objects(answer: list[Document] | Problem) -> list[Document] | Problem:
-    """The documents, or what keeps the first that is no object from being one: then nothing of its source is applied."""
+    """Return the documents, or the error of the first invalid one. In that case nothing from its source is applied."""
     if isinstance(answer, Problem):
         return answer
     try:
@@ -28,28 +28,28 @@ def objects(answer: list[Document] | Problem) -> list[Document] | Problem:
 
 
 async def manifests(renderer: Renderer, asks: Sequence[RenderRequest]) -> Answers:
-    """`resources.manifests`, their references replaced."""
+    """Render `resources.manifests` by replacing the references in them."""
     sources = {at: one.chosen.resources.manifests for at, one in enumerate(asks)}
     jobs = {at: SubstitutionJob(source, asks[at].values) for at, source in sources.items() if source}
     answers = dict(zip(jobs, await renderer.substituted(list(jobs.values())), strict=True))
-    return [_told(one, answers.get(at, [])) for at, one in enumerate(asks)]
+    return [_check_manifests(one, answers.get(at, [])) for at, one in enumerate(asks)]
 
 
-def _told(one: RenderRequest, answer: list[Document] | Problem) -> list[Document] | Problem:
+def _check_manifests(one: RenderRequest, answer: list[Document] | Problem) -> list[Document] | Problem:
     found = objects(answer)
     return with_reason(found, found.reason, f"{one.chosen.at('manifests')}: {found}") if isinstance(found, Problem) else found
 
 
 async def gotemplates(renderer: Renderer, asks: Sequence[RenderRequest], now: datetime) -> Answers:
-    """`resources.gotemplate`, whose root fields are the parameters and what is predefined; to ask for any other is an error."""
+    """Render `resources.gotemplate`. It can use the parameters and the predefined values. Any other root field is an error."""
     jobs = {at: _job(one, text) for at, one in enumerate(asks) if (text := one.chosen.resources.gotemplate)}
     rendered = dict(zip(jobs, await renderer.gotemplates(list(jobs.values()), now), strict=True))
     texts = {at: answer for at, answer in rendered.items() if isinstance(answer, str)}
     read = dict(zip(texts, await renderer.manifests(list(texts.values()), "gotemplate"), strict=True))
-    return [_answer(one, rendered.get(at, ""), read.get(at, [])) for at, one in enumerate(asks)]
+    return [_check_gotemplate(one, rendered.get(at, ""), read.get(at, [])) for at, one in enumerate(asks)]
 
 
-def _answer(one: RenderRequest, text: str | Problem, documents: list[Document] | Problem) -> list[Document] | Problem:
+def _check_gotemplate(one: RenderRequest, text: str | Problem, documents: list[Document] | Problem) -> list[Document] | Problem:
     if isinstance(text, Problem):
         return with_reason(text, Reason.GOTEMPLATE_FAILED, f"{one.chosen.at('gotemplate')}: {text}")
     found = objects(documents)

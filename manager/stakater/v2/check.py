@@ -22,7 +22,7 @@ from policy.stakater.v2parameters import check_literals, literals
 from policy.stakater.v2template import TemplateVerdict
 
 INSTANCE: Final = "instance"
-"""Who instantiates in a dry run."""
+"""The name of the instance in a dry run."""
 
 PLACEHOLDERS: Final[Mapping[ParameterType | None, Any]] = {
     None: "placeholder",
@@ -48,13 +48,13 @@ async def check_template(plan_ctx: PlanContext, template: Manifest, now: datetim
     name, text = (GOTEMPLATE, spec.gotemplate) if spec.helm is None else (VALUES, spec.helm.values_template)
     (unreadable,) = await plan_ctx.renderer.goparse([(name, text or "")])
     if unreadable is not None:
-        return TemplateVerdict(invalid=_said(unreadable), bad_values=spec.helm is not None)
+        return TemplateVerdict(invalid=_message_unless_transient(unreadable), bad_values=spec.helm is not None)
     engines = _engines(plan_ctx, template, now)
     context = _context(spec, template, text or "")
     if spec.helm is not None:
-        return await _chart(engines, spec, spec.helm, context)
-    if _open(spec):
-        return TemplateVerdict(open_parameters=_open(spec))
+        return await _check_chart(engines, spec, spec.helm, context)
+    if _parameters_without_default(spec):
+        return TemplateVerdict(open_parameters=_parameters_without_default(spec))
     failure = await _dry_run(engines, spec, context)
     # A missing key does not make the Template invalid, because an instance may set a map that has it.
     if failure and not await _dry_run(engines, spec, replace(context, missing_error=False)):
@@ -62,14 +62,14 @@ async def check_template(plan_ctx: PlanContext, template: Manifest, now: datetim
     return TemplateVerdict(dry_run=failure)
 
 
-async def _chart(engines: Engines, spec: TemplateSpec, helm: Helm, context: TemplateData) -> TemplateVerdict:
+async def _check_chart(engines: Engines, spec: TemplateSpec, helm: Helm, context: TemplateData) -> TemplateVerdict:
     """Check the values, pull the chart, and render it. A failure that a placeholder may have caused is only a warning."""
-    guessed = _open(spec)
+    guessed = _parameters_without_default(spec)
     if not guessed:
         try:
             await engines.values(helm, context)
         except Problem as problem:
-            return TemplateVerdict(invalid=_said(problem), bad_values=True)
+            return TemplateVerdict(invalid=_message_unless_transient(problem), bad_values=True)
     try:
         charts, chart = await engines.chart(helm)
         await charts.check(chart)
@@ -85,18 +85,18 @@ async def _dry_run(engines: Engines, spec: TemplateSpec, context: TemplateData) 
     try:
         await engines.documents(spec, context)
     except Problem as problem:
-        return _said(problem)
+        return _message_unless_transient(problem)
     return ""
 
 
-def _said(problem: Problem) -> str:
-    """What is wrong; trouble that passes by itself says nothing about the Template. Raises Unavailable."""
+def _message_unless_transient(problem: Problem) -> str:
+    """Raises Unavailable again, because a temporary error does not make the Template invalid."""
     if isinstance(problem, Unavailable):
         raise problem
     return str(problem)
 
 
-def _open(spec: TemplateSpec) -> tuple[str, ...]:
+def _parameters_without_default(spec: TemplateSpec) -> tuple[str, ...]:
     return tuple(one.name for one in spec.parameters if one.value is None)
 
 
@@ -108,7 +108,7 @@ def _context(spec: TemplateSpec, template: Manifest, text: str) -> TemplateData:
 
 
 def _engines(plan_ctx: PlanContext, template: Manifest, now: datetime) -> Engines:
-    """Credentials are read as the account of the family."""
+    """Chart credentials are read as the ServiceAccount of the v2 API group."""
     namespace = template["metadata"].get("namespace") or ""
 
     async def secret(name: str) -> Manifest | None:

@@ -19,14 +19,14 @@ from policy.plan.placement import check_document
 from policy.stakater.hooks import crd_files, hook_ref, is_hook
 
 MOST = 500
-"""Objects of one instance: as many as its status lists, since what is not listed could not be taken back."""
+"""The maximum number of objects of one instance. The status cannot list more, and an unlisted one could not be pruned."""
 
 GOTEMPLATE, VALUES = "gotemplate", "helm.valuesTemplate"
 
 
 @dataclass(frozen=True, slots=True)
 class TemplateData:
-    """What templates see: the values of the parameters, and who instantiates. `withheld` are texts that came from Secrets."""
+    """The data for templates: the parameter values and the instance. `withheld` has the strings that came from Secrets."""
 
     parameters: Mapping[str, Any]
     name: str
@@ -37,7 +37,7 @@ class TemplateData:
     missing_error: bool = True  # whether reading a missing key is an error
 
     def job(self, name: str, text: str) -> GoJob:
-        """A template of this text over the context."""
+        """The job that renders this text with this data."""
         instance = {"name": self.name, "namespace": self.namespace, "labels": dict(self.labels)}
         data = {"parameters": dict(self.parameters), "instance": instance}
         return GoJob(name, text, data, missing_error=self.missing_error, secret=self.secret)
@@ -45,7 +45,7 @@ class TemplateData:
 
 @dataclass(frozen=True, slots=True)
 class Engines:
-    """What renders: worker processes, charts where helm is, and the reader of credentials."""
+    """The tools for rendering: the worker processes, helm if it is available, and the reader of credentials."""
 
     renderer: Renderer
     charts: Charts | None
@@ -59,13 +59,15 @@ class Engines:
     async def render(self, spec: TemplateSpec, context: TemplateData) -> tuple[Sequence[Document], tuple[Ref, ...]]:
         """The `documents`, and the Helm hooks that are left out of them."""
         if spec.helm is None:
-            return _checked(await self._parse(await self._text(context.job(GOTEMPLATE, spec.gotemplate or "")), GOTEMPLATE)), ()
-        text = await self._chart(spec.helm, context)
+            return _check_documents(
+                await self._parse(await self._render_text(context.job(GOTEMPLATE, spec.gotemplate or "")), GOTEMPLATE)
+            ), ()
+        text = await self._render_chart(spec.helm, context)
         found = await self._parse(text, "helm")
         annotated = any(is_hook(one.manifest) and one.manifest.get("kind") == "CustomResourceDefinition" for one in found)
         crds = len(await self._parse(crd_files(text), "helm")) if annotated else 0
         hooks = tuple(hook_ref(one.manifest) for one in found[crds:] if is_hook(one.manifest))
-        return _checked([*found[:crds], *(one for one in found[crds:] if not is_hook(one.manifest))]), hooks
+        return _check_documents([*found[:crds], *(one for one in found[crds:] if not is_hook(one.manifest))]), hooks
 
     async def _parse(self, text: str, title: str) -> list[Document]:
         (found,) = await self.renderer.manifests([text], title)
@@ -77,14 +79,14 @@ class Engines:
         """The YAML mapping of a release's values. Raises Invalid, Unavailable."""
         if helm.values_template is None:
             return ""
-        text = await self._text(context.job(VALUES, helm.values_template))
+        text = await self._render_text(context.job(VALUES, helm.values_template))
         (problem,) = await self.renderer.mappings([text], VALUES)
         if problem is not None:
             raise executing(problem)
         return text
 
     async def chart(self, helm: Helm) -> tuple[Charts, ChartRef]:
-        """The chart, and what can pull and render it. Raises RepositoryUnreachable problems of any class."""
+        """Return the helm runner and the chart reference. Raises a Problem with the reason RepositoryUnreachable."""
         if self.charts is None:
             message = (
                 "failed to pull chart: the controller has no helm program: add it to the image, or pass its path with --helm"
@@ -97,7 +99,7 @@ class Engines:
                 problem, Reason.REPOSITORY_UNREACHABLE, f"failed to pull chart: its credentials: {problem}"
             ) from problem
 
-    async def _chart(self, helm: Helm, context: TemplateData) -> str:
+    async def _render_chart(self, helm: Helm, context: TemplateData) -> str:
         values = await self.values(helm, context)
         charts, chart = await self.chart(helm)
         try:
@@ -105,7 +107,7 @@ class Engines:
         except Problem as problem:
             raise executing(problem) from problem
 
-    async def _text(self, job: GoJob) -> str:
+    async def _render_text(self, job: GoJob) -> str:
         (text,) = await self.renderer.gotemplates([job], self.now)
         if isinstance(text, Problem):
             raise executing(text)
@@ -113,11 +115,11 @@ class Engines:
 
 
 def executing(problem: Problem) -> Problem:
-    """The problem as that of the stage in which a Template is executed; a chart that cannot be had is told from it."""
+    """Set the problem's reason to TemplateExecutionFailed, unless it is RepositoryUnreachable."""
     return problem if problem.reason is Reason.REPOSITORY_UNREACHABLE else with_reason(problem, Reason.TEMPLATE_EXECUTION_FAILED)
 
 
-def _checked(documents: Sequence[Document]) -> Sequence[Document]:
+def _check_documents(documents: Sequence[Document]) -> Sequence[Document]:
     if len(documents) > MOST:
         message = f"it renders {len(documents)} objects, and an instance has at most {MOST}: split the Template"
         raise Invalid(Reason.TEMPLATE_EXECUTION_FAILED, message)

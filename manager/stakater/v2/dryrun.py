@@ -17,14 +17,15 @@ from policy.plan.decide import Decision, Verb
 from policy.plan.order import Plan
 
 WAITS = frozenset({Reason.FOREIGN, Reason.TAKEN_OVER})
-"""Conflicts that end when the object changes, which no watch of ours shows."""
+"""Conflicts that end when the object changes. Copyhold's regular watches do not report that change."""
 
 
 @dataclass(frozen=True, slots=True)
 class DryRunVerdict:
-    """What speaks against applying. `later` does not, but keeps the pass from being over: it becomes possible by this very pass.
+    """The result of a dry run. `refused` has the problems that prevent the apply.
 
-    `stale` are targets that are not as they were decided on.
+    `later` has the problems that this apply resolves, so that another reconcile is needed. `stale` has the targets that have
+    changed since they were planned.
     """
 
     refused: tuple[Problem, ...] = ()
@@ -35,9 +36,9 @@ class DryRunVerdict:
 
 
 async def dry_run(ctx: ReconcileContext, plan: Plan, proposal: Proposal) -> DryRunVerdict:
-    """A server-side dry run of every object that would be written, after all that is known without one."""
-    coming = _kinds_to_come(plan)
-    later = [unit_problem for unit_problem in proposal.problems if _comes(unit_problem, coming)]
+    """Check the plan for known problems. If there are none, send each write as a server-side dry run."""
+    coming = _kinds_from_crds(plan)
+    later = [unit_problem for unit_problem in proposal.problems if _waits_for_own_crd(unit_problem, coming)]
     refused = [
         (f"{unit_problem.source}: {unit_problem.problem}", unit_problem.problem)
         for unit_problem in proposal.problems
@@ -45,14 +46,14 @@ async def dry_run(ctx: ReconcileContext, plan: Plan, proposal: Proposal) -> DryR
     ]
     conflicts = [decision for decision in plan.decisions if decision.verb is Verb.CONFLICT]
     refused += [(f"{each.key}: {each.reason}: {each.message}", Blocked(each.reason, each.message)) for each in conflicts]
-    refused += [(f"{key}: {problem}", problem) for key, problem in _unseen(plan)]
+    refused += [(f"{key}: {problem}", problem) for key, problem in _unreadable_targets(plan)]
     stale: list[Key] = []
     if not refused:
         for key, problem in await _dry_run(ctx, plan):
             if isinstance(problem, Stale) and not isinstance(problem, Gone):
                 stale.append(key)
             else:
-                refused.append((f"{key}: {problem.reason}: {problem}", _for_good(problem)))
+                refused.append((f"{key}: {problem.reason}: {problem}", _gone_as_blocked(problem)))
     return DryRunVerdict(
         refused=tuple(problem for _, problem in refused),
         later=tuple(unit_problem.problem for unit_problem in later),
@@ -63,13 +64,12 @@ async def dry_run(ctx: ReconcileContext, plan: Plan, proposal: Proposal) -> DryR
     )
 
 
-def _for_good(problem: Problem) -> Problem:
-    """A place that is not there is no passing state: somebody has to make it."""
+def _gone_as_blocked(problem: Problem) -> Problem:
+    """A missing namespace or kind is not a temporary error, because a user must create it."""
     return Blocked(problem.reason, str(problem)) if isinstance(problem, Gone) else problem
 
 
-def _unseen(plan: Plan) -> Iterator[tuple[Key, Problem]]:
-    """What could not be looked at, and why."""
+def _unreadable_targets(plan: Plan) -> Iterator[tuple[Key, Problem]]:
     for decision in plan.decisions:
         if decision.item.desired is not None and isinstance(decision.item.condition, Problem):
             yield decision.key, decision.item.condition
@@ -82,7 +82,7 @@ def _waits(conflicts: Collection[Decision]) -> Iterator[Wait]:
             yield Wait(resource_of(desired), desired.ref.namespace, desired.ref.name, desired.unit)
 
 
-def _kinds_to_come(plan: Plan) -> frozenset[tuple[str, str]]:
+def _kinds_from_crds(plan: Plan) -> frozenset[tuple[str, str]]:
     definitions = [
         decision.item.desired.manifest["spec"]
         for decision in plan.decisions
@@ -91,13 +91,13 @@ def _kinds_to_come(plan: Plan) -> frozenset[tuple[str, str]]:
     return frozenset((spec.get("group", ""), (spec.get("names") or {}).get("kind", "")) for spec in definitions)
 
 
-def _comes(unit_problem: UnitProblem, coming: frozenset[tuple[str, str]]) -> bool:
-    """Is it only that the kind is not served yet, and does this rendering define it?"""
+def _waits_for_own_crd(unit_problem: UnitProblem, coming: frozenset[tuple[str, str]]) -> bool:
+    """Whether the only problem is an unserved kind whose CRD is in the same rendering."""
     ref = unit_problem.ref
     return unit_problem.problem.reason == Reason.KIND_UNKNOWN and ref is not None and (ref.group, ref.kind) in coming
 
 
-def _spaces_to_come(plan: Plan) -> frozenset[str]:
+def _new_namespaces(plan: Plan) -> frozenset[str]:
     return frozenset(
         decision.key.name
         for decision in plan.decisions
@@ -106,8 +106,8 @@ def _spaces_to_come(plan: Plan) -> frozenset[str]:
 
 
 async def _dry_run(ctx: ReconcileContext, plan: Plan) -> list[tuple[Key, Problem]]:
-    """What the server refuses, by target."""
-    spaces = _spaces_to_come(plan)
+    """Return each target that the API server refuses, with its error."""
+    spaces = _new_namespaces(plan)
     writes = [each for each in plan.writes if each.item.desired is not None and each.verb is not Verb.REMOVE]
     asked = [each for each in writes if each.key.namespace not in spaces and not each.keeps_content]
     lanes, denials = asyncio.Semaphore(ctx.width), Denials()

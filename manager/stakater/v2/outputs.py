@@ -24,7 +24,7 @@ from policy.stakater.v2labels import INSTANCE_UID
 
 @dataclass(frozen=True, slots=True)
 class OutputValues:
-    """What the outputs came to. `failures` None: the Template has none. `problems`: reads that are tried again."""
+    """The values of the outputs. `failures` is None if the Template has no outputs. `problems` are read errors to retry."""
 
     values: Mapping[str, Mapping[str, str]] | None = None
     failures: tuple[str, ...] | None = None
@@ -35,9 +35,9 @@ class OutputValues:
 async def read_outputs(
     ctx: ReconcileContext, state: ParentState, template: Manifest, parameters: Mapping[str, object]
 ) -> OutputValues:
-    """Read the outputs of a Template, as the account of the instance; every object that is read is to be watched.
+    """Read a Template's outputs as the instance's ServiceAccount. The caller must watch the returned `sources`.
 
-    Never raises a Problem: an output that cannot be read is said, and changes nothing else.
+    Never raises a Problem: an unreadable output is reported, and has no other effect.
     """
     declared = (template.get("spec") or {}).get("outputs") or ()
     if not declared:
@@ -49,7 +49,7 @@ async def read_outputs(
 
 
 class _Reader:
-    """The objects of one instance, each read once."""
+    """Reads the objects of one instance, each only once."""
 
     def __init__(self, ctx: ReconcileContext, state: ParentState) -> None:
         plan_ctx, parent = ctx.scheduler.plan_context(state.parent), state.parent
@@ -64,7 +64,7 @@ class _Reader:
         self.problems: list[Problem] = []
 
     async def output(self, output: Manifest, context: Manifest) -> Extracted:
-        """One output, or why there is none."""
+        """Extract one output, or return its failure."""
         try:
             refs = sources(output, context, self._records, self._home, self._budget)
         except Invalid as problem:
@@ -90,20 +90,20 @@ class _Reader:
 def parameters_of(
     made: RenderedInstance | None, parent: Parent, resolved: Iterable[Manifest], *, frozen: bool
 ) -> dict[str, object]:
-    """What outputs may name: of a frozen instance, and of one that is about to be, only what its status shows."""
+    """The parameters that outputs can use. An instance that is or becomes frozen can use only those in its status."""
     if made is None:
         return dict(visible_parameters(parent.status.get("resolvedParameters") or ()))
     return dict(visible_parameters(resolved)) if frozen else {each.name: each.value for each in made.parameters}
 
 
 async def discover(cluster: Cluster, parent: Parent, tracked: Iterable[tuple[str, str]]) -> dict[Key, Record]:
-    """What provably is of an instance that has nothing on record, among the (group, kind) that it ever rendered."""
-    kinds = [await _served(cluster, group, kind) for group, kind in tracked]
+    """Find the objects that an instance with an empty inventory provably owns, among all (group, kind) that it has rendered."""
+    kinds = [await _served_resource(cluster, group, kind) for group, kind in tracked]
     return await recover(cluster, parent, [resource for resource in kinds if resource is not None])
 
 
-async def _served(cluster: Cluster, group: str, kind: str) -> Resource | None:
-    """Any version of a kind; None when the kind is gone, and its objects with it."""
+async def _served_resource(cluster: Cluster, group: str, kind: str) -> Resource | None:
+    """Any version of a kind. None if its CRD was deleted, which also deleted its objects."""
     try:
         return await cluster.any_version(group, kind)
     except (Blocked, Gone) as problem:

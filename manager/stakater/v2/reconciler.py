@@ -63,24 +63,24 @@ from policy.withheld import withhold
 log = structlog.get_logger("copyhold")
 
 SLOW_RETRY_DELAY = 60.0
-"""Seconds after which is tried again what only an edit seems to mend: of another object (a schema, a policy) no event tells."""
+"""Seconds until an error that seems to need an edit is retried. An edit of a schema or a policy causes no event."""
 
 SILENT_ATTEMPTS = 3
-"""Attempts that fail for no fault of anybody before the instance says so."""
+"""The number of attempts with a temporary error before the status reports it."""
 
 RETRY = {Reason.TEMPLATE_NOT_FOUND: 30.0, Reason.REPOSITORY_UNREACHABLE: 60.0}
-"""Seconds after which is tried again what the documents name a time for."""
+"""The retry delays in seconds that Template Operator's documentation specifies."""
 
 
 async def reconcile(ctx: ReconcileContext, state: ParentState) -> Result:
-    """One pass. Raises Stale when somebody else wrote the instance meanwhile, and the problems of writing its memory."""
+    """Reconcile an instance once. Raises Stale if it was changed concurrently, and the errors of writing its inventory."""
     work = _Reconcile(ctx, state)
     await (work.finalize() if state.parent.deleting else work.keep())
     return work.result
 
 
 class _Reconcile:
-    """The instance in hand."""
+    """One reconcile of an instance."""
 
     def __init__(self, ctx: ReconcileContext, state: ParentState) -> None:
         self.ctx = ctx
@@ -89,7 +89,7 @@ class _Reconcile:
         self.tracked: list[str] = list(state.parent.status.get("trackedGVKs") or ())
 
     async def keep(self) -> None:
-        """Make it what its Template says, or say at which stage that failed."""
+        """Apply the instance's Template, or report the stage that failed."""
         if self.state.parent.kind.finalizer not in self.state.parent.finalizers:
             await set_finalizer(self.ctx, self.state, present=True)
         try:
@@ -97,17 +97,17 @@ class _Reconcile:
         except Problem as problem:
             await self._fail(failure_of(problem), [problem])
             return
-        self._take_in(proposal)
+        self._store_plan(proposal)
         home = self.state.parent.namespace
         if home in proposal.frozen:
-            await self._stay(proposal)
+            await self._reconcile_frozen(proposal)
         elif home in proposal.failed:
-            await self._carry_out(proposal.plan, _lingering)
+            await self._execute(proposal.plan, _is_externally_deleted)
             await self._fail(failure_of(proposal.failed[home]), [proposal.failed[home]])
         else:
             await self._apply(proposal, proposal.instances[home])
 
-    def _take_in(self, proposal: Proposal) -> None:
+    def _store_plan(self, proposal: Proposal) -> None:
         """Replace the last plan. The records stay unchanged, because a failed rendering must not change them."""
         self.state.note(
             problems={self.state.parent.namespace: proposal.problems} if proposal.problems else {},
@@ -119,23 +119,23 @@ class _Reconcile:
         )
         self.ctx.scheduler.watch(proposal)
 
-    async def _stay(self, proposal: Proposal) -> None:
-        """Nothing is applied any more; what terminates with its namespace is let go, and outputs are read again."""
-        await self._carry_out(proposal.plan, _everything)
+    async def _reconcile_frozen(self, proposal: Proposal) -> None:
+        """Apply nothing. Release the targets that terminate with their namespace, and read the outputs again."""
+        await self._execute(proposal.plan, _everything)
         await self._succeed(None, self._template())
 
     async def _apply(self, proposal: Proposal, made: RenderedInstance) -> None:
-        plan, throttled = throttle_repairs(self.ctx, self.state, await self._let_go(proposal.plan))
+        plan, throttled = throttle_repairs(self.ctx, self.state, await self._release_terminating(proposal.plan))
         self.result.merge(throttled)
         self.result.requeue_after(WHOLE, proposal.requeue_after)
         refs = (decision.item.desired.ref for decision in plan.decisions if decision.item.desired is not None)
         self.tracked = track_kinds(self.tracked, refs)
-        plan, verdict = await self._rehearse(plan, proposal)
+        plan, verdict = await self._dry_run_until_current(plan, proposal)
         if verdict.refused:
-            await self._carry_out(plan, _lingering)
+            await self._execute(plan, _is_externally_deleted)
             await self._fail(not_applied(verdict.lines), verdict.refused, made)
             return
-        await self._carry_out(plan, _desired)
+        await self._execute(plan, _is_desired)
         missing = [
             line(key, self.state.records.get(key)) for key in sorted(self.state.last_plan.wanted) if not self._is_applied(key)
         ]
@@ -144,89 +144,89 @@ class _Reconcile:
                 self.result.requeue_after(WHOLE, SLOW_RETRY_DELAY)
             await self._fail(not_applied([*missing, *verdict.lines]), verdict.later, made)
             return
-        leaving = plan.having(filter(_leaving, plan.decisions))
+        leaving = plan.having(filter(_is_unwanted, plan.decisions))
         self.state.put_removals(leaving)
-        self.result.merge(await prune(replace(self.ctx, patience=0.0), self.state, leaving, self._remember))
+        self.result.merge(await prune(replace(self.ctx, patience=0.0), self.state, leaving, self._save_inventory))
         await self._succeed(made, made.template)
 
-    async def _let_go(self, plan: Plan) -> Plan:
-        """What somebody else deletes, and only our finalizer keeps, goes first: it can then be made anew."""
-        lingering = frozenset(each.key for each in plan.decisions if _desired(each) and each.verb is Verb.REMOVE)
+    async def _release_terminating(self, plan: Plan) -> Plan:
+        """Remove Copyhold's finalizer from targets that another client has deleted, so that they can be created again."""
+        lingering = frozenset(each.key for each in plan.decisions if _is_desired(each) and each.verb is Verb.REMOVE)
         if not lingering:
             return plan
-        await self._carry_out(plan, lambda decision: decision.key in lingering)
-        return await self._anew(plan, lingering)
+        await self._execute(plan, lambda decision: decision.key in lingering)
+        return await self._replan(plan, lingering)
 
-    async def _rehearse(self, plan: Plan, proposal: Proposal) -> tuple[Plan, DryRunVerdict]:
-        """Until every target was rehearsed as it is now."""
+    async def _dry_run_until_current(self, plan: Plan, proposal: Proposal) -> tuple[Plan, DryRunVerdict]:
+        """Plan and dry-run again while targets change concurrently, up to `MAX_ATTEMPTS` times."""
         verdict = await dry_run(self.ctx, plan, proposal)
         for _ in range(MAX_ATTEMPTS):
             if verdict.refused or not verdict.stale:
                 break
-            plan = await self._anew(plan, verdict.stale)
+            plan = await self._replan(plan, verdict.stale)
             verdict = await dry_run(self.ctx, plan, proposal)
         self.result.waits |= verdict.waits
         return plan, verdict
 
-    async def _anew(self, plan: Plan, keys: frozenset[Key]) -> Plan:
-        """The plan with these targets read, and decided, again."""
+    async def _replan(self, plan: Plan, keys: frozenset[Key]) -> Plan:
+        """Read these targets again, and replace their decisions in the plan."""
         staying = tuple(decision for decision in plan.decisions if decision.key not in keys)
         return replace(
             plan, decisions=in_apply_order([*staying, *(await plan_targets(self.ctx, self.state, keys)).plan.decisions])
         )
 
-    async def _carry_out(self, plan: Plan, part: Callable[[Decision], bool]) -> None:
+    async def _execute(self, plan: Plan, part: Callable[[Decision], bool]) -> None:
         def chosen(whole: Plan) -> Plan:
             return replace(whole, decisions=tuple(decision for decision in whole.decisions if part(decision)))
 
         async def again(stale: frozenset[Key]) -> Plan:
             return chosen((await plan_targets(self.ctx, self.state, stale)).plan)
 
-        self.result.merge(await apply_plan(self.ctx, self.state, chosen(plan), ApplyHooks(self._remember, again)))
+        self.result.merge(await apply_plan(self.ctx, self.state, chosen(plan), ApplyHooks(self._save_inventory, again)))
 
     def _is_applied(self, key: Key) -> bool:
         record = self.state.records.get(key)
         return record is not None and record.ok and bool(record.uid) and record.reason != Reason.TERMINATING
 
     async def finalize(self) -> None:
-        """The instance is being deleted: everything goes, from memory or by its labels; the finalizer goes last."""
+        """Prune all targets of a deleted instance, found in the inventory or by their labels. Then remove the finalizer."""
         state = self.state
         if state.parent.kind.finalizer not in state.parent.finalizers:
             self.result.finished = True
             return
         if not state.records:
             state.put_all(await discover(self.ctx.cluster, state.parent, tracked_kinds(self.tracked)))
-        self.result.merge(await prune_all(self.ctx, state, self._remember))
+        self.result.merge(await prune_all(self.ctx, state, self._save_inventory))
         self.result.merge(await give_up_without_account(self.ctx, state))
-        if terminating := self._undisposed(self._deleted()):
+        if terminating := self._removal_failures(self._deleted()):
             self.ctx.observer.event(state.parent, "Normal", Reason.TERMINATING, still_terminating(terminating.values()))
         self._forget_deleted()
         if state.records:
-            disposal = self._undisposed(state.records)
+            disposal = self._removal_failures(state.records)
             self.result.requeue_after(WHOLE, SLOW_RETRY_DELAY)
-            await (self._write(self._summary(disposal=disposal, deleting=True)) if disposal else self._remember())
+            await (self._write(self._summary(disposal=disposal, deleting=True)) if disposal else self._save_inventory())
             return
         self.result.merge(await finish(self.ctx, state))
 
     async def _fail(self, failure: StageFailure, problems: Collection[Problem], made: RenderedInstance | None = None) -> None:
-        """Say so, and come back; what passes by itself is only spoken of when it stays."""
-        attempt = self._again(problems, stubborn=failure.stage is Stage.APPLIED)
+        """Report the failure and schedule a retry. A temporary error is reported only if it persists."""
+        attempt = self._schedule_retry(problems, stubborn=failure.stage is Stage.APPLIED)
         if made is not None:  # the name or the kind of a refused object may come from a Secret
             failure = replace(failure, message=withhold(failure.message, made.withheld))
-        if not _passing(problems, attempt):
+        if not _is_brief_outage(problems, attempt):
             await self._write(self._summary(failure=failure), made)
 
     async def _succeed(self, made: RenderedInstance | None, template: Manifest) -> None:
-        """Everything is applied; `made` None: it was so once, and is frozen since."""
+        """Report that all targets are applied. `made` is None for a frozen instance, which was applied earlier."""
         deleted = self._deleted()
         left = self.state.records.keys() - self.state.last_plan.wanted - deleted
         synced = mode(template) != "off"
         unwatched = self._follow_parameters(made) if synced and made is not None else None
-        back = await self._look_back(made, template, frozen=not synced)
-        if back.problems and _passing(back.problems, self._again(back.problems)):
-            await self._remember()  # what was read before stays told
+        back = await self._read_outputs(made, template, frozen=not synced)
+        if back.problems and _is_brief_outage(back.problems, self._schedule_retry(back.problems)):
+            await self._save_inventory()  # the status keeps the previous outputs
             return
-        disposal = self._undisposed(left)
+        disposal = self._removal_failures(left)
         unwatched_outputs = self.ctx.scheduler.unwatched_sources(back.sources)
         if left or unwatched or unwatched_outputs:
             self.result.requeue_after(WHOLE, SLOW_RETRY_DELAY)
@@ -237,7 +237,7 @@ class _Reconcile:
             frozen=not synced and not left,
             clean=not left,
             disposal=disposal,
-            terminating=tuple(self._undisposed(deleted).values()),
+            terminating=tuple(self._removal_failures(deleted).values()),
             outputs=back.failures,
             unwatched=unwatched,
             unwatched_outputs=unwatched_outputs,
@@ -264,14 +264,14 @@ class _Reconcile:
             return None
         return self.ctx.scheduler.unwatched_sources(self.state.last_plan.sources)
 
-    async def _look_back(self, made: RenderedInstance | None, template: Manifest, *, frozen: bool) -> OutputValues:
+    async def _read_outputs(self, made: RenderedInstance | None, template: Manifest, *, frozen: bool) -> OutputValues:
         shown = resolved_parameters(made) if made is not None else ()
         parameters = parameters_of(made, self.state.parent, shown, frozen=frozen)
         back = await read_outputs(self.ctx, self.state, template, parameters)
         self.state.note(sources={**self.state.last_plan.sources, **dict.fromkeys(back.sources, ALL_UNITS)})
         return back
 
-    def _undisposed(self, keys: Iterable[Key]) -> Mapping[Key, str]:
+    def _removal_failures(self, keys: Iterable[Key]) -> Mapping[Key, str]:
         index = self.ctx.scheduler.plan_context(self.state.parent).index
 
         def kept(key: Key) -> tuple[str, ...]:
@@ -281,13 +281,13 @@ class _Reconcile:
         return undisposed(self.state.records, keys, kept)
 
     def _template(self) -> Manifest:
-        """The Template of a frozen instance, which is there, or it would not be frozen."""
+        """The Template of a frozen instance. It exists, because an instance without a Template is never frozen."""
         instance = self.state.parent.intent().instance
         assert instance is not None  # noqa: S101 - every instance names one
         return library(self.ctx.scheduler.plan_context(self.state.parent)).templates(instance.template) or {}
 
-    def _again(self, problems: Iterable[Problem], *, stubborn: bool = False) -> int:
-        """When to come back; answers how many failures were before. `stubborn`: also where only an edit seems to help."""
+    def _schedule_retry(self, problems: Iterable[Problem], *, stubborn: bool = False) -> int:
+        """Returns the number of earlier failures. With `stubborn`, errors that seem to need an edit are retried too."""
         attempt = self.state.retries.failed(WHOLE)
         for problem in problems:
             pause = RETRY.get(problem.reason)
@@ -305,8 +305,8 @@ class _Reconcile:
             Summary, self.state.parent.generation, format_time(self.ctx.clock.now()), count=len(self.state.last_plan.wanted)
         )
 
-    async def _remember(self) -> None:
-        """Records, and the status as it was but for the kinds: nothing is told before it is known."""
+    async def _save_inventory(self) -> None:
+        """Save the records and `trackedGVKs`. The rest of the status stays unchanged until the result is known."""
         tracked = {"trackedGVKs": self.tracked} if self.tracked else {}
         await self.state.save(without_inventory(self.state.parent.status) | tracked)
 
@@ -317,8 +317,8 @@ class _Reconcile:
             log.info("Successfully reconciled TemplateInstance", parent=str(self.state.parent))
 
 
-def _passing(problems: Collection[Problem], attempt: int) -> bool:
-    """Is it trouble that ends by itself, and has it not lasted long enough to be spoken of?"""
+def _is_brief_outage(problems: Collection[Problem], attempt: int) -> bool:
+    """Whether all problems are temporary, and have not lasted long enough to be reported."""
     ends = all(isinstance(each, Unavailable) and each.reason not in RETRY for each in problems)
     return bool(problems) and ends and attempt < SILENT_ATTEMPTS
 
@@ -327,14 +327,14 @@ def _everything(_: Decision) -> bool:
     return True
 
 
-def _lingering(decision: Decision) -> bool:
+def _is_externally_deleted(decision: Decision) -> bool:
     """Whether another client has deleted the object. Its finalizer would block its namespace while the instance fails."""
     return decision.verb is Verb.REMOVE and decision.reason in (Reason.TERMINATING, Reason.CLEANED_UP)
 
 
-def _desired(decision: Decision) -> bool:
+def _is_desired(decision: Decision) -> bool:
     return decision.item.desired is not None
 
 
-def _leaving(decision: Decision) -> bool:
+def _is_unwanted(decision: Decision) -> bool:
     return decision.item.desired is None

@@ -13,7 +13,7 @@ from policy.stakater.keys import ENCODED, content, text
 
 MAJOR: Final = {HelmVersion.V3: 3, HelmVersion.V4: 4}
 LONGEST: Final = 53
-"""Characters of the name of a release, which helm allows."""
+"""The maximum length of a release name in helm."""
 
 DOCKER_CONFIG: Final = ".dockerconfigjson"
 
@@ -22,24 +22,29 @@ ReadSecret = Callable[[str], Awaitable[Manifest | None]]
 
 
 async def chart_of(repository: Repository, read: ReadSecret) -> ChartRef:
-    """The chart, with what lets it be pulled. Raises Blocked for a Secret that is not there or of no use."""
+    """The chart and its credentials. Raises Blocked if the Secret is missing or unusable."""
     if repository.auth is None or repository.auth.secret_ref is None:
         return ChartRef(repository.url, repository.name, repository.version)
     name = repository.auth.secret_ref.name
     secret = await read(name)
     if secret is None:
-        raise _useless(name, "does not exist: create it in the namespace of the Template")
+        raise _unusable_secret_error(name, "does not exist: create it in the namespace of the Template")
     try:
-        username, password = _word(secret, "username"), _word(secret, "password") or _word(secret, "token")
+        username, password = (
+            _secret_value(secret, "username"),
+            _secret_value(secret, "password") or _secret_value(secret, "token"),
+        )
         config = content(ENCODED, secret, DOCKER_CONFIG) if _has(secret, DOCKER_CONFIG) else b""
     except Problem as problem:
         raise with_reason(problem, Reason.REPOSITORY_UNREACHABLE, f"Secret {name} of auth.secretRef: {problem}") from problem
     if not password and not config:
-        raise _useless(name, f"has no credentials: add the keys username and password, or for a registry {DOCKER_CONFIG}")
+        raise _unusable_secret_error(
+            name, f"has no credentials: add the keys username and password, or for a registry {DOCKER_CONFIG}"
+        )
     return ChartRef(repository.url, repository.name, repository.version, username, password, config)
 
 
-def _word(secret: Manifest, key: str) -> str:
+def _secret_value(secret: Manifest, key: str) -> str:
     return text(ENCODED, secret, key).rstrip("\r\n") if _has(secret, key) else ""
 
 
@@ -47,12 +52,12 @@ def _has(secret: Manifest, key: str) -> bool:
     return key in (secret.get("data") or {})
 
 
-def _useless(name: str, why: str) -> Blocked:
+def _unusable_secret_error(name: str, why: str) -> Blocked:
     return Blocked(Reason.REPOSITORY_UNREACHABLE, f"Secret {name} of auth.secretRef {why}")
 
 
 def release_of(helm: Helm, chart: ChartRef, instance: str, namespace: str, values: str, withheld: frozenset[str]) -> Release:
-    """The release of one instance. Raises Invalid when its name is one that helm refuses."""
+    """The release of one instance. Raises Invalid if its name is too long for helm."""
     name = helm.release_name or instance
     if len(name) > LONGEST:
         message = f"the release would be called {name}, which is longer than {LONGEST} characters: set helm.releaseName"

@@ -30,15 +30,16 @@ from policy.withheld import withhold
 async def render_instances(
     plan_ctx: PlanContext, inputs: Inputs, intent: Intent, pairs: Sequence[tuple[Unit, Group]], now: datetime
 ) -> list[RenderedInstance | Problem]:
-    """What the Template comes to for each unit; the Problem of the first stage that failed, which its reason names.
+    """Render the Template for each unit, or return the Problem of the first stage that failed.
 
-    The stages are TemplateNotFound, NamespaceNotPermitted, the parameters, TemplateExecutionFailed.
+    The reason identifies the stage. The stages are TemplateNotFound, NamespaceNotPermitted, the parameters, and
+    TemplateExecutionFailed.
     """
     del intent
-    return await asyncio.gather(*(_made(plan_ctx, inputs, unit, group.instance, now) for unit, group in pairs))
+    return await asyncio.gather(*(_render_unit(plan_ctx, inputs, unit, group.instance, now) for unit, group in pairs))
 
 
-async def _made(
+async def _render_unit(
     plan_ctx: PlanContext, inputs: Inputs, unit: Unit, instance: Instance | None, now: datetime
 ) -> RenderedInstance | Problem:
     if instance is None:
@@ -56,13 +57,13 @@ async def _made(
         own = await reader.as_account(instance.reader, plan_ctx.accounts) if instance.reader else reader
         read = await own.values(instance.parameters)
         parameters = resolve(spec.parameters, instance.parameters, read)
-        secrets = [parameters[one.name] for one in instance.parameters if _secret(one)]
+        secrets = [parameters[one.name] for one in instance.parameters if _is_from_secret(one)]
         withheld = frozenset(_texts(secrets))
         context = TemplateData(parameters, inputs.parent.name, unit.namespace, inputs.parent.labels, bool(secrets), withheld)
         documents, hooks = await _documents(plan_ctx, reader, spec, instance, context, now)
     except Problem as problem:
-        return problem.reworded(withhold(problem.message, withheld))  # the name of an object may be such a value
-    resolved = tuple(_resolved(inputs, instance, parameters, read))
+        return problem.reworded(withhold(problem.message, withheld))  # an object's name may come from a Secret
+    resolved = tuple(_resolved_parameters(inputs, instance, parameters, read))
     return RenderedInstance(template, documents, resolved, unserved=own.inputs.unserved, hooks=hooks, withheld=withheld)
 
 
@@ -87,7 +88,7 @@ async def _documents(
     context: TemplateData,
     now: datetime,
 ) -> tuple[Sequence[Document], Sequence[Ref]]:
-    """Credentials of charts are read as the account of the family, and never leave the Template's namespace."""
+    """Chart credentials are read only from the Template's namespace, as the ServiceAccount of the v2 API group."""
     parent = reader.inputs.parent
     engines = Engines(plan_ctx.renderer, library(plan_ctx).charts, partial(reader.secret, instance.template.namespace), now)
     documents, hooks = await engines.render(spec, context)
@@ -104,13 +105,13 @@ async def _documents(
     ], hooks
 
 
-def _secret(parameter: ParameterValue) -> bool:
-    """May its value be one that no message quotes? That of a literal and of any other object may be shown."""
+def _is_from_secret(parameter: ParameterValue) -> bool:
+    """A value from a Secret must not appear in messages. Literals and values from other objects may."""
     return parameter.source is not None and parameter.source.kind == SECRETS[1]
 
 
 def _texts(value: Any) -> Iterator[str]:
-    """All texts in a value."""
+    """Yield all non-empty strings in a value."""
     match value:
         case str() if value:
             yield value
@@ -122,7 +123,7 @@ def _texts(value: Any) -> Iterator[str]:
                 yield from _texts(item)
 
 
-def _resolved(
+def _resolved_parameters(
     inputs: Inputs, instance: Instance, parameters: Mapping[str, Any], read: Mapping[str, Any]
 ) -> Iterator[ResolvedParameter]:
     given = (inputs.parent.object.get("spec") or {}).get("parameters") or ()

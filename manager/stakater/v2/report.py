@@ -17,7 +17,7 @@ from policy.stakater.v2status import Stage, Summary, build_conditions, phase_of,
 def build_status(
     state: ParentState, summary: Summary, tracked: Sequence[str], made: RenderedInstance | None, back: OutputValues | None
 ) -> Manifest:
-    """The status after a pass. What the pass did not come to (`made`, `back` None) stays as it was told before."""
+    """The status after a reconcile. If `made` or `back` is None, the fields that depend on it keep their previous values."""
     before, generation = state.parent.status, state.parent.generation
     status: dict[str, Any] = {
         "observedGeneration": generation if summary.good else before.get("observedGeneration"),
@@ -39,7 +39,7 @@ def build_status(
     if made is not None and status[KEPT_FOR]:
         notes.append(OLD_LISTS)
     if made is not None or summary.failure is not None:
-        matched = _matched(state)
+        matched = _matched_namespaces(state)
         status["matchedNamespaces"] = matched[:MATCHED_MAX] or None
         if len(matched) > MATCHED_MAX:
             notes.append(f"{len(matched)} namespaces match, and status.matchedNamespaces lists the first {MATCHED_MAX}")
@@ -57,7 +57,7 @@ def _reported_hooks(conditions: Iterable[Manifest]) -> str:
     )
 
 
-def _matched(state: ParentState) -> list[str]:
+def _matched_namespaces(state: ParentState) -> list[str]:
     """The source of a `namespaceSelector` is watched for the namespaces that matched, and every other source for all ("")."""
     return sorted({namespace for namespaces in state.last_plan.sources.values() for namespace in namespaces} - {""})
 
@@ -68,7 +68,7 @@ def _fallbacks(parameters: Iterable[Manifest]) -> list[str]:
 
 
 def resolved_parameters(made: RenderedInstance) -> list[Manifest]:
-    """Where each parameter's value came from; the value itself only where the Template asks for that."""
+    """The source of each parameter. The value is included only if the Template sets `exposeInStatus`."""
     shown = _exposed((made.template.get("spec") or {}).get("parameters") or ())
     return [_parameter(each, exposed=each.name in shown) for each in made.parameters]
 

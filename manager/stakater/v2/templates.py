@@ -20,12 +20,12 @@ from policy.stakater.v2template import TemplateVerdict, template_status
 log = structlog.get_logger("copyhold")
 
 REVALIDATE_DELAY = 60.0
-"""Seconds after which a Template is judged again whose chart could not be read: the repository tells nobody that it is back."""
+"""Seconds until a Template with an unreachable chart is validated again. No event reports that a repository is back."""
 
 
 @dataclass(frozen=True, slots=True)
-class _Judged:
-    """A verdict, on which generation of which object, and when."""
+class _CachedVerdict:
+    """The verdict for one generation of a Template, and its time."""
 
     uid: str
     generation: int
@@ -33,12 +33,12 @@ class _Judged:
     at: datetime
 
     def passed(self, now: datetime) -> bool:
-        """May it be another one by now, although the Template is the same?"""
+        """Whether the verdict may be outdated although the Template is unchanged."""
         return bool(self.verdict.source) and (now - self.at).total_seconds() >= REVALIDATE_DELAY
 
 
-class V2TemplateLoop(TemplateLoop[_Judged]):
-    """Writes the status of v2's Templates when it differs from what is there, and keeps their finalizers."""
+class V2TemplateLoop(TemplateLoop[_CachedVerdict]):
+    """Keeps the status and the finalizers of v2 Templates up to date."""
 
     async def _settle(self, key: Key, template: Manifest) -> None:
         deleting = bool(template["metadata"].get("deletionTimestamp"))
@@ -61,10 +61,10 @@ class V2TemplateLoop(TemplateLoop[_Judged]):
             self.later(key, REVALIDATE_DELAY)
 
     async def _verdict(self, key: Key, template: Manifest) -> TemplateVerdict:
-        """What is to be said of this generation of a Template. Raises Unavailable."""
+        """Validate the Template's current generation, or return the cached verdict. Raises Unavailable."""
         uid, generation = template["metadata"]["uid"], template["metadata"].get("generation", 0)
         known = self._noted.get(key)
         if known is None or (known.uid, known.generation) != (uid, generation) or known.passed(self._now()):
-            known = _Judged(uid, generation, await check_template(self._plan_ctx(), template, self._now()), self._now())
+            known = _CachedVerdict(uid, generation, await check_template(self._plan_ctx(), template, self._now()), self._now())
             self._noted[key] = known
         return known.verdict

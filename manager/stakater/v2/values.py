@@ -54,7 +54,7 @@ class ValueReader:
 
     async def values(self, given: Sequence[ParameterValue]) -> dict[str, Any]:
         """The value of each parameter that has a source, or the Problem of reading it."""
-        sources = {one.name: self._at_home(one.source) for one in given if one.source is not None}
+        sources = {one.name: self._with_default_namespace(one.source) for one in given if one.source is not None}
         found = await asyncio.gather(*(self._value(name, source) for name, source in sources.items()))
         return dict(zip(sources, found, strict=True))
 
@@ -63,7 +63,7 @@ class ValueReader:
         found = await self._read(await self.inputs.reader.resource("v1", SECRETS[1]), namespace, name)
         return found[0] if found else None
 
-    def _at_home(self, source: KeyRef | ObjectRef) -> KeyRef | ObjectRef:
+    def _with_default_namespace(self, source: KeyRef | ObjectRef) -> KeyRef | ObjectRef:
         return replace(source, namespace=self.home) if isinstance(source, KeyRef) and not source.namespace else source
 
     async def _value(self, name: str, source: KeyRef | ObjectRef) -> Any:
@@ -82,7 +82,7 @@ class ValueReader:
         check_scope(source, namespaced=resource.namespaced)
         namespace = source.namespace if resource.namespaced else ""
         if source.namespaces is not None:
-            return value_of_list(source, await self._across(resource, await self._namespaces(source)))
+            return value_of_list(source, await self._list_in_namespaces(resource, await self._namespaces(source)))
         if not source.name:
             return value_of_list(source, await self._read(resource, namespace, ""), nested=self.nested)
         return value_of_object(source, await self._one(resource, namespace, source.name))
@@ -95,7 +95,7 @@ class ValueReader:
         self.inputs.watch(query)
         return selected(source, (await self.inputs.reader.list(NAMESPACES, labels=query.selector, metadata=True)).items)
 
-    async def _across(self, resource: Resource, namespaces: Sequence[str]) -> list[Manifest]:
+    async def _list_in_namespaces(self, resource: Resource, namespaces: Sequence[str]) -> list[Manifest]:
         """List each namespace separately, so that a RoleBinding in each is enough. They share one cluster-wide watch."""
         watched = Source(resource, "", "", "")
         readable = [name for name in namespaces if not self._is_hidden(resource, name)]
