@@ -10,7 +10,7 @@ from typing import cast
 from apis.problems import Unavailable
 from manager.transport.endpoint import Endpoint
 from manager.transport.proxy import Proxy
-from manager.transport.tunnel import Handshake, Refused, open_tunnel
+from manager.transport.tunnel import Handshake, Refused, open_tunnel, socks_tunnel
 
 KEEP_ALIVE = {"TCP_KEEPIDLE": 30, "TCP_KEEPALIVE": 30, "TCP_KEEPINTVL": 10, "TCP_KEEPCNT": 3}
 """Probes start after 30 s of silence, and detect a dead peer after 60 s. TCP_KEEPALIVE is TCP_KEEPIDLE on macOS."""
@@ -43,6 +43,13 @@ async def _dial(endpoint: Endpoint, protocol: asyncio.Protocol, label: str, dead
                 await _connect(protocol, endpoint.host, endpoint.port, endpoint.tls, name)
             elif endpoint.forwarded:
                 await _connect_proxy(protocol, proxy)
+            elif proxy.socks:
+                tunnel = await socks_tunnel(proxy, endpoint.host, endpoint.port)
+                _keep_alive(tunnel)
+                peer = f"{endpoint.authority} through {proxy}"
+                await asyncio.get_running_loop().create_connection(
+                    lambda: protocol, sock=tunnel, ssl=endpoint.tls, server_hostname=name
+                )
             else:
                 handshake = Handshake()
                 transport = await _connect_proxy(handshake, proxy)

@@ -1,16 +1,15 @@
-"""Asks a proxy for a tunnel to a server, with HTTP CONNECT or with SOCKS5 (RFC 1928 and RFC 1929)."""
+"""Asks a proxy for a tunnel to a server, with HTTP CONNECT or with SOCKS5."""
 
 import asyncio
 import re
-from ipaddress import ip_address
+import socket
+from typing import Any
 
 from manager.transport.agent import USER_AGENT
-from manager.transport.proxy import Proxy, Url, authority
+from manager.transport.proxy import Proxy, authority
 
 MAX_RESPONSE = 1 << 16  # bytes
 _LOGIN = "requires a valid user name and password; set them in the proxy's URL"
-_NO_LOGIN, _PASSWORD = b"\x00", b"\x02"
-"""The authentication methods of SOCKS5."""
 
 
 class Refused(Exception):
@@ -18,7 +17,7 @@ class Refused(Exception):
 
 
 class Handshake(asyncio.Protocol):
-    """Reads the proxy's responses, until the connection is handed to the protocol that uses the tunnel."""
+    """Reads the response of an HTTP proxy, until the connection is handed to the protocol that uses the tunnel."""
 
     def __init__(self) -> None:
         self.reader = asyncio.StreamReader(MAX_RESPONSE)
@@ -35,13 +34,9 @@ class Handshake(asyncio.Protocol):
 
 
 async def open_tunnel(proxy: Proxy, transport: asyncio.Transport, reader: asyncio.StreamReader, host: str, port: int) -> None:
-    """Return when the connection leads to the server. The proxy resolves the host name. Raises Refused."""
+    """Return when the connection to an HTTP proxy leads to the server. Raises Refused."""
     try:
-        if proxy.socks:
-            await _socks_login(proxy.url, transport, reader)
-            await _socks_connect(transport, reader, host, port)
-        else:
-            await _http_connect(proxy, transport, reader, authority(host, port))
+        await _http_connect(proxy, transport, reader, authority(host, port))
     except (asyncio.IncompleteReadError, asyncio.LimitOverrunError):
         raise Refused("sent no valid response; check the scheme and the port in the proxy's URL") from None
 
@@ -64,35 +59,40 @@ def _remedy(proxy: Proxy) -> str:
     return f"check that the proxy allows and can reach the server{bypass}"
 
 
-async def _socks_login(url: Url, transport: asyncio.Transport, reader: asyncio.StreamReader) -> None:
-    methods = _NO_LOGIN + (_PASSWORD if url.username else b"")
-    transport.write(b"\x05" + _counted(methods))
-    choice = await reader.readexactly(2)
-    if choice[0] != 5:
-        raise Refused("is not a SOCKS5 proxy; check the scheme and the port in the proxy's URL")
-    if choice[1:] not in methods:
-        raise Refused(_LOGIN)
-    if choice[1:] == _PASSWORD:
-        transport.write(b"\x01" + _counted(url.username) + _counted(url.password))
-        if (await reader.readexactly(2))[1]:
-            raise Refused(_LOGIN)
+class _Octets(str):
+    """A user name or password for python-socks, which would refuse one that is empty or not ASCII. RFC 1929 allows any bytes."""
+
+    def __bool__(self) -> bool:
+        return True
+
+    def encode(self, *_args: Any, **_kwargs: Any) -> bytes:
+        return super().encode("latin-1")
 
 
-async def _socks_connect(transport: asyncio.Transport, reader: asyncio.StreamReader, host: str, port: int) -> None:
+def socks_options(proxy: Proxy) -> dict[str, Any]:
+    """The arguments for python-socks. The proxy resolves the host name. Raises Refused."""
+    from python_socks import ProxyType  # few commands need it
+
+    url = proxy.url
+    if max(len(url.username), len(url.password)) > 255:
+        raise Refused("cannot be used: SOCKS5 allows 255 bytes for a user name or a password")
+    login = {"username": _Octets(url.username, "latin-1"), "password": _Octets(url.password, "latin-1")} if url.username else {}
+    return {"proxy_type": ProxyType.SOCKS5, "host": url.host, "port": url.port, "rdns": True, **login}
+
+
+async def socks_tunnel(proxy: Proxy, host: str, port: int) -> socket.socket:
+    """A socket that leads to the server through a SOCKS5 proxy. Raises Refused, and OSError if the proxy is unreachable."""
+    from python_socks import ProxyError
+    from python_socks.async_.asyncio import Proxy as Socks
+
     try:
-        address = ip_address(host)
-        server = (b"\x01" if address.version == 4 else b"\x04") + address.packed
-    except ValueError:  # it is a name
-        server = b"\x03" + _counted(host.encode())
-    transport.write(b"\x05\x01\x00" + server + port.to_bytes(2))
-    _, error, _, kind = await reader.readexactly(4)
-    if error:
-        raise Refused(f"responded with SOCKS error {error}; check that the proxy allows and can reach the server")
-    length = {1: 4, 4: 16}.get(kind) or (await reader.readexactly(1))[0]
-    await reader.readexactly(length + 2)  # the address and the port that the proxy connects from
+        return await Socks(**socks_options(proxy)).connect(host, port)
+    except ProxyError as error:
+        raise socks_refusal(proxy, error.error_code, str(error)) from None
 
 
-def _counted(value: bytes) -> bytes:
-    if len(value) > 255:
-        raise Refused("cannot be used: SOCKS5 allows 255 bytes for a user name, a password or a host name")
-    return bytes([len(value)]) + value
+def socks_refusal(proxy: Proxy, code: int | None, text: str) -> Refused:
+    """Translate an error of python-socks, which has a code only for a refused connection."""
+    if code is not None:
+        return Refused(f"responded with SOCKS error {int(code)}; {_remedy(proxy)}")
+    return Refused(_LOGIN if "auth" in text else "is not a SOCKS5 proxy; check the scheme and the port in the proxy's URL")

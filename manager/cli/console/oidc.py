@@ -142,12 +142,12 @@ class Provider:
         """A provider accepts a client's secret either in a header or in the form, and does not say which."""
         client, secret = self._client.client_id, self._secret()
         form = {"grant_type": "authorization_code", "code": code, "redirect_uri": self._redirect_uri, "code_verifier": verifier}
-        ways: list[tuple[str, dict[str, str]]] = [("", {"client_id": client})]
+        ways: list[tuple[dict[str, str], dict[str, str]]] = [({}, {"client_id": client})]
         if secret:
             login = basic(quote_plus(client).encode(), quote_plus(secret).encode())
-            ways = [(f"Authorization: {login}\r\n", {}), ("", {"client_id": client, "client_secret": secret})]
+            ways = [({"Authorization": login}, {}), ({}, {"client_id": client, "client_secret": secret})]
         for header, fields in ways:
-            response = await self._issuer.send(endpoint, FORM + header, urlencode(form | fields).encode())
+            response = await self._issuer.send(endpoint, FORM | header, urlencode(form | fields).encode())
             tokens = json_of(response)
             if response.status == 200 and "id_token" in tokens:
                 return tokens

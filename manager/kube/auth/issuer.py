@@ -3,22 +3,21 @@
 import json
 import os
 import ssl
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from functools import partial
 from typing import Any
 from urllib.parse import quote_plus, urlencode, urljoin
 
 from apis.problems import Problem, Unavailable
 from manager.kube.auth.entry import Entry
-from manager.transport.endpoint import Endpoint, Response
-from manager.transport.fetch import fetch
+from manager.transport.endpoint import Response
 from manager.transport.proxy import Url, basic, from_environment, is_loopback, parse_url
 from manager.transport.tls import client_context
 
 AUTHORITY = "idp-certificate-authority"
 ISSUER = "idp-issuer-url"
 REDIRECTS = 5
-FORM = "Content-Type: application/x-www-form-urlencoded\r\n"
+FORM = {"Content-Type": "application/x-www-form-urlencoded"}
 ERRORS = ("invalid_request", "invalid_client", "invalid_grant", "unauthorized_client", "unsupported_grant_type", "invalid_scope")
 """The error codes of RFC 6749. A message repeats only these, because any other text of the issuer could contain a token."""
 
@@ -40,7 +39,7 @@ async def refresh(settings: Entry) -> dict[str, str]:
     # As kubectl does, send the client's credentials in a header first, and then in the form.
     form = {"grant_type": "refresh_token", "refresh_token": settings.text("refresh-token")}
     login = basic(quote_plus(client).encode(), quote_plus(secret).encode())
-    response = await issuer.send(url, f"{FORM}Authorization: {login}\r\n", urlencode(form).encode())
+    response = await issuer.send(url, FORM | {"Authorization": login}, urlencode(form).encode())
     if response.status >= 400 or "error" in json_of(response):
         form |= {"client_id": client} | ({"client_secret": secret} if secret else {})
         response = await issuer.send(url, FORM, urlencode(form).encode())
@@ -67,11 +66,11 @@ class Issuer:
         """The response with the OpenID configuration."""
         return await self.send(self._address.strip().rstrip("/") + "/.well-known/openid-configuration")
 
-    async def send(self, address: str, headers: str = "", body: bytes | None = None) -> Response:
+    async def send(self, address: str, headers: Mapping[str, str] | None = None, body: bytes | None = None) -> Response:
         """The response after redirects. A body is sent again only to the same origin."""
         first = url = self.checked(address)
         for _ in range(REDIRECTS):
-            response = await self._once(url, f"Accept: application/json\r\n{headers}", body)
+            response = await self._once(url, {"Accept": "application/json", **(headers or {})}, body)
             location = response.header("Location")
             if location is None or response.status not in ((307, 308) if body else (301, 302, 303, 307, 308)):
                 return response
@@ -95,17 +94,14 @@ class Issuer:
             )
         return url
 
-    async def _once(self, url: Url, headers: str, body: bytes | None) -> Response:
-        endpoint = Endpoint(url.host, url.port, self._tls if url.scheme == "https" else None)
-        target = (url.path or "/") + (f"?{url.query}" if url.query else "")
+    async def _once(self, url: Url, headers: Mapping[str, str], body: bytes | None) -> Response:
+        from manager.transport.fetch import Untrusted, fetch  # aiohttp would slow down the start of every command
+
         try:
-            return await fetch(
-                endpoint.through(from_environment(url, os.environ)), target, self._label, headers=headers, body=body
-            )
+            return await fetch(url, self._tls, from_environment(url, os.environ), headers, body)
         except Unavailable as problem:
-            if isinstance(problem.__cause__, ssl.SSLCertVerificationError):
-                raise problem.reworded(f"{problem} in `{self._authority}`") from None
-            raise
+            setting = f" in `{self._authority}`" if isinstance(problem, Untrusted) else ""
+            raise Unavailable(f"{self._label}: {problem}{setting}") from None
 
 
 def json_of(response: Response) -> dict[str, Any]:

@@ -139,14 +139,36 @@ async def test_an_untrusted_issuer_receives_nothing(setting: Setting, issuer: Is
     assert issuer.forms == []
 
 
+@pytest.mark.parametrize(("scheme", "method"), [("http", "CONNECT"), ("socks5", "SOCKS")])
 async def test_the_issuer_is_reached_through_https_proxy(
-    setting: Setting, issuer: Issuer, ask: Ask, monkeypatch: pytest.MonkeyPatch
+    setting: Setting, issuer: Issuer, ask: Ask, monkeypatch: pytest.MonkeyPatch, scheme: str, method: str
 ) -> None:
     """The cluster is on loopback, so it is not proxied."""
-    async with forward_proxy() as proxy:
-        monkeypatch.setenv("HTTPS_PROXY", f"127.0.0.1:{proxy.port}")
+    async with forward_proxy(b"me:secret") as proxy:
+        monkeypatch.setenv("HTTPS_PROXY", f"{scheme}://me:secret@127.0.0.1:{proxy.port}")
         assert await ask(setting.config(issuer.user({"idp-issuer-url": f"https://idp.example.test:{issuer.port}"}))) == ACCEPTED
-    assert set(proxy.asked) == {"CONNECT idp.example.test"}
+    assert set(proxy.asked) == {f"{method} idp.example.test"}
+
+
+@pytest.mark.parametrize(
+    ("url", "authority", "words"),
+    [
+        ("http://me:{0}@127.0.0.1:{1}", {}, "responded with status 407"),
+        ("socks5://me:{0}@127.0.0.1:{1}", {}, "requires a valid user name and password"),
+        ("socks5://me:{0}@127.0.0.1:1", {}, "no connection to the proxy"),
+        ("http://me:{0}@127.0.0.1:1", {}, "no connection to .* the proxy"),
+        ("socks5://me:secret@127.0.0.1:{1}", {"idp-certificate-authority-data": None}, "not trusted.*idp-certificate-authority"),
+        ("http://me:secret@127.0.0.1:{1}", {"idp-certificate-authority-data": None}, "not trusted.*idp-certificate-authority"),
+    ],
+)
+async def test_a_failure_behind_a_proxy_names_its_cause(
+    setting: Setting, issuer: Issuer, monkeypatch: pytest.MonkeyPatch, url: str, authority: dict, words: str
+) -> None:
+    async with forward_proxy(b"me:secret") as proxy:
+        monkeypatch.setenv("HTTPS_PROXY", url.format(CANARY, proxy.port))
+        with pytest.raises(Unavailable, match=words) as caught:
+            await load(setting.config(issuer.user({"idp-issuer-url": f"https://idp.example.test:{issuer.port}"} | authority)))
+    assert CANARY not in shown(caught.value)
 
 
 async def test_redirects_on_the_issuer_are_followed(setting: Setting, issuer: Issuer, ask: Ask) -> None:

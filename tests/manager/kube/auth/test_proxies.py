@@ -111,6 +111,13 @@ async def test_a_proxy_failure_names_the_proxy(
     assert encoded(f"me:{CANARY}") not in shown(caught.value)
 
 
+@pytest.mark.parametrize(("login", "in_url"), [("me:pässword", "me:p%C3%A4ssword"), ("me:", "me")])
+async def test_a_socks_password_may_be_empty_or_not_ascii(setting: Setting, copyhold: Ask, login: str, in_url: str) -> None:
+    async with forward_proxy(login.encode()) as proxy:
+        await copyhold(setting.config(cluster={"proxy-url": f"socks5://{in_url}@127.0.0.1:{proxy.port}"}))
+    assert proxy.asked == ["SOCKS 127.0.0.1"]
+
+
 async def test_an_https_proxy_is_verified(setting: Setting, tls: SSLContext) -> None:
     """An untrusted proxy receives no password."""
     async with forward_proxy(LOGIN, tls) as proxy:
