@@ -3,8 +3,11 @@
 #
 # A "parent" is a resource that manages other objects, such as a GlobalTenantResource. A "target" is an object that it manages.
 
+# For the `condition` of a parent chart. This chart ignores the value.
+enabled: true
+
 image:
-  # There is no published image. Build it from the Dockerfile, push it to your registry, and set its name here.
+  # There is no published image. Build it with `make image`, push it to your registry, and set its name here.
   repository: copyhold
   # Defaults to the chart's appVersion.
   tag: ""
@@ -25,6 +28,30 @@ leaderElection:
   renewDeadline: 30s
   # The time between two attempts to write a Lease.
   retryPeriod: 5s
+
+# The controller's own ServiceAccount.
+serviceAccount:
+  create: true
+  # With `create: false`, the name of an existing ServiceAccount in the release's namespace.
+  name: copyhold
+  annotations: {}
+  labels: {}
+  # The default for Pods that use this ServiceAccount. The controller's Pods always mount the token.
+  automountServiceAccountToken: true
+
+rbac:
+  # With false, the chart creates no roles, no bindings and no uninstall Job. You must then create the roles yourself.
+  create: true
+
+# Limits the ServiceAccounts that the controller may impersonate. By default it may impersonate all, and so has the permissions
+# of a cluster administrator. The ServiceAccounts in other values of this chart are always allowed. See docs/guides/install.md.
+impersonation:
+  # Applies the limit even if both lists are empty.
+  limited: false
+  # Allows all ServiceAccounts of these namespaces. The namespaces must exist.
+  namespaces: []
+  # Allows single ServiceAccounts, as NAMESPACE/NAME. The namespaces must exist. "*/NAME" allows that name in every namespace.
+  serviceAccounts: []
 
 # The ServiceAccount that Copyhold impersonates for a GlobalTenantResource or a global permit template that names none.
 # Anyone who can edit those resources can use its permissions. If there is no default, they report AccountMissing.
@@ -77,7 +104,7 @@ templatesV2:
 # The number of steps after which a Go template fails. See "Go templates" in docs/reference/template-operator.md.
 maxTemplateSteps: 200000000
 
-# Helm charts that Templates render. The image does not contain helm: docs/guides/template-operator.md shows how to add it.
+# Helm charts that Templates render.
 charts:
   # The size of the volume for downloaded charts. It counts towards the container's memory limit.
   room: 256Mi
@@ -105,6 +132,7 @@ permits:
   - apiGroup: rbac.authorization.k8s.io
     resources: [roles, rolebindings, clusterroles, clusterrolebindings]
   # Grants the controller the verb `bind`. In the same situation, it needs that verb to empty a binding that a finalizer blocks.
+  # The verb allows privilege escalation, so it is never granted if `impersonation` is limited.
   bind: true
   # The built-in roles (view, edit, admin) that include each permit role. With an empty list, you bind the role yourself.
   roles:
@@ -218,6 +246,24 @@ log:
 extraArgs: []
 # Additional environment variables of the controller.
 extraEnv: []
+# Additional volumes of the controller's Pods, and their mounts. docs/guides/install.md uses them to add a private CA.
+extraVolumes: []
+extraVolumeMounts: []
+
+# The port of the probes and the metrics.
+healthPort: 8080
+# Merged into the controller's probes. For example: {periodSeconds: 20}. The startup probe exists only if you set a field.
+livenessProbe: {}
+readinessProbe: {}
+startupProbe: {}
+
+# Runs the Pods in the network of their nodes, for clusters whose API server cannot reach Pods. Each replica then needs its own
+# node, on which `admission.port` and `healthPort` are free. The NetworkPolicy may have no effect.
+hostNetwork: false
+# Defaults to ClusterFirst, or with `hostNetwork` to ClusterFirstWithHostNet.
+dnsPolicy: ""
+# The strategy of the Deployment. With `hostNetwork`, the default is a rolling update that stops an old Pod first.
+strategy: {}
 
 # Do not set a CPU limit, because a throttled controller can lose its Leases.
 # The controller divides the memory limit between its processes. See docs/guides/platforms.md.

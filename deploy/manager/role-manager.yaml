@@ -49,28 +49,51 @@ rules:
   resources: [records]
   verbs: [update]
 # Impersonating the ServiceAccounts of parents. The extra contains the parent's UID, and proves to admission that a
-# request comes from the controller.
+# request comes from the controller. The chart value `impersonation` replaces the second rule with narrower ones.
 - apiGroups: [""]
   resources: [serviceaccounts]
-  verbs: [get, impersonate]
+  verbs: [get]
+- apiGroups: [""]
+  resources: [serviceaccounts]
+  verbs: [impersonate]
 - apiGroups: [authentication.k8s.io]
   resources: [userextras/copyhold.dev/parent]
   verbs: [impersonate]
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [create, patch]
-# The controller creates the admission policies that protect targets, statuses and Tenant labels.
+# The controller writes its own admission policies and webhooks, and no others. It creates them with server-side apply,
+# which is authorized by name.
+- apiGroups: [admissionregistration.k8s.io]
+  resources:
+  - mutatingwebhookconfigurations
+  - validatingadmissionpolicies
+  - validatingadmissionpolicybindings
+  - validatingwebhookconfigurations
+  verbs: [list, watch]
 - apiGroups: [admissionregistration.k8s.io]
   resources: [validatingadmissionpolicies, validatingadmissionpolicybindings]
-  verbs: [get, list, watch, create, update, patch, delete]
-# It also registers its own webhooks. RBAC cannot restrict list, watch and create to a name.
+  resourceNames:
+  - copyhold-accounts
+  - copyhold-origin
+  - copyhold-orphaning
+  - copyhold-permit-accounts
+  - copyhold-permit-deletion
+  - copyhold-permits
+  - copyhold-protection
+  - copyhold-records
+  - copyhold-template-accounts
+  - copyhold-tenant-label
+  - copyhold-tenants
+  verbs: [get, create, update, patch, delete]
 - apiGroups: [admissionregistration.k8s.io]
-  resources: [mutatingwebhookconfigurations, validatingwebhookconfigurations]
-  verbs: [list, watch, create]
+  resources: [mutatingwebhookconfigurations]
+  resourceNames: [copyhold]
+  verbs: [get, create, update, patch, delete]
 - apiGroups: [admissionregistration.k8s.io]
-  resources: [mutatingwebhookconfigurations, validatingwebhookconfigurations]
+  resources: [validatingwebhookconfigurations]
   resourceNames: [copyhold, copyhold-policies]
-  verbs: [get, update, patch, delete]
+  verbs: [get, create, update, patch, delete]
 # On clusters without ValidatingAdmissionPolicy, the webhook checks the permissions of users instead.
 - apiGroups: [authorization.k8s.io]
   resources: [subjectaccessreviews]

@@ -303,6 +303,12 @@ def _forbidden(answer: _Answer) -> Problem:
         return QuotaExceeded(
             answer.message, {name: (requested[name], used.get(name, ""), limits.get(name, "")) for name in requested}
         )
+    if denied := _IMPERSONATION.search(answer.text):
+        name, user, namespace = denied.groups()
+        return Forbidden(
+            f'{answer.request.subject}: User "{user}" cannot impersonate ServiceAccount {namespace}/{name}: use another '
+            "ServiceAccount, or grant the verb impersonate on this one (for the controller, with the chart value `impersonation`)"
+        )
     return Forbidden(
         answer.message, namespace_terminating=answer.has_cause("NamespaceTerminating"), unauthenticated=answer.code == 401
     )
@@ -368,6 +374,10 @@ _SAFE = tuple(
         r"the server could not find the requested resource",
         r"the server rejected our request due to an error in our request",
     )
+)
+_IMPERSONATION = re.compile(
+    rf'^serviceaccounts "({_NAME})" is forbidden: User "([\w@.:/-]{{1,300}})" cannot impersonate resource "serviceaccounts" '
+    rf'in API group "" in the namespace "({_NAME})"'
 )
 _ESCALATION = re.compile(
     rf'({_NAME} "{_NAME}" is forbidden: user "{_NAME}" )\(groups=[^()]*\) '

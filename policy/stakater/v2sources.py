@@ -88,8 +88,7 @@ def source_failure(name: str, source: KeyRef | ObjectRef, problem: Problem) -> P
     message = f'parameter "{name}": {place(source)}: {problem}'
     if isinstance(problem, Forbidden):
         if "cannot impersonate" in problem.message:  # the API server has no structured form of it
-            remedy = "grant the controller the verb impersonate on the ServiceAccount"
-            return Forbidden(f"{message}: {remedy}", reason=Reason.IMPERSONATION_NOT_PERMITTED)
+            return Forbidden(message, reason=Reason.IMPERSONATION_NOT_PERMITTED)
         return Forbidden(message, reason=Reason.PARAMETER_ACCESS_DENIED)
     failure = problem.reworded(message) if isinstance(problem, Blocked | Invalid | Unavailable) else Unavailable(message)
     if failure.reason is not Reason.SELECTOR_MATCHED_ZERO:

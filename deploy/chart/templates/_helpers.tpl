@@ -3,7 +3,8 @@
 */}}
 
 {{/*
-The objects of one file, as a JSON list, in the release's namespace and with its labels. Called with (list $ "manager/deployment.yaml").
+The objects of one file, as a JSON list, with the release's namespace, labels and ServiceAccount. Roles and bindings are left out if
+rbac.create is false. Called with (list $ "manager/deployment.yaml").
 */}}
 {{- define "copyhold.objects" -}}
 {{- $root := index . 0 -}}
@@ -15,10 +16,16 @@ The objects of one file, as a JSON list, in the release's namespace and with its
 {{- $objects := list -}}
 {{- range splitList "\n---\n" $text -}}
 {{- /* The namespace is replaced in JSON, so that a name such as 123 stays a string. */ -}}
-{{- $object := fromYaml . | toJson | replace "copyhold-system" $root.Release.Namespace | fromJson -}}
+{{- $json := fromYaml . | toJson | replace "copyhold-system" $root.Release.Namespace -}}
+{{- range list `"kind":"ServiceAccount","name":` `"serviceAccount":{"name":` `"serviceAccountName":` -}}
+{{- $json = replace (print . `"copyhold"`) (print . (include "copyhold.serviceAccountName" $root | toJson)) $json -}}
+{{- end -}}
+{{- $object := fromJson $json -}}
 {{- $labels := merge (include "copyhold.labels" $root | fromYaml) ($object.metadata.labels | default dict) -}}
 {{- $_ := set $object.metadata "labels" $labels -}}
+{{- if or (include "copyhold.rbac" $root) (ne $object.apiVersion "rbac.authorization.k8s.io/v1") -}}
 {{- $objects = append $objects $object -}}
+{{- end -}}
 {{- end -}}
 {{- toJson $objects -}}
 {{- end -}}
@@ -48,6 +55,35 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- else -}}
 {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
 {{- end -}}
+{{- end -}}
+
+{{- define "copyhold.serviceAccountName" -}}
+{{ (.Values.serviceAccount).name | default "copyhold" }}
+{{- end -}}
+
+{{/*
+Not empty if the chart creates roles and bindings. `helm upgrade --reuse-values` can leave the value unset.
+*/}}
+{{- define "copyhold.rbac" -}}
+{{- if ne (toString (.Values.rbac).create) "false" -}}yes{{- end -}}
+{{- end -}}
+
+{{/*
+Not empty if the controller may impersonate only the listed ServiceAccounts.
+*/}}
+{{- define "copyhold.limited" -}}
+{{- with .Values.impersonation -}}{{- if or .limited .namespaces .serviceAccounts -}}yes{{- end -}}{{- end -}}
+{{- end -}}
+
+{{/*
+Not empty if `helm uninstall` runs the Job, which needs a ClusterRoleBinding.
+*/}}
+{{- define "copyhold.uninstallJob" -}}
+{{- if and .Values.uninstall.enabled (include "copyhold.rbac" .) -}}yes{{- end -}}
+{{- end -}}
+
+{{- define "copyhold.healthPort" -}}
+{{ .Values.healthPort | default 8080 | int }}
 {{- end -}}
 
 {{- define "copyhold.admissionPort" -}}
@@ -100,6 +136,9 @@ The arguments of the controller, as a JSON list.
 {{- end -}}
 {{- $args = append $args (printf "--admission-service=%s/copyhold-admission:443" .Release.Namespace) -}}
 {{- $args = append $args (printf "--admission-listen=:%s" (include "copyhold.admissionPort" .)) -}}
+{{- if ne (include "copyhold.healthPort" .) "8080" -}}
+{{- $args = append $args (printf "--listen=:%s" (include "copyhold.healthPort" .)) -}}
+{{- end -}}
 {{- if .Values.admission.certManager.enabled -}}
 {{- $args = append $args "--admission-certificate=/certificate" -}}
 {{- end -}}

@@ -9,8 +9,30 @@
 {{- $_ := set $container "args" (include "copyhold.args" . | fromJsonArray) -}}
 {{- $_ := set $container "resources" (include "copyhold.resources" (list .Values.resources (ternary "1Gi" "2Gi" (empty .Values.families))) | fromJson) -}}
 {{- $port := include "copyhold.admissionPort" . | int -}}
-{{- if eq $port 8080 -}}{{- fail "admission.port: the probes and metrics use port 8080; choose another port" -}}{{- end -}}
+{{- $health := include "copyhold.healthPort" . | int -}}
+{{- if eq $port $health -}}{{- fail (printf "admission.port: the probes and metrics use port %d (healthPort); choose another port" $port) -}}{{- end -}}
 {{- $_ := set (first $container.ports) "containerPort" $port -}}
+{{- $_ := set (last $container.ports) "containerPort" $health -}}
+{{- range $name := list "startupProbe" "livenessProbe" "readinessProbe" -}}
+{{- with get $.Values $name -}}
+{{- $probe := get $container $name | default (pick $container.livenessProbe "httpGet" "timeoutSeconds") | deepCopy -}}
+{{- if or .exec .tcpSocket .grpc -}}{{- $_ := unset $probe "httpGet" -}}{{- end -}}
+{{- $_ := set $container $name (mergeOverwrite $probe .) -}}
+{{- end -}}
+{{- end -}}
+{{- if .Values.hostNetwork -}}
+{{- if lt $port 1024 -}}{{- fail "admission.port: with hostNetwork, the controller cannot bind a port below 1024; choose a higher one" -}}{{- end -}}
+{{- $_ := set $pod.spec "hostNetwork" true -}}
+{{- $_ := set $pod.spec "dnsPolicy" "ClusterFirstWithHostNet" -}}
+{{- /* A new Pod needs the ports of an old one if there is no free node. */ -}}
+{{- $_ := set $object.spec "strategy" (dict "type" "RollingUpdate" "rollingUpdate" (dict "maxSurge" 0 "maxUnavailable" 1)) -}}
+{{- end -}}
+{{- with .Values.dnsPolicy -}}{{- $_ := set $pod.spec "dnsPolicy" . -}}{{- end -}}
+{{- with .Values.strategy -}}{{- $_ := set $object.spec "strategy" . -}}{{- end -}}
+{{- /* The controller needs its token, even if the ServiceAccount does not mount it by default. */ -}}
+{{- if not (and (dig "create" true (.Values.serviceAccount | default dict)) (dig "automountServiceAccountToken" true (.Values.serviceAccount | default dict))) -}}
+{{- $_ := set $pod.spec "automountServiceAccountToken" true -}}
+{{- end -}}
 {{- $context := mergeOverwrite $pod.spec.securityContext (.Values.podSecurityContext | default dict | deepCopy) -}}
 {{- if and (lt $port 1024) (not $context.sysctls) -}}
 {{- /* Lets a user other than root bind the port, on IPv6 too. The Pod Security level `restricted` allows this sysctl. */ -}}
@@ -27,6 +49,11 @@
 {{- /* Space for downloaded Helm charts. */ -}}
 {{- $_ := set (first $pod.spec.volumes).emptyDir "sizeLimit" .Values.charts.room -}}
 {{- end -}}
+{{- range .Values.extraVolumes -}}
+{{- if has .name (list "tmp" "certificate") -}}{{- fail (printf "extraVolumes: the chart uses the name %s; choose another name" .name) -}}{{- end -}}
+{{- end -}}
+{{- $_ := set $pod.spec "volumes" (concat $pod.spec.volumes (.Values.extraVolumes | default list)) -}}
+{{- $_ := set $container "volumeMounts" (concat $container.volumeMounts (.Values.extraVolumeMounts | default list)) -}}
 {{- if .Values.priorityClass.name -}}
 {{- $_ := set $pod.spec "priorityClassName" .Values.priorityClass.name -}}
 {{- else -}}

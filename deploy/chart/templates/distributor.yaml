@@ -1,6 +1,6 @@
 {{- if and .Values.defaultServiceAccount.create (not .Values.defaultServiceAccount.existing) }}
 {{- include "copyhold.documents" (list $ "manager/distributor.yaml") }}
-{{- with .Values.defaultServiceAccount.rules }}
+{{- with and (include "copyhold.rbac" $) .Values.defaultServiceAccount.rules }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

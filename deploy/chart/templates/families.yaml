@@ -16,7 +16,7 @@
 {{- with $account.values }}
 {{- if and .serviceAccount.create (not .serviceAccount.existing) }}
 {{- include "copyhold.documents" (list $ $account.file) }}
-{{- with .additionalRules }}
+{{- with and (include "copyhold.rbac" $) .additionalRules }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

@@ -1,6 +1,7 @@
 {{- if .Values.networkPolicy.enabled }}
 {{- $object := include "copyhold.objects" (list $ "manager/networkpolicy.yaml") | fromJsonArray | first }}
 {{- $_ := set (first (first $object.spec.ingress).ports) "port" (include "copyhold.admissionPort" . | int) }}
+{{- $_ := set (last (first $object.spec.ingress).ports) "port" (include "copyhold.healthPort" . | int) }}
 {{- $ports := list }}
 {{- $numbers := .Values.networkPolicy.apiServerPorts }}
 {{- if (.Values.notifications).secrets }}

@@ -4,7 +4,7 @@
 {{ toYaml . }}
 {{- end }}
 {{- end }}
-{{- with .Values.watch.kinds }}
+{{- with and (include "copyhold.rbac" $) .Values.watch.kinds }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

@@ -1,5 +1,12 @@
-{{- include "copyhold.documents" (list $ "manager/serviceaccount.yaml") }}
-{{- include "copyhold.documents" (list $ "manager/role-manager.yaml") }}
+{{- $limited := include "copyhold.limited" . }}
+{{- range include "copyhold.objects" (list $ "manager/role-manager.yaml") | fromJsonArray }}
+{{- if and $limited .rules }}
+{{- $any := dict "apiGroups" (list "") "resources" (list "serviceaccounts") "verbs" (list "impersonate") }}
+{{- $_ := set . "rules" (without .rules $any) }}
+{{- end }}
+---
+{{ toYaml . }}
+{{- end }}
 {{- include "copyhold.documents" (list $ "manager/role-namespace.yaml") }}
 {{- if eq (toString .Values.tenants) "capsule" }}
 {{- include "copyhold.documents" (list $ "families/capsule/role-manager.yaml") }}
@@ -7,7 +14,7 @@
 {{- range include "copyhold.objects" (list $ "manager/role-permits.yaml") | fromJsonArray }}
 {{- if hasKey . "rules" }}
 {{- $rules := include "copyhold.rules" (list $.Values.permits.kinds (list "get" "patch" "delete")) | fromYamlArray }}
-{{- if $.Values.permits.bind }}
+{{- if and $.Values.permits.bind (not $limited) }}
 {{- $rules = append $rules (last .rules) }}
 {{- end }}
 {{- $_ := set . "rules" $rules }}

@@ -1,4 +1,7 @@
-{{- if .Values.uninstall.enabled }}
+{{- if and .Values.uninstall.enabled (eq .Values.uninstall.targets "remove") (not (include "copyhold.rbac" .)) }}
+{{- fail "uninstall.targets=remove needs a Job with a ClusterRoleBinding: set rbac.create to true, or run `copyhold uninstall --remove` yourself" }}
+{{- end }}
+{{- if include "copyhold.uninstallJob" . }}
 {{- $pod := (include "copyhold.objects" (list $ "manager/deployment.yaml") | fromJsonArray | first).spec.template.spec }}
 {{- $container := first $pod.containers }}
 {{- $mode := ternary "--keep-parents" "--remove" (eq .Values.uninstall.targets "keep") }}

@@ -89,7 +89,7 @@ class Runners:
 
     async def _find_problem(self, runner: Identity) -> Blocked | None:
         title, other = f"ServiceAccount {runner.namespace}/{runner.name}", f"or name another in {FIELD}"
-        remedy = f"grant it the verbs get and impersonate on that ServiceAccount, {other}"
+        remedy = f"grant it the verbs get and impersonate on that ServiceAccount (chart value `impersonation`), {other}"
         try:
             if await self._cluster.get(SERVICE_ACCOUNTS, runner.namespace, runner.name, metadata=True) is None:
                 return Blocked(Reason.ACCOUNT_MISSING, f"{title} does not exist: create it, {other}{SEE_RBAC}")

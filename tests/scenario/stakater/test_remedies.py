@@ -113,7 +113,7 @@ def test_the_controller_is_granted_the_impersonation_of_a_reader(stage: Template
     stage.access = replace(stage.access, tokens={"admin": server.account_token(controller.namespace, controller.name)})
     stage.manager()
     instance = reading_as_reader(stage, stage.home)
-    says(stage, instance, "ImpersonationNotPermitted", "grant the controller the verb impersonate on the ServiceAccount")
+    says(stage, instance, "ImpersonationNotPermitted", "grant the verb impersonate on this one")
     stage.grant(controller, [impersonate | {"resourceNames": ["reader"]}], stage.home)
     stage.phase(instance, timeout=40)
 

@@ -10,8 +10,8 @@ rules:
 - apiGroups: [rbac.authorization.k8s.io]
   resources: [roles, rolebindings, clusterroles, clusterrolebindings]
   verbs: [get, patch, delete]
-# Emptying a binding needs the verb bind. This adds no privilege, because the controller can impersonate any
-# ServiceAccount.
+# Emptying a binding needs the verb bind. With it, the controller could also add itself to any binding, so remove this
+# rule if you limit impersonation. The chart does that.
 - apiGroups: [rbac.authorization.k8s.io]
   resources: [roles, clusterroles]
   verbs: [bind]

@@ -18,11 +18,15 @@ rules:
 - apiGroups: [tenantoperator.stakater.com]
   resources: [tenants]
   verbs: [get, list]
-# Registering the webhooks of this API group.
+# Writing the webhooks and the admission policies of this API group.
 - apiGroups: [admissionregistration.k8s.io]
   resources: [validatingwebhookconfigurations]
   resourceNames: [copyhold-stakater-legacy]
-  verbs: [get, update, patch, delete]
+  verbs: [get, create, update, patch, delete]
+- apiGroups: [admissionregistration.k8s.io]
+  resources: [validatingadmissionpolicies, validatingadmissionpolicybindings]
+  resourceNames: [copyhold-records-stakater-legacy]
+  verbs: [get, create, update, patch, delete]
 # Detecting from Deployments and Leases in any namespace whether Stakater's Template Operator still runs.
 - apiGroups: [apps]
   resources: [deployments]

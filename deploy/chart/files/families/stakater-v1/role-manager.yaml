@@ -14,11 +14,15 @@ rules:
 - apiGroups: [templates.stakater.com]
   resources: [templates/finalizers, templateinstances/finalizers, clustertemplateinstances/finalizers]
   verbs: [update]
-# Registering the webhooks of this API group.
+# Writing the webhooks and the admission policies of this API group.
 - apiGroups: [admissionregistration.k8s.io]
   resources: [validatingwebhookconfigurations]
   resourceNames: [copyhold-stakater-v1]
-  verbs: [get, update, patch, delete]
+  verbs: [get, create, update, patch, delete]
+- apiGroups: [admissionregistration.k8s.io]
+  resources: [validatingadmissionpolicies, validatingadmissionpolicybindings]
+  resourceNames: [copyhold-records-stakater-v1]
+  verbs: [get, create, update, patch, delete]
 # Detecting from Deployments and Leases in any namespace whether Stakater's Template Operator still runs.
 - apiGroups: [apps]
   resources: [deployments]
