@@ -1,9 +1,20 @@
-# The Copyhold controller in a container: `docker build -t copyhold:0.3.0 .`
+# The Copyhold controller in a container. `make image` builds it as copyhold:0.3.0.
+
+# helm renders the charts of Templates. go.mod pins its version, and go.sum the checksums of its sources.
+FROM --platform=$BUILDPLATFORM golang:1.26 AS helm
+ARG TARGETARCH
+WORKDIR /source
+COPY deploy/image/helm ./
+RUN helm=helm.sh/helm/v3 \
+ && version=$(go list -m -f '{{.Version}}' $helm) \
+ && minor=$(go list -m -f '{{.Version}}' k8s.io/client-go | cut -d. -f2) \
+ && CGO_ENABLED=0 GOARCH=$TARGETARCH go build -trimpath -o /helm -ldflags "-s -w -X $helm/internal/version.version=$version \
+    -X $helm/pkg/chartutil.k8sVersionMajor=1 -X $helm/pkg/chartutil.k8sVersionMinor=$minor" $helm/cmd/helm
+
 FROM python:3.13-slim AS build
 WORKDIR /source
-# Hashes are checked for everything that is downloaded. From these wheels, and without the network, the project is built and takes what it
-# needs, in the versions of the lock; what only tests need stays behind.
-COPY requirements.lock ./
+# The lock has the runtime dependencies and the build backend. Only this step downloads packages, and it checks their hashes.
+COPY deploy/image/requirements.lock ./
 RUN pip wheel --no-cache-dir --require-hashes --no-deps --wheel-dir /wheels --requirement requirements.lock
 COPY pyproject.toml README.md LICENSE ./
 COPY apis ./apis
@@ -16,7 +27,8 @@ RUN python -m venv --without-pip /opt/copyhold \
 
 FROM python:3.13-slim
 COPY --from=build /opt/copyhold /opt/copyhold
-# Nothing is written but under /tmp, so that the root file system may be read-only; byte code was compiled above.
+COPY --from=helm /helm /opt/copyhold/bin/helm
+# The controller writes only to /tmp, so the root file system can be read-only. pip has compiled the bytecode.
 ENV PATH=/opt/copyhold/bin:$PATH \
     HOME=/tmp \
     PYTHONDONTWRITEBYTECODE=1 \

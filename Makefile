@@ -1,41 +1,53 @@
-# Everything that is done to this project, by name. `make` alone says what there is.
+# Run `make` without arguments to list the targets.
 #
 #   make soak AREA=permits                          the long tests of one area; several are separated by spaces
-#   make test PYTHON=python3.13 VENV=.venv-3.13     with another Python, beside the first
+#   make test PYTHON=python3.13 VENV=.venv-3.13     with another Python, in its own virtual environment
 #   make test TESTS=tests/manager ARGS='-k events'  a part of the tests
+#   make dist image IMAGE=REGISTRY/copyhold         the release files and the image, for your registry
 
 PYTHON ?= python3
 VENV ?= .venv
 TESTS ?= tests
 ARGS ?=
 AREA ?= $$($(BIN)/python -m tests.tiers)
-# Scenarios wait for servers, Leases and watches, so there are more workers than cores. `make test` waits less, and each worker
-# costs it a collection of all tests.
+# Scenarios wait for servers, Leases and watches, so there are more workers than cores. `make test` gets fewer, because its
+# tests wait less and each worker has to collect all tests.
 CORES := $(shell $(PYTHON) -c 'import os; print(os.cpu_count() or 1)')
 WORKERS ?= $$(($(CORES) * $(if $(filter test,$@),1,2) + 1))
 UV ?= uv
 
-# Compiled code is kept, whatever the shell says: without it each worker, and each `copyhold` that a test starts, compiles all of it anew.
+VERSION := $(shell sed -n 's/^version = "\(.*\)"$$/\1/p' pyproject.toml)
+IMAGE ?= copyhold
+DIST ?= dist
+PLATFORMS ?= linux/amd64,linux/arm64
+# A program that is not on PATH is built, as for the tests.
+HELM ?= $$(command -v helm || $(BIN)/python -m tests.helm.assets)
+KUBECTL ?= $$(command -v kubectl || echo "$$($(BIN)/python -m tests.realserver.assets)/kubectl")
+# The first builder that works. A docker client without a daemon is skipped.
+ENGINE ?= $$(for each in docker podman buildah; do $$each info >/dev/null 2>&1 && { echo $$each; break; }; done)
+
+# Always write bytecode. Otherwise each worker, and each `copyhold` that a test starts, compiles all modules again.
 unexport PYTHONDONTWRITEBYTECODE
 
 BIN := $(VENV)/bin
 READY := $(VENV)/.ready
 PYTEST = $(BIN)/python -m pytest -n $(WORKERS)
-# The same answer every time: sets iterate in one order, and the real server runs one test at a time (see tests/tiers.py).
+# For repeatable results, sets iterate in a fixed order, and the real server runs one test at a time (see tests/tiers.py).
 REPEATABLE = PYTHONHASHSEED=0 $(PYTEST) --dist loadfile --no-loadscope-reorder --hypothesis-profile quick
 
 .DEFAULT_GOAL := help
-.PHONY: help setup check format test e2e soak bench crds chart docs site facts up lock realserver bytecode programs soak-programs clean
+.PHONY: help setup check format test e2e soak bench crds chart docs site dist image publish facts up lock realserver clean
+.PHONY: bytecode programs soak-programs
 .DELETE_ON_ERROR:
 
 help: ## Show this list
 	@awk -F ':.*## ' '/^[a-z0-9]+:.*## / {printf "  %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-setup: $(READY) ## Make the virtual environment from requirements.lock (once, until the lock changes)
+setup: $(READY) ## Create the virtual environment from requirements.lock
 
-# The last line makes the stamp, so a setup that was cut short is done again. Without ensurepip (Debian's bare python3) the pip of
-# $(PYTHON) installs into the environment from outside. Hashes are checked for everything that is downloaded; the project itself is
-# built by the hatchling of the lock, hence no isolation and no second download.
+# The stamp is written last, so that an interrupted setup runs again. Debian's python3 has no ensurepip; the pip of $(PYTHON)
+# then installs into the environment. All downloads are checked against their hashes. The project is built without isolation,
+# so that it uses the locked hatchling and downloads nothing.
 $(READY): requirements.lock pyproject.toml
 	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 11))' || \
 	  { echo "Python 3.11 or newer is needed: make $(MAKECMDGOALS) PYTHON=python3.13" >&2; exit 1; }
@@ -51,36 +63,36 @@ $(READY): requirements.lock pyproject.toml
 	$$pip install --quiet --no-deps --no-build-isolation --editable .
 	@touch $@
 
-check: $(READY) ## Formatting, lint, types and layers; changes nothing
+check: $(READY) ## Check formatting, lint, types and import layers
 	$(BIN)/ruff format --check .
 	$(BIN)/ruff check .
 	$(BIN)/mypy
 	$(BIN)/lint-imports
 
-format: $(READY) ## Format the code and repair what ruff can repair
+format: $(READY) ## Format the code and apply ruff's fixes
 	$(BIN)/ruff format .
 	$(BIN)/ruff check --fix .
 
-test: bytecode ## The tests for every change; they need only Python
+test: bytecode ## Run the quick tests, which need only Python
 	$(REPEATABLE) --tier test $(ARGS) $(TESTS)
 
-e2e: bytecode programs ## The tests that need the real control plane, helm or Chromium, and the slower scenarios
+e2e: bytecode programs ## Run the tests that need the real control plane, helm or Chromium, and the slower scenarios
 	$(REPEATABLE) --tier e2e $(ARGS) $(TESTS)
 
 # A failed area does not stop the following ones.
-soak: bytecode soak-programs ## All other tests, area by area; AREA=permits runs one area
+soak: bytecode soak-programs ## Run the long tests of all areas, or of one with AREA=permits
 	@failed=; for area in $(AREA); do \
 	  printf '\n== soak: %s\n' "$$area"; \
 	  $(PYTEST) --dist worksteal -o console_output_style=count --tier soak --area "$$area" $(ARGS) $(TESTS) || failed="$$failed $$area"; \
 	done; \
 	test -z "$$failed" || { echo "soak: failed areas:$$failed" >&2; exit 1; }
 
-bench: $(READY) ## Measure, and print what was measured
+bench: $(READY) ## Run the benchmarks
 	$(BIN)/python -m bench $(ARGS)
 
-# `copyhold crds` writes one stream; a file per kind reads better in a diff. Written only when the whole stream is there. The native kinds
-# stand in the folder itself and those of each other family in one of its own, so that `kubectl apply -f deploy/crds` takes no others.
-crds: $(READY) ## Write deploy/crds from the models
+# Splits the output of `copyhold crds` into one file per kind, and replaces the folder only if that succeeds. Template Operator's
+# API groups get subfolders, so that `kubectl apply -f deploy/crds` installs only Copyhold's own kinds.
+crds: $(READY) ## Generate deploy/crds from the models
 	@set -e; new=$$(mktemp -d deploy/.crds-XXXXXX); trap 'rm -rf "$$new"' EXIT; \
 	write() { \
 	  mkdir -p "$$new/$$1"; $(BIN)/copyhold crds $$2 > "$$new/all"; \
@@ -98,9 +110,9 @@ crds: $(READY) ## Write deploy/crds from the models
 	write stakater-v2 templates.v2.stakater.com; \
 	rm -rf deploy/crds; mv "$$new" deploy/crds; chmod 755 deploy/crds; ls deploy/crds deploy/crds/*/
 
-# A chart reads no file outside its own folder, so it has copies of what the other folders of deploy hold. The wheel does
-# not contain deploy either, so the examples get a copy of the roles that they bind.
-chart: ## Take deploy/crds, deploy/manager and deploy/families into the Helm chart
+# A chart cannot read files outside its folder, so it has copies of the manifests. The wheel does not contain deploy either, so
+# the examples get a copy of the roles that they bind.
+chart: ## Copy deploy/crds, deploy/manager and deploy/families into the Helm chart
 	rm -rf deploy/chart/files
 	mkdir -p deploy/chart/files
 	cp -R deploy/crds deploy/manager deploy/families deploy/chart/files/
@@ -116,27 +128,60 @@ docs: $(READY) ## Generate the reference pages in docs/reference
 site: $(READY) ## Build the manual as a web site in the folder site; a broken link is an error
 	NO_MKDOCS_2_WARNING=1 $(BIN)/mkdocs build --strict $(ARGS)
 
-facts: $(READY) ## Take what the embedded cluster knows of built-in kinds from a real control plane, anew
+# The chart and install.yaml refer to the image $(IMAGE):$(VERSION).
+dist: $(READY) ## Build the wheel, the sdist, the chart, install.yaml and their checksums in dist
+	@set -e; work=$$(mktemp -d); trap 'rm -rf "$$work"' EXIT; out="$$work/out"; \
+	$(BIN)/python -m hatchling build --directory "$$out"; \
+	cp -R deploy/chart deploy/manager "$$work"; cp LICENSE "$$work/chart"; \
+	sed 's|^  repository: copyhold$$|  repository: $(IMAGE)|' deploy/chart/values.yaml > "$$work/chart/values.yaml"; \
+	"$(HELM)" package "$$work/chart" --version $(VERSION) --app-version $(VERSION) --destination "$$out" >/dev/null; \
+	sed 's|^  newTag: .*|  newName: $(IMAGE)\n  newTag: $(VERSION)|' deploy/manager/kustomization.yaml > "$$work/manager/kustomization.yaml"; \
+	for crd in deploy/crds/*.yaml; do cat "$$crd"; echo ---; done > "$$out/install.yaml"; \
+	"$(KUBECTL)" kustomize "$$work/manager" >> "$$out/install.yaml"; \
+	(cd "$$out"; shasum -a 256 * > ../SHA256SUMS); \
+	mkdir -p "$(DIST)"; rm -f "$(DIST)"/copyhold-* "$(DIST)"/SHA256SUMS*; mv "$$out"/* "$$work/SHA256SUMS" "$(DIST)"; ls "$(DIST)"
+
+image: ## Build the container image with docker, podman or buildah
+	@engine="$(ENGINE)"; test -n "$$engine" || { echo "no working docker, podman or buildah: install one, or set ENGINE" >&2; exit 1; }; \
+	set -x; $$engine build --tag $(IMAGE):$(VERSION) $(ARGS) .
+
+# For .github/workflows/release.yaml. It needs docker buildx, cosign and gh, a login to the registry, and an OIDC identity for cosign.
+publish: IMAGE = $(REGISTRY)/copyhold
+publish: dist ## Push and sign the image and the chart of the tag TAG to REGISTRY, and create the GitHub release
+	@test -n "$(REGISTRY)" || { echo "set REGISTRY to HOST/OWNER" >&2; exit 1; }
+	@test "$(TAG)" = "v$(VERSION)" || { echo "TAG is '$(TAG)', but pyproject.toml has the version $(VERSION): tag v$(VERSION)" >&2; exit 1; }
+	mkdir -p build
+	docker buildx build --platform $(PLATFORMS) --sbom=true --provenance=true --metadata-file build/image.json --push --tag $(IMAGE):$(VERSION) .
+	cosign sign --yes "$(IMAGE)@$$(jq -er '."containerimage.digest"' build/image.json)"
+	"$(HELM)" push "$(DIST)/copyhold-$(VERSION).tgz" oci://$(REGISTRY)/charts > build/chart.log 2>&1 || { cat build/chart.log; exit 1; }
+	cosign sign --yes "$(REGISTRY)/charts/copyhold@$$(sed -n 's/^Digest: //p' build/chart.log)"
+	cosign sign-blob --yes --bundle "$(DIST)/SHA256SUMS.sigstore.json" "$(DIST)/SHA256SUMS"
+	gh release create $(TAG) --verify-tag --title $(VERSION) --notes "See CHANGELOG.md." "$(DIST)"/*
+
+facts: $(READY) ## Record the schemas of the built-in kinds from a real control plane
 	$(BIN)/python -m tests.realserver.facts
 	$(BIN)/python -m tests.realserver.gotypes
 	$(BIN)/python -m tests.realserver.wire
 
-up: $(READY) ## An embedded cluster and the manager in the foreground, with an example loaded
+up: $(READY) ## Run an embedded cluster and the controller, with an example loaded
 	@$(BIN)/copyhold up --load examples/quota $(ARGS)
 
-lock: ## Resolve the dependencies of pyproject.toml anew (needs uv)
+# The image gets its own lock, with the same versions but without the tools for development.
+lock: ## Update the lock files from pyproject.toml (needs uv)
 	$(UV) pip compile -q --universal --python-version 3.11 --generate-hashes --no-annotate --no-header \
 	  --extra dev pyproject.toml -o requirements.lock
+	echo hatchling | $(UV) pip compile -q --universal --python-version 3.11 --generate-hashes --no-annotate --no-header \
+	  --constraint requirements.lock pyproject.toml - -o deploy/image/requirements.lock
 
-realserver: $(READY) ## A real control plane in the foreground, to try things by hand
+realserver: $(READY) ## Run a real control plane for manual tests
 	$(BIN)/python -m tests.realserver
 
 # The processes that render templates and pull charts write no bytecode, so each would compile its own modules again.
 bytecode: $(READY)
 	@$(BIN)/python -m compileall -q -j0 apis policy manager copyhold
 
-# Built before pytest starts, so that the progress is seen and no test waits for a build. Where they cannot be had, the
-# tests that need them are skipped; with CI set that is a failure.
+# The programs are built before pytest starts, so that the progress is visible and no test waits for a build. If a build fails,
+# the tests that need the program are skipped. With CI set, it is an error.
 programs: $(READY)
 	@$(BIN)/python -m tests.realserver.assets >/dev/null || test -z "$$CI"
 	@$(BIN)/python -m tests.helm.assets >/dev/null || test -z "$$CI"
@@ -145,6 +190,7 @@ soak-programs: programs
 	@$(BIN)/python -m tests.helm4.assets >/dev/null || test -z "$$CI"
 	@$(BIN)/python -m tests.gotemplate.assets >/dev/null || test -z "$$CI"
 	@$(BIN)/python -m tests.oidcprovider.assets >/dev/null || test -z "$$CI"
+	@$(BIN)/python -m tests.deploy.downloads >/dev/null || test -z "$$CI"
 
 clean: ## Remove the virtual environments, caches and build output
 	rm -rf .venv .venv-* $(VENV) .mypy_cache .ruff_cache .pytest_cache .hypothesis .import_linter_cache build dist site

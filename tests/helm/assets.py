@@ -6,7 +6,8 @@ from pathlib import Path
 from tests.realserver import assets as kubernetes
 from tests.support.programs import Programs, Unavailable, pinned
 
-MODULE = Path(__file__).parent
+MODULE = Path(__file__).parents[2] / "deploy" / "image" / "helm"
+"""The tests use the version that the image contains."""
 HELM = "helm.sh/helm/v3"
 
 
