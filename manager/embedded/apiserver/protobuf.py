@@ -12,16 +12,16 @@ import zlib
 from collections.abc import Callable, Iterator, Mapping
 from datetime import UTC, datetime, timedelta
 from functools import cache
-from pathlib import Path
 from typing import Any
 
 import orjson
 
 from apis.meta import Manifest
+from manager.apimachinery.kinds.openapi import DATA
 from manager.apimachinery.kinds.types import facts
 
 MEDIA = "application/vnd.kubernetes.protobuf"
-FILE = Path(__file__).parent.with_name("data") / "wire.z"
+FILE = DATA / "wire.z"
 MAGIC = b"k8s\0"
 """How such a body begins."""
 _META = "k8s.io/apimachinery/pkg/apis/meta/v1"
