@@ -1,0 +1,48 @@
+name: Soak
+
+on:
+  schedule:
+  - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  soak:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        area:
+        - faults
+        - oldest
+        - leases
+        - model
+        - library
+        - permits
+        - charts
+        - render
+        - templates
+        - admission
+        - cel
+        - embedded
+        - deploy
+        - docs
+        - reconcile
+    env:
+      AREA: ${{ matrix.area }}
+    steps:
+    - uses: actions/checkout@v4
+      with:
+        fetch-depth: 0
+        persist-credentials: false
+    - uses: ./.github/actions/programs
+    # It installs the oldest Kubernetes and actionlint.
+    - uses: mamba-org/setup-micromamba@v2
+    - if: matrix.area != 'deploy'
+      run: make soak
+    # Running Pods and building the image need root.
+    - if: matrix.area == 'deploy'
+      run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" make soak
