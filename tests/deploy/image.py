@@ -1,10 +1,21 @@
-"""Reads the Dockerfile, as far as tests ask about it."""
+"""Reads the Dockerfile, and runs `make dist`."""
 
 import json
 import shlex
+import subprocess
+import sys
 from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
+LOCK = ROOT / "deploy/image/requirements.lock"
+
+
+def make_dist(folder: Path, helm: Path, kubectl: Path, *settings: str) -> Path:
+    """Build the release files into a folder, with the Python of the tests."""
+    given = [f"VENV={sys.prefix}", f"DIST={folder}", f"HELM={helm}", f"KUBECTL={kubectl}", *settings]
+    done = subprocess.run(["make", "-o", f"{sys.prefix}/.ready", "dist", *given], cwd=ROOT, capture_output=True, text=True)
+    assert done.returncode == 0, done.stderr
+    return folder
 
 
 def instructions(root: Path = ROOT) -> list[tuple[str, list[str]]]:

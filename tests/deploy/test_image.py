@@ -3,11 +3,12 @@
 import json
 import re
 from importlib.metadata import requires
+from pathlib import Path
 
 import yaml
 from packaging.requirements import Requirement
 
-from tests.deploy.image import ROOT, instructions, last_stage
+from tests.deploy.image import LOCK, ROOT, instructions, last_stage
 
 DEPLOYMENT = ROOT / "deploy" / "manager" / "deployment.yaml"
 
@@ -30,7 +31,8 @@ def test_every_package_of_ours_is_copied() -> None:
     """What the wheel is made of, and what building it reads."""
     text = (ROOT / "pyproject.toml").read_text()
     (packages,) = re.findall(r"^packages = (\[\"apis.*\])$", text, re.MULTILINE)[:1]
-    assert set(json.loads(packages)) | {"pyproject.toml", "README.md", "LICENSE", "requirements.lock"} == set(copied())
+    top_level = {each for each in copied() if "/" not in each}
+    assert set(json.loads(packages)) | {"pyproject.toml", "README.md", "LICENSE"} == top_level
 
 
 def test_the_user_of_the_image_is_a_number() -> None:
@@ -56,18 +58,20 @@ def test_what_is_downloaded_is_checked_against_the_lock_and_the_rest_comes_from_
     assert all(("--require-hashes" in command) != ("--no-index" in command) for command in commands)
 
 
-def test_the_lock_has_everything_that_the_package_needs() -> None:
-    """Also what its dependencies need, however deep."""
-    locked = {
-        line.split("==")[0]: line for line in (ROOT / "requirements.lock").read_text().splitlines() if re.match(r"[a-z0-9]", line)
-    }
-    wanted, seen = ["copyhold"], set[str]()
+def pins(path: Path) -> dict[str, str]:
+    """The versions of the packages that a lock installs for this Python."""
+    lines = [Requirement(line.removesuffix("\\")) for line in path.read_text().splitlines() if re.match(r"[a-z0-9]", line)]
+    return {each.name: str(each.specifier) for each in lines if each.marker is None or each.marker.evaluate()}
+
+
+def test_the_lock_of_the_image_has_only_the_dependencies_and_the_build_backend() -> None:
+    """Its versions are those that the tests run with. `make lock` updates both locks."""
+    wanted, needed = ["copyhold", "hatchling"], {"hatchling"}
     while wanted:
-        for text in requires(wanted.pop()) or ():
-            needed = Requirement(text)
-            name = re.sub(r"[-_.]+", "-", needed.name).lower()
-            if (needed.marker is None or needed.marker.evaluate({"extra": ""})) and name not in seen:
-                seen.add(name)
+        for requirement in map(Requirement, requires(wanted.pop()) or ()):
+            name = re.sub(r"[-_.]+", "-", requirement.name).lower()
+            if (requirement.marker is None or requirement.marker.evaluate({"extra": ""})) and name not in needed:
+                needed.add(name)
                 wanted.append(name)
-    assert seen
-    assert seen <= locked.keys()
+    tested = pins(ROOT / "requirements.lock")
+    assert pins(LOCK) == {name: tested[name] for name in needed}

@@ -93,8 +93,8 @@ HOOKS = ("mutatingwebhookconfigurations", "validatingwebhookconfigurations")
             pytest.param(
                 MANAGER, verb, f"{what}.admissionregistration.k8s.io", "", "theirs", False, id=f"{verb}: no other {what}"
             )
-            for what in HOOKS
-            for verb in ("get", "update", "patch", "delete")
+            for what in (*HOOKS, "validatingadmissionpolicies", "validatingadmissionpolicybindings")
+            for verb in ("get", "create", "update", "patch", "delete")
         ),
         # In its own namespace and in others.
         pytest.param(MANAGER, "create", "secrets", NAMESPACE, "", True, id="keeps keys"),

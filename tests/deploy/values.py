@@ -78,6 +78,13 @@ EVERYTHING: Manifest = {
     "log": {"level": "debug"},
     "extraArgs": ["--workers=8"],
     "extraEnv": [{"name": "TZ", "value": "UTC"}],
+    "extraVolumes": [{"name": "ca", "configMap": {"name": "private-ca"}}],
+    "extraVolumeMounts": [{"name": "ca", "mountPath": "/ca", "readOnly": True}],
+    "serviceAccount": {"annotations": {"note": "x"}, "labels": {"team": "platform"}, "automountServiceAccountToken": False},
+    "healthPort": 18080,
+    "hostNetwork": True,
+    "dnsPolicy": "Default",
+    "startupProbe": {"failureThreshold": 30},
     "networkPolicy": {"apiServerPorts": [443]},
     "podDisruptionBudget": {"minAvailable": "50%"},
     "flowSchema": {"permitAccounts": ["platform/permit-runner"]},
@@ -98,6 +105,8 @@ EVERYTHING: Manifest = {
     "prometheusRule": {"enabled": True, "labels": {"release": "prometheus"}, "runbookUrl": "https://docs.example/monitoring"},
     "grafanaDashboard": {"enabled": True, "annotations": {"grafana_folder": "Platform"}},
 }
-"""Everything that can be switched on or changed."""
+"""Everything that can be switched on or changed, except `impersonation`, which adds roles to other namespaces."""
 
-SETS: dict[str, Manifest] = {"nothing given": {}, "least": LEAST, "everything": EVERYTHING}
+LIMITED: Manifest = {"impersonation": {"serviceAccounts": ["*/deployer"]}}
+
+SETS: dict[str, Manifest] = {"nothing given": {}, "least": LEAST, "everything": EVERYTHING, "limited": LIMITED}

@@ -16,6 +16,7 @@ PREFIX = "/opt/copyhold"
 DEPENDENCIES = "/opt/dependencies"
 SYSTEM = ("/usr", "/bin", "/sbin", "/lib", "/lib64", "/etc/ssl/certs", sys.base_prefix)
 PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
+BYTECODE = shutil.ignore_patterns("__pycache__")
 
 
 @dataclass(frozen=True)
@@ -53,7 +54,7 @@ class Image:
             if name == "COPY" and not words[0].startswith("--"):
                 for source in (self.source / word for word in words[:-1]):
                     if source.is_dir():
-                        shutil.copytree(source, context / words[-1], ignore=shutil.ignore_patterns("__pycache__"))
+                        shutil.copytree(source, context / words[-1], dirs_exist_ok=True, ignore=BYTECODE)
                     else:
                         shutil.copy(source, context / words[-1])
         subprocess.run([sys.executable, "-m", "hatchling", "build", "-t", "wheel"], cwd=context, check=True)

@@ -1,0 +1,113 @@
+"""The files of `make dist` alone install a working controller, also with limited impersonation."""
+
+from pathlib import Path
+
+import pytest
+
+from tests.deploy.image import make_dist
+from tests.deploy.pods.cluster import NAMESPACE, Cluster
+from tests.deploy.pods.workload import (
+    HOME,
+    PARENTS,
+    TARGETS,
+    TEMPLATE,
+    VERSION,
+    assert_distributes,
+    assert_revokes,
+    exists,
+    populate,
+    ready,
+)
+from tests.support.api import Api, Manifest, eventually, ref
+from tests.support.helm import Helm
+
+pytestmark = pytest.mark.soak
+
+ADMISSION = "admissionregistration.k8s.io/v1"
+REFUSED = f"cannot impersonate ServiceAccount {HOME}/{{}}: use another ServiceAccount, or grant the verb impersonate"
+
+
+@pytest.fixture(scope="module")
+def dist(helm: Helm, kubectl: Path, tmp_path_factory: pytest.TempPathFactory) -> Path:
+    return make_dist(tmp_path_factory.mktemp("dist"), helm.program, kubectl)
+
+
+@pytest.fixture
+def chart(dist: Path) -> Path:
+    return next(dist.glob("*.tgz"))
+
+
+def reports(api: Api, parent: Manifest, status: str, text: str = "") -> bool:
+    condition = next(each for each in api.get(parent).expect(200).body["status"]["conditions"] if each["type"] == "Ready")
+    assert (condition["status"], text in condition["message"]) == (status, True), condition
+    return True
+
+
+def test_install_yaml(cluster: Cluster, dist: Path) -> None:
+    cluster.kubectl(f"apply --server-side -f {dist}/install.yaml")
+    cluster.wait_for_rollout()
+    populate(cluster.api)
+    assert_distributes(cluster.api, "solar-prod")
+    assert_revokes(cluster)
+
+
+def test_a_parent_outside_the_limit_reports_it_until_its_service_account_is_listed(cluster: Cluster, chart: Path) -> None:
+    cluster.install("impersonation.serviceAccounts={*/runner}", "watch.secrets=false", "serviceAccount.name=own", chart=chart)
+    api = cluster.api
+    populate(api)
+    assert_distributes(api, "solar-prod")
+    api.create(ref("v1", "ServiceAccount", "other", HOME)).expect(201)
+    admins = api.get(ref("rbac.authorization.k8s.io/v1", "RoleBinding", "admins", HOME)).expect(200).body
+    subjects = [{"kind": "ServiceAccount", "name": "other", "namespace": HOME}]
+    for namespace in (HOME, "solar-prod"):
+        api.create(admins | {"metadata": {"name": "other", "namespace": namespace}, "subjects": subjects}).expect(201)
+    target = ref("v1", "Secret", "token")
+    spec = {"serviceAccount": {"name": "other"}, "resources": [{"targets": [target]}]}
+    parent = api.create(ref(VERSION, "TenantResource", "outside", HOME) | {"spec": spec}).expect(201).body
+    eventually(lambda: reports(api, parent, "False", REFUSED.format("other")))
+
+    cluster.helm("upgrade", str(chart), "--reuse-values", f"--set=impersonation.namespaces={{{HOME}}}")
+
+    eventually(lambda: reports(api, parent, "True"), timeout=90)
+    assert exists(api, ref("v1", "Secret", "token", HOME))
+    assert_revokes(cluster)
+    cluster.helm("uninstall")
+    eventually(lambda: not api.list(ADMISSION, "ValidatingAdmissionPolicy").expect(200).body["items"])
+
+
+def test_a_later_limit_keeps_the_targets_and_still_ends_access(cluster: Cluster, chart: Path) -> None:
+    cluster.install(chart=chart)
+    api = cluster.api
+    populate(api)
+    cluster.helm("upgrade", str(chart), "--set=impersonation.limited=true")
+    controller = api.as_user(f"system:serviceaccount:{NAMESPACE}:copyhold")
+    subjects = [{"kind": "ServiceAccount", "name": "copyhold", "namespace": NAMESPACE}]
+    admins = ref("rbac.authorization.k8s.io/v1", "ClusterRoleBinding", "cluster-admin")
+    eventually(lambda: controller.merge_patch(admins, {"subjects": subjects}, dryRun="All").expect(403))
+
+    assert_revokes(cluster)
+    api.merge_patch(TEMPLATE, {"spec": {"impersonation": {"name": "default"}}}).expect(200)
+    api.create(ref("v1", "ServiceAccount", "default", HOME)).expect(201, 409)
+    eventually(lambda: reports(api, TEMPLATE, "False", "may not impersonate"), timeout=30)
+    api.delete(PARENTS[1]).expect(200)
+    eventually(lambda: reports(api, PARENTS[1], "False", REFUSED.format("runner")), timeout=30)
+    assert all(exists(api, each) for each in TARGETS)
+
+    cluster.helm("upgrade", str(chart), f"--set=impersonation.serviceAccounts={{{HOME}/runner}}")
+    eventually(lambda: not exists(api, PARENTS[1]), timeout=90)
+    assert not exists(api, TARGETS[1])
+
+
+def test_the_limited_controller_cannot_point_its_webhooks_at_other_kinds(cluster: Cluster, chart: Path) -> None:
+    cluster.install("impersonation.serviceAccounts={*/runner}", "families={stakater-v1,stakater-legacy,stakater-v2}", chart=chart)
+    api = cluster.api
+    populate(api)
+    controller = api.as_user(f"system:serviceaccount:{NAMESPACE}:copyhold")
+    for kind in ("MutatingWebhookConfiguration", "ValidatingWebhookConfiguration"):
+        webhooks = api.get(ref(ADMISSION, kind, "copyhold")).expect(200).body["webhooks"]
+        webhooks[0]["rules"][0] |= {"apiGroups": [""], "resources": ["secrets"]}
+        refusal = controller.merge_patch(ref(ADMISSION, kind, "copyhold"), {"webhooks": webhooks}).expect(403)
+        assert "may match only the kinds that it serves" in refusal.message
+    controller.delete(ref(ADMISSION, "ValidatingAdmissionPolicyBinding", "copyhold-controller-webhooks")).expect(403)
+    assert len(api.list(ADMISSION, "ValidatingWebhookConfiguration").expect(200).body["items"]) == 4
+    assert ready(api)

@@ -1,0 +1,165 @@
+"""The chart values for the controller's Pods, its ServiceAccount and its permissions."""
+
+import shutil
+from pathlib import Path
+
+import pytest
+import yaml
+
+from apis.intent import Family
+from apis.kind import EVERY, NATIVE
+from manager.admission.sync import policies
+from tests.deploy.values import EVERYTHING, LIMITED
+from tests.support.helm import CHART, Helm, Manifest, named
+
+RBAC = "rbac.authorization.k8s.io/v1"
+HOME = "copyhold-system"
+
+
+def pod_of(manifests: list[Manifest]) -> Manifest:
+    return named(manifests, "Deployment", "copyhold")["spec"]["template"]["spec"]
+
+
+def granted(manifests: list[Manifest], verb: str, resource: str, account: str = "copyhold") -> set[str]:
+    """The objects on which the controller has a verb, as NAMESPACE/NAME with `*` for any."""
+    found = set()
+    for binding in manifests:
+        if {"kind": "ServiceAccount", "name": account, "namespace": HOME} in binding.get("subjects", ()):
+            namespace, role = binding["metadata"].get("namespace", "*"), binding["roleRef"]
+            nearby = [each for each in manifests if each["metadata"].get("namespace", namespace) == namespace]
+            for rule in named(nearby, role["kind"], role["name"]).get("rules") or ():
+                if verb in rule["verbs"] and resource in rule["resources"]:
+                    found |= {f"{namespace}/{name}" for name in rule.get("resourceNames", "*")}
+    return found
+
+
+@pytest.mark.parametrize("family", list(Family))
+@pytest.mark.parametrize("resource", ["validatingadmissionpolicies", "validatingadmissionpolicybindings"])
+def test_the_roles_name_exactly_the_admission_policies_of_the_controller(family: Family, resource: str) -> None:
+    folders = ["manager"] if family is Family.NATIVE else ["manager", f"families/{family}"]
+    texts = [(CHART.parent / folder / "role-manager.yaml").read_text() for folder in folders]
+    manifests = [each for text in texts for each in yaml.safe_load_all(text)]
+    own = {f"*/{policy.name}" for policy in policies(manager_namespace=HOME, families=NATIVE | {family})}
+    for verb in ("create", "update", "patch", "delete"):
+        assert granted(manifests, verb, resource) == own
+
+
+@pytest.mark.parametrize(
+    ("values", "allowed"),
+    [
+        ({"impersonation": {"limited": True}}, {f"{HOME}/distributor"}),
+        (
+            {"impersonation": {"namespaces": ["a", "123"], "serviceAccounts": ["b/x", "b/no", "*/z"]}},
+            {f"{HOME}/distributor", "a/*", "123/*", "b/x", "b/no", "*/z"},
+        ),
+        (
+            {
+                "impersonation": {"limited": True},
+                "defaultServiceAccount": {"existing": "platform/default"},
+                "allowServiceAccounts": ["kube-system/replicator"],
+                "families": sorted(str(family) for family in EVERY - NATIVE),
+            },
+            {"platform/default", "kube-system/replicator", f"{HOME}/copyhold-templates", f"{HOME}/copyhold-templates-v2"},
+        ),
+    ],
+)
+def test_limited_impersonation_allows_only_the_configured_service_accounts(helm: Helm, values: Manifest, allowed: set) -> None:
+    rendered = helm.rendered(values)
+    assert granted(rendered, "impersonate", "serviceaccounts") == {f"{HOME}/copyhold", *allowed}
+    assert granted(rendered, "bind", "clusterroles") == set()
+
+
+def test_impersonation_is_not_limited_by_default(helm: Helm) -> None:
+    assert granted(helm.rendered(), "impersonate", "serviceaccounts") == {"*/*"}
+
+
+@pytest.mark.parametrize(("version", "policy"), [("1.29.4", False), ("1.30.0-gke.1", True)])
+def test_the_policy_for_the_controllers_webhooks_needs_kubernetes_1_30(helm: Helm, version: str, policy: bool) -> None:
+    text = helm.said("template", "copyhold", str(CHART), "--set=impersonation.limited=true", f"--kube-version={version}")
+    assert ("name: copyhold-controller-webhooks" in text) is policy
+
+
+@pytest.mark.parametrize("create", [True, False])
+def test_every_reference_to_the_service_account_uses_its_name(helm: Helm, create: bool) -> None:
+    account = {"create": create, "name": "123", "annotations": {"role": "x"}, "labels": {"team": "a"}}
+    rendered = helm.rendered(EVERYTHING | {"serviceAccount": account, "tenants": "capsule"} | LIMITED)
+    accounts = {each["metadata"]["name"]: each["metadata"] for each in rendered if each["kind"] == "ServiceAccount"}
+    subjects = [subject for each in rendered for subject in each.get("subjects", ())]
+    flows = [each["spec"]["rules"][0] for each in rendered if each["kind"] == "FlowSchema"]
+    subjects += [subject["serviceAccount"] for flow in flows for subject in flow["subjects"]]
+    assert pod_of(rendered)["serviceAccountName"] == "123"
+    assert "copyhold" not in {*accounts, *(subject["name"] for subject in subjects)}
+    assert granted(rendered, "update", "leases", "123") == {f"{HOME}/*"}
+    assert ("123" in accounts) is create
+    if create:
+        assert (accounts["123"]["annotations"], accounts["123"]["labels"]["team"]) == ({"role": "x"}, "a")
+
+
+@pytest.mark.parametrize("account", [{"automountServiceAccountToken": False}, {"create": False}])
+def test_the_pods_mount_the_token_whatever_the_service_account_says(helm: Helm, account: Manifest) -> None:
+    assert pod_of(helm.rendered({"serviceAccount": account}))["automountServiceAccountToken"] is True
+
+
+def test_without_rbac_there_are_no_roles_and_no_uninstall_job(helm: Helm) -> None:
+    rendered = helm.rendered(EVERYTHING | {"rbac": {"create": False}, "uninstall": {}, "tenants": "capsule"} | LIMITED)
+    assert [each["metadata"]["name"] for each in rendered if each["apiVersion"] in (RBAC, "batch/v1")] == []
+    assert named(rendered, "ServiceAccount", "copyhold")
+
+
+def test_extra_volumes_are_added_to_those_of_the_chart(helm: Helm) -> None:
+    pod = pod_of(helm.rendered(EVERYTHING))
+    assert [volume["name"] for volume in pod["volumes"]] == ["tmp", "certificate", "ca"]
+    assert [mount["name"] for mount in pod["containers"][0]["volumeMounts"]] == ["tmp", "certificate", "ca"]
+
+
+def test_probe_values_are_merged_into_the_defaults(helm: Helm) -> None:
+    probes = {
+        "livenessProbe": {"periodSeconds": 20},
+        "readinessProbe": {"tcpSocket": {"port": "health"}},
+        "startupProbe": {"failureThreshold": 30},
+    }
+    (container,) = pod_of(helm.rendered(probes))["containers"]
+    healthz = {"httpGet": {"path": "/healthz", "port": "health"}, "timeoutSeconds": 5}
+    assert container["livenessProbe"] == healthz | {"periodSeconds": 20, "failureThreshold": 6}
+    assert container["startupProbe"] == healthz | {"failureThreshold": 30}
+    assert container["readinessProbe"] == {"tcpSocket": {"port": "health"}, "periodSeconds": 5, "timeoutSeconds": 5}
+
+
+@pytest.mark.parametrize(
+    ("strategy", "expected"),
+    [({}, {"type": "RollingUpdate", "rollingUpdate": {"maxSurge": 0, "maxUnavailable": 1}}), ({"type": "Recreate"},) * 2],
+)
+def test_on_the_host_network_an_update_needs_no_free_node(helm: Helm, strategy: Manifest, expected: Manifest) -> None:
+    rendered = helm.rendered({"hostNetwork": True, "healthPort": 18080, "strategy": strategy})
+    pod = pod_of(rendered)
+    assert named(rendered, "Deployment", "copyhold")["spec"]["strategy"] == expected
+    assert (pod["hostNetwork"], pod["dnsPolicy"]) == (True, "ClusterFirstWithHostNet")
+    assert [port["containerPort"] for port in pod["containers"][0]["ports"]] == [9443, 18080]
+    assert "--listen=:18080" in pod["containers"][0]["args"]
+
+
+@pytest.mark.parametrize(
+    ("values", "message"),
+    [
+        ({"impersonation": {"namespaces": ["kube-system"]}}, "impersonation.namespaces: kube-system has privileged"),
+        ({"impersonation": {"serviceAccounts": ["deployer"]}}, "serviceAccounts"),
+        ({"serviceAccount": {"name": "distributor"}}, "serviceAccount.name: the chart uses the name distributor"),
+        ({"rbac": {"create": False}, "uninstall": {"targets": "remove"}}, "set rbac.create to true"),
+        ({"hostNetwork": True, "admission": {"port": 443}}, "admission.port: with hostNetwork"),
+        ({"healthPort": 9443}, "(healthPort)"),
+        ({"extraVolumes": [{"name": "tmp", "emptyDir": {}}]}, "extraVolumes: the chart uses the name tmp"),
+    ],
+)
+def test_values_that_cannot_work_are_refused(helm: Helm, values: Manifest, message: str) -> None:
+    assert message in helm.run("template", "copyhold", str(CHART), *helm.given(values)).stderr
+
+
+@pytest.mark.parametrize("enabled", [True, False])
+def test_the_chart_works_as_a_conditional_subchart(helm: Helm, tmp_path: Path, enabled: bool) -> None:
+    shutil.copytree(CHART, tmp_path / "charts/copyhold")
+    dependency = {"name": "copyhold", "version": "*", "condition": "copyhold.enabled"}
+    (tmp_path / "Chart.yaml").write_text(
+        yaml.safe_dump({"apiVersion": "v2", "name": "platform", "version": "1.0.0", "dependencies": [dependency]})
+    )
+    text = helm.said("template", "platform", str(tmp_path), *helm.given({"copyhold": {"enabled": enabled}}))
+    assert ("kind: Deployment" in text) is enabled
